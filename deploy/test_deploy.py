@@ -4,6 +4,7 @@ No container engine, Kubernetes or second host is needed, so what those add (ima
 here. FARTHING_BIN names the tool; farthing-node stands beside it.
 """
 
+import json
 import os
 import re
 import shutil
@@ -79,6 +80,13 @@ def run(command: list[str], environment: dict[str, str]) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+def expiring(directory: Path) -> set[str]:
+    """Whose certificates expire soon."""
+    command = [TOOL, "--dir", directory, "-o", "json", "cert", "list"]
+    listed = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    return {row["holder"] for row in json.loads(listed)["certificates"] if row["folder"] and row["state"] != "good"}
+
+
 @pytest.mark.parametrize("hosts", [(["node-1", "node-2", "node-3"], 71)], indirect=True)
 def test_compose(hosts, tmp_path):
     services = yaml.safe_load((HERE / "docker/compose.yml").read_text())["services"]
@@ -90,6 +98,10 @@ def test_compose(hosts, tmp_path):
     for _ in range(2):
         command = [*setup["entrypoint"], script.replace("$$", "$").replace("/setup", moved["/setup"])]
         run(command, hosts.environment(setup["environment"], moved, "127.0.0.1"))
+    run([TOOL, "--dir", tmp_path / "setup", "cert", "renew", "node/1", "--valid-for", "10d"], dict(os.environ))
+    assert expiring(tmp_path / "setup") == {"node/1"}
+    run(command, hosts.environment(setup["environment"], moved, "127.0.0.1"))
+    assert not expiring(tmp_path / "setup")
     probes = []
     for name, address in hosts.addresses.items():
         moved["/data"] = str(tmp_path / name)
@@ -131,6 +143,10 @@ def test_bootstrap(hosts, tmp_path):
     users = [f"root@{address}" for address in hosts.addresses]
     for _ in range(2):
         run([*script, *users], dict(os.environ))
+    run([TOOL, "--dir", ops, "cert", "renew", "node/1", "--valid-for", "10d"], dict(os.environ))
+    assert expiring(ops) == {"node/1"}
+    run([*script, *users], dict(os.environ))
+    assert not expiring(ops)
     # An id is a place in the list: another order would give a node another's data.
     (ops / "began").write_text(" ".join(hosts.addresses) + "\n")
     run([*script, *users], dict(os.environ))
@@ -143,6 +159,17 @@ def test_bootstrap(hosts, tmp_path):
         config.write_text(hosts.here(config.read_text(), moved, address))
         hosts.start(["farthing-node", "--config", str(config)], hosts.environment({}, {}, address))
     hosts.serve(ops / "certs/client-admin")
+    # Run again while the third is away: that one comes first, and nobody else is stopped before it is back.
+    ssh = tmp_path / "ssh"
+    ssh.write_text(f"""#!/bin/bash
+case $2 in
+  *GET*) [[ $1 != *.3 || -e {tmp_path}/back ]] && echo "HTTP/1.0 200 OK" ;;
+  *) cat >/dev/null; echo "$1" >>{tmp_path}/order; [[ $1 != *.3 ]] || touch {tmp_path}/back ;;
+esac
+""")
+    ssh.chmod(0o755)
+    run([*script[:-1], *users], os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+    assert (tmp_path / "order").read_text().split() == [users[2], users[0], users[1]]
     hosts.end()
 
 

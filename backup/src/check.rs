@@ -17,6 +17,8 @@ pub struct Findings {
     pub bytes: u64,
     /// What is wrong, in words.
     pub wrong: Vec<String>,
+    /// Log that is missing before the newest base, in words: the moments in it cannot be had.
+    pub gaps: Vec<String>,
 }
 
 /// Looks for every file of every base, and for gaps in the log behind the oldest one; reads all of it, with checksums, if `read` says
@@ -54,9 +56,13 @@ pub async fn check(place: &Place, catalog: &Catalog, read: bool) -> Result<Findi
         for part in &catalog.log {
             if part.first > reached + 1 {
                 let (from, to) = (reached + 1, part.first - 1);
-                // A base behind a gap begins anew, so that the gap costs the moments in it and nothing else.
                 let what = format!("entries {from} to {to} of the log are missing");
-                findings.wrong.push(what);
+                // A base behind a gap begins anew, so that the gap costs the moments up to there and nothing else.
+                if catalog.bases.iter().any(|base| base.log_index >= to) {
+                    findings.gaps.push(what);
+                } else {
+                    findings.wrong.push(what);
+                }
             }
             reached = reached.max(part.last);
         }
@@ -75,4 +81,42 @@ async fn sum(place: &Place, object: &str) -> Result<u32, Error> {
         sum = crc32c::crc32c_append(sum, &piece);
     }
     Ok(sum)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::base::Base;
+    use crate::catalog::LogPart;
+
+    #[tokio::test]
+    async fn a_gap_is_damage_until_a_base_is_behind_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let place = Place::open(dir.path().to_str().unwrap()).unwrap();
+        let base = |log_index| {
+            let header = farthing_client::backup::BackupHeader {
+                log_index,
+                ..Default::default()
+            };
+            Base::new(String::new(), header)
+        };
+        let part = |first, last| LogPart {
+            first,
+            last,
+            sequence: 0,
+            timestamp: 0,
+            length: 1,
+        };
+        let mut catalog = Catalog {
+            bases: vec![base(10), base(20)],
+            log: vec![part(11, 15), part(21, 30)],
+        };
+        let found = check(&place, &catalog, false).await.unwrap();
+        assert!(found.wrong.is_empty());
+        assert_eq!(found.gaps.len(), 1);
+        catalog.bases.pop();
+        let found = check(&place, &catalog, false).await.unwrap();
+        assert_eq!(found.wrong, ["entries 16 to 20 of the log are missing"]);
+    }
 }

@@ -128,25 +128,40 @@ impl Follower<'_> {
     /// Follows one node until something ends it.
     async fn keep_log(&self) -> Result<(), Error> {
         let catalog = self.catalog().await?;
-        let nodes = self.client.statuses().await;
         for next in catalog.next() {
-            let endpoint = source(&nodes, next)?;
-            let stream = Stream {
-                archive: self.client.log_archive(&endpoint, next, true).await?,
-                gathered: Gathered::begin(next)?,
-                place: self.place,
-                told: self.told,
-            };
-            match stream.run(self.options.every, self.stop).await {
+            match self.keep_from(next).await {
                 Err(Error::Cluster(error)) if error.reason() == Some(Reason::LogNotKept) => {}
                 ended => return ended,
             }
         }
-        // The log has moved on without us: nothing closes the gap but a new beginning.
+        // The log has moved on without us: nothing closes the gap but a new beginning. The log from now on is kept meanwhile: when a
+        // large base is complete, what comes right behind it may be gone as well.
+        let nodes = self.client.statuses().await;
+        let nodes = nodes.iter().filter_map(|(_, status)| status.as_ref().ok());
+        let now = nodes.map(|status| status.applied_index + 1).max();
+        let now = now.unwrap_or_default();
         tokio::select! {
             taken = self.take(catalog.bases.last()) => taken,
-            () = self.stop.cancelled() => Ok(()),
+            ended = self.patiently(|| self.keep_meanwhile(now)) => ended,
         }
+    }
+
+    /// Follows the log from `now` on, or from where the last part ends when that is later.
+    async fn keep_meanwhile(&self, now: u64) -> Result<(), Error> {
+        let log = self.catalog().await?.log;
+        let next = log.iter().map(|part| part.last + 1).max();
+        self.keep_from(next.map_or(now, |next| next.max(now))).await
+    }
+
+    async fn keep_from(&self, next: u64) -> Result<(), Error> {
+        let endpoint = source(&self.client.statuses().await, next)?;
+        let stream = Stream {
+            archive: self.client.log_archive(&endpoint, next, true).await?,
+            gathered: Gathered::begin(next)?,
+            place: self.place,
+            told: self.told,
+        };
+        stream.run(self.options.every, self.stop).await
     }
 
     /// Waits until the next base is due, and takes it.

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use chrono::{DateTime, Utc};
 use futures::TryStreamExt as _;
 use futures::stream::BoxStream;
 use object_store::buffered::BufWriter;
@@ -105,6 +106,15 @@ impl Place {
 
     /// Names below `folder` with their lengths in bytes, in order.
     pub(crate) async fn list(&self, folder: &str) -> Result<Vec<(String, u64)>, Error> {
+        self.list_until(folder, DateTime::<Utc>::MAX_UTC).await
+    }
+
+    /// The same, without what was written after `last`.
+    pub(crate) async fn list_until(
+        &self,
+        folder: &str,
+        last: DateTime<Utc>,
+    ) -> Result<Vec<(String, u64)>, Error> {
         let path = self.path(folder)?;
         let found: Vec<_> = self
             .store
@@ -120,6 +130,7 @@ impl Place {
         };
         let mut names: Vec<_> = found
             .iter()
+            .filter(|meta| meta.last_modified <= last)
             .map(|meta| (name(&meta.location), meta.size))
             .collect();
         names.sort();

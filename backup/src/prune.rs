@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use chrono::{TimeDelta, Utc};
+
 use crate::base::Base;
 use crate::catalog::Catalog;
 use crate::error::Error;
@@ -20,8 +22,8 @@ pub struct Pruned {
     pub bytes: u64,
 }
 
-/// Keeps the newest `keep` bases, at least one, and the log from the oldest of them on. Do not run it while a base is being taken
-/// by somebody else: its files belong to none yet.
+/// Keeps the newest `keep` bases, at least one, and the log from the oldest of them on. Files of the last day stay: they may be of a
+/// base that somebody is taking.
 ///
 /// # Errors
 /// When the place cannot be read or changed; what is kept is complete at every moment.
@@ -42,7 +44,9 @@ pub async fn prune(place: &Place, keep: usize) -> Result<Pruned, Error> {
         .iter()
         .flat_map(|base| base.files.iter().map(|file| base.file_object(file)))
         .collect();
-    for (object, length) in place.list("files").await? {
+    // What is younger may be of a base that somebody is taking: it belongs to none yet.
+    let last = Utc::now() - TimeDelta::days(1);
+    for (object, length) in place.list_until("files", last).await? {
         if !needed.contains(&object) {
             place.delete(&object).await?;
             pruned.files += 1;
@@ -57,4 +61,31 @@ pub async fn prune(place: &Place, keep: usize) -> Result<Pruned, Error> {
         }
     }
     Ok(pruned)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use std::time::{Duration, SystemTime};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn files_of_a_base_on_its_way_stay() {
+        let dir = tempfile::tempdir().unwrap();
+        let place = Place::open(dir.path().to_str().unwrap()).unwrap();
+        let base = Base::new(String::new(), Default::default());
+        let base = serde_json::to_vec(&base).unwrap();
+        place.put(&Base::object(0), base.into()).await.unwrap();
+        for object in ["files/2-1/old", "files/2-1/young"] {
+            place.put(object, "x".into()).await.unwrap();
+        }
+        let old = std::fs::File::options()
+            .write(true)
+            .open(dir.path().join("files/2-1/old"));
+        let before = SystemTime::now() - Duration::from_secs(2 * 86_400);
+        old.unwrap().set_modified(before).unwrap();
+        assert_eq!(prune(&place, 1).await.unwrap().files, 1);
+        assert!(dir.path().join("files/2-1/young").exists());
+    }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use chrono::{SecondsFormat, Utc};
 use farthing_client::backup::{BackupFile, BackupFiles, BackupRequest};
-use farthing_client::{Client, Role, StatusReply, format_id};
+use farthing_client::{Client, ITEMS_MAX, Role, StatusReply, format_id};
 use tokio::io::AsyncWriteExt as _;
 
 use crate::base::{Base, BaseFile};
@@ -44,7 +44,7 @@ pub(crate) fn source(
 /// bytes there are.
 ///
 /// # Errors
-/// See [`Error`]; what was brought until then is used by the next attempt.
+/// See [`Error`]; the next attempt begins anew.
 pub async fn take(
     client: &Client,
     place: &Place,
@@ -81,9 +81,13 @@ async fn held(place: &Place, base: &Base) -> Result<BackupRequest, Error> {
         let object = (base.file_object(file), file.length);
         there.binary_search(&object).is_ok()
     };
-    let files = base.files.iter().filter(is_there);
+    let mut files: Vec<_> = base.files.iter().filter(is_there).collect();
+    // A request names so many at most. What it leaves out is sent again, so let that be the smallest.
+    files.sort_by_key(|file| std::cmp::Reverse(file.length));
+    files.truncate(ITEMS_MAX);
     Ok(BackupRequest {
         held: files
+            .into_iter()
             .map(|file| BackupFile {
                 name: file.name.clone(),
                 length: file.length,
@@ -172,5 +176,27 @@ mod tests {
         let nodes = [node("old", 90, 10), node("new", 91, 20)];
         assert_eq!(source(&nodes, 16).unwrap(), "old");
         assert_eq!(source(&nodes, 21).unwrap(), "new");
+    }
+
+    #[tokio::test]
+    async fn no_more_files_are_named_than_a_request_holds() {
+        let dir = tempfile::tempdir().unwrap();
+        let place = Place::open(dir.path().to_str().unwrap()).unwrap();
+        let file = |number| BackupFile {
+            name: format!("{number:06}.sst"),
+            length: 1,
+            crc32c: 0,
+        };
+        let header = farthing_client::backup::BackupHeader {
+            source: "1-00000001".into(),
+            files: (0..=ITEMS_MAX).map(file).collect(),
+            ..Default::default()
+        };
+        let base = Base::new(String::new(), header);
+        std::fs::create_dir_all(dir.path().join("files/1-00000001")).unwrap();
+        for file in &base.files {
+            std::fs::write(dir.path().join(base.file_object(file)), "x").unwrap();
+        }
+        assert_eq!(held(&place, &base).await.unwrap().held.len(), ITEMS_MAX);
     }
 }

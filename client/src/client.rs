@@ -37,6 +37,8 @@ pub struct Client {
 struct Inner {
     router: Arc<Router>,
     submits: Batcher<Submit>,
+    /// Posts and voids while a disk is full.
+    ends: Batcher<Submit>,
     lookups: Batcher<Lookup>,
     /// Scales of ledgers; they never change once they exist.
     scales: Mutex<HashMap<u32, u8>>,
@@ -79,6 +81,7 @@ impl Client {
         Client {
             inner: Arc::new(Inner {
                 submits: Batcher::start(Arc::clone(&router)),
+                ends: Batcher::start(Arc::clone(&router)),
                 lookups: Batcher::start(Arc::clone(&router)),
                 router,
                 scales: Mutex::new(HashMap::new()),
@@ -153,7 +156,12 @@ impl Client {
     /// Sends items and names what a retry found for what it is.
     pub(crate) async fn submit_part(&self, part: SubmitPart) -> Result<Settled, Error> {
         let deadline = self.ends_at();
-        let delivered = self.inner.submits.call(part.clone(), deadline).await?;
+        let batcher = if self.inner.router.is_full() && Submit::only_ends(&part) {
+            &self.inner.ends
+        } else {
+            &self.inner.submits
+        };
+        let delivered = batcher.call(part.clone(), deadline).await?;
         let log_index = delivered.answer.log_index;
         let results = settle(self, &part, delivered, deadline).await?;
         Ok(Settled { results, log_index })

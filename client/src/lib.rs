@@ -37,7 +37,8 @@
 //!     .code(1);
 //! println!("paying under id {}", format_id(payment.transfer_id().0));
 //! let outcome = payment.send().await?;
-//! assert!(outcome.is_success(), "refused: {}", outcome.status);
+//! // Sent again after an unknown outcome, it may answer `exists`: then it is paid.
+//! assert!(outcome.is_success_or_exists(), "refused: {}", outcome.status);
 //! # Ok(())
 //! # }
 //! ```

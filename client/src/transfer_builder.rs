@@ -22,7 +22,7 @@ use crate::outcome::Outcome;
 /// let hold = client.transfer().debit(alice).credit(bob).amount(500_u32).ledger(840).code(1).pending(3_600);
 /// hold.send().await?;
 /// let used = client.transfer().post(hold.transfer_id()).amount(321_u32).ledger(840).code(1);
-/// assert!(used.send().await?.is_success());
+/// assert!(used.send().await?.is_success_or_exists());
 /// # Ok(())
 /// # }
 /// ```
@@ -177,7 +177,8 @@ impl TransferBuilder {
     }
 
     /// Sends it and waits for its outcome. Calling it again sends the same transfer with
-    /// the same id, which can never move the money twice.
+    /// the same id, which can never move the money twice: what is paid answers `exists`, so
+    /// ask [`Outcome::is_success_or_exists`].
     ///
     /// # Errors
     /// See [`Error`]. A refused transfer is an outcome, not an error.

@@ -24,6 +24,14 @@ function chart(place, values) {
 const balance = at("chart-balance");
 if (balance) chart(balance, JSON.parse(balance.dataset.points));
 
+// What comes no more is old: the console has ended, or the way to it.
+function listen(path, told) {
+  const source = new EventSource(path), main = document.querySelector("main");
+  source.onopen = () => main.classList.remove("old");
+  source.onerror = () => main.classList.add("old");
+  source.onmessage = (message) => told(JSON.parse(message.data));
+}
+
 async function overview() {
   const looks = await (await fetch("/history")).json();
   const rates = chart(at("chart-rate"), [[], []]), reads = chart(at("chart-read"), [[], []]);
@@ -33,8 +41,7 @@ async function overview() {
     reads.setData([times, looks.map((look) => look.read_ms)]);
   };
   draw();
-  new EventSource("/live").onmessage = (message) => {
-    const { look, rows } = JSON.parse(message.data);
+  listen("/live", ({ look, rows }) => {
     if (!look.at_ms || looks.at(-1)?.at_ms === look.at_ms) return;
     looks.push(look);
     if (looks.length > 600) looks.shift();
@@ -44,22 +51,29 @@ async function overview() {
     at("accounts").textContent = look.accounts.toLocaleString("en");
     at("read").textContent = look.read_ms === null ? "none" : look.read_ms.toFixed(1) + " ms";
     at("nodes").innerHTML = rows; // made, and escaped, by the console
-  };
+  });
 }
 if (at("nodes")) overview();
 
 if (at("edges")) {
-  new EventSource("/edges/live").onmessage = (message) => {
-    at("edges").innerHTML = JSON.parse(message.data).rows; // made, and escaped, by the console
-  };
+  listen("/edges/live", ({ rows }) => {
+    at("edges").innerHTML = rows; // made, and escaped, by the console
+  });
 }
 
-// Parts that the console makes anew; whoever is on a link in them keeps it.
-for (const part of document.querySelectorAll("[data-live]")) {
-  new EventSource(part.dataset.live).onmessage = (message) => {
-    if (!part.contains(document.activeElement)) part.innerHTML = JSON.parse(message.data).part; // made, and escaped, by the console
-  };
+// Parts that the console makes anew; whoever is on a link in them keeps it. They ask and do not listen: a browser has six connections to a
+// place, for all its tabs.
+async function renew(part) {
+  const told = await fetch(part.dataset.live).then((answer) => (answer.ok ? answer.text() : null)).catch(() => null);
+  part.classList.toggle("old", told === null);
+  if (told !== null) {
+    const link = part.contains(document.activeElement) && document.activeElement.getAttribute("href");
+    part.innerHTML = told; // made, and escaped, by the console
+    if (link) part.querySelector(`a[href="${CSS.escape(link)}"]`)?.focus({ preventScroll: true });
+  }
+  setTimeout(renew, 3000, part);
 }
+for (const part of document.querySelectorAll("[data-live]")) setTimeout(renew, 3000, part);
 
 const events = at("events");
 if (events) {

@@ -329,3 +329,20 @@ def test_edges_are_watched_while_they_decide(browser, tmp_path):
     finally:
         demo.terminate()
         demo.wait(30)
+
+
+def test_seven_tabs_open_and_say_when_they_are_old(browser, ledger):
+    """A browser has six connections to a place, for all its tabs."""
+    context = browser.new_context()
+    page = context.new_page()
+    page.goto(ledger.address)
+    for place in ["payments", "treasury", "rails"] * 2:
+        page = context.new_page()
+        page.goto(ledger.address.split("?")[0] + place)
+    ledger.run("cluster", "pause", "all")
+    try:
+        page.locator(".old").wait_for(timeout=60_000)
+    finally:
+        ledger.run("cluster", "resume", "all")
+    page.locator(".old").wait_for(state="detached", timeout=60_000)
+    context.close()

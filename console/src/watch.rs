@@ -41,7 +41,7 @@ pub(super) struct Look {
 
 /// Never ends.
 pub(super) async fn keep(shared: Arc<Shared>) {
-    let (mut transfers, mut at) = (None, Instant::now());
+    let (mut transfers, mut accounts, mut at) = (None, 0, Instant::now());
     loop {
         let mut look = look(shared.client()).await;
         let (seen, now) = (look.transfers, Instant::now());
@@ -50,9 +50,11 @@ pub(super) async fn keep(shared: Arc<Shared>) {
             let more = seen.saturating_sub(before) as f64;
             look.transfers_per_s = (more / seconds.max(0.001)) as u64;
         }
-        // While no node answers nothing is known, also not that there are fewer.
+        // While no node answers nothing is known, also not that there are fewer: what was seen last stays.
         if look.nodes.iter().any(|node| node.id != 0) {
-            (transfers, at) = (Some(seen), now);
+            (transfers, accounts, at) = (Some(seen), look.accounts, now);
+        } else {
+            (look.transfers, look.accounts) = (transfers.unwrap_or(0), accounts);
         }
         shared.saw(look);
         tokio::time::sleep(PAUSE).await;

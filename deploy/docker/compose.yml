@@ -28,7 +28,8 @@ services:
     entrypoint: ["bash", "-euc"]
     command:
       - |
-        [[ -e /setup/certs/client-admin ]] && exit 0
+        # They are good for a year; nodes use new ones without a restart.
+        [[ -e /setup/certs/client-admin ]] && exec farthing --dir /setup cert renew
         farthing --dir /setup cert init --cluster-id "$$CLUSTER_ID"
         for id in 1 2 3; do farthing --dir /setup cert node "$$id" --host "node-$$id"; done
         farthing --dir /setup cert client admin

@@ -158,3 +158,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: farthing-treasury}
             exp_annotations: {summary: "The treasury cannot read its pools: what it last said of them stands still"}
+
+  - interval: 15s
+    input_series:
+      - {series: 'up{job="farthing", instance="a"}', values: "1x8 0x20"}
+      - {series: 'up{job="farthing", instance="b"}', values: "1x12 0x20"}
+      - {series: 'farthing_knows_leader{job="farthing", instance="b"}', values: "1x12 stale"}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: FarthingServesNobody, exp_alerts: []}
+      - eval_time: 4m
+        alertname: FarthingServesNobody
+        exp_alerts:
+          - exp_labels: {severity: critical, job: farthing}
+            exp_annotations: {summary: "No majority of the nodes answers: nothing is written"}

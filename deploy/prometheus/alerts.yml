@@ -10,7 +10,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
       - alert: FarthingServesNobody
-        expr: (max by (job) (farthing_knows_leader) == 0) or (min by (job) (farthing_quorum_silent_seconds) > 5)
+        # Nodes that have ended say nothing: when all have, only `up` tells.
+        expr: >
+          (max by (job) (farthing_knows_leader) == 0) or (min by (job) (farthing_quorum_silent_seconds) > 5)
+          or (max by (job) (up{job="farthing"}) == 0)
         for: 15s
         labels: {severity: critical}
         annotations:

@@ -79,6 +79,8 @@ pub(crate) struct Allowance {
     pub(crate) unsettled_sum: u128,
     /// Of these, what was accepted on top when it had lapsed.
     pub(crate) offline: u128,
+    /// The ledger has refused a payment: so many of the oldest stand before it, and the next turn takes no others.
+    pub(crate) sound: Option<usize>,
     /// Somebody was refused for want of so much.
     short: Option<u128>,
     /// Somebody wants it settled.
@@ -102,6 +104,7 @@ impl Allowance {
             unsettled: VecDeque::new(),
             unsettled_sum: 0,
             offline: 0,
+            sound: None,
             short: None,
             is_asked: false,
             is_noted: false,
@@ -127,24 +130,36 @@ impl Allowance {
         }
     }
 
+    /// The reservation that there is, and the one that a turn under way asks for: nobody knows which of them the ledger has.
+    fn possible(&self) -> impl Iterator<Item = Reservation> {
+        let asked = self.saved.turn.as_ref().map(|turn| Reservation {
+            transfer: turn.base,
+            amount: turn.sum.saturating_add(turn.floor),
+            since: turn.since,
+            valid_s: turn.terms.valid_s,
+            grace_s: turn.terms.grace_s,
+        });
+        self.saved.reservation.into_iter().chain(asked)
+    }
+
     /// How much more may be accepted now.
     fn room(&self, now: &Now) -> Result<u128, Refusal> {
-        let terms = &self.saved.terms;
-        let reservation = self.saved.reservation.as_ref();
-        let reservation =
-            reservation.filter(|_| !self.saved.is_closing && !self.saved.is_superseded);
-        let reservation = reservation.ok_or(Refusal::NoAllowance)?;
-        let mut limit = reservation.amount;
-        if let Some(turn) = &self.saved.turn {
-            limit = limit.min(turn.sum.saturating_add(turn.floor));
+        let saved = &self.saved;
+        if saved.reservation.is_none() || saved.is_closing || saved.is_superseded {
+            return Err(Refusal::NoAllowance);
         }
-        let mut room = limit.saturating_sub(self.unsettled_sum);
-        if !reservation.is_valid(now) {
-            let until = u64::from(reservation.valid_s) + u64::from(reservation.grace_s) * 3 / 4;
-            if terms.offline_max == 0 || reservation.since.until(now.moment) >= until * NS_PER_S {
+        let limit = self.possible().map(|it| it.amount).min();
+        let mut room = limit.unwrap_or(0).saturating_sub(self.unsettled_sum);
+        if !self.possible().all(|it| it.is_valid(now)) {
+            let is_kept = |it: Reservation| {
+                let until = u64::from(it.valid_s) + u64::from(it.grace_s) * 3 / 4;
+                it.since.until(now.moment) < until * NS_PER_S
+            };
+            let most = saved.terms.offline_max;
+            if most == 0 || !self.possible().all(is_kept) {
                 return Err(Refusal::Lapsed);
             }
-            room = room.min(terms.offline_max.saturating_sub(self.offline));
+            room = room.min(most.saturating_sub(self.offline));
         }
         Ok(room)
     }
@@ -183,17 +198,20 @@ impl Allowance {
         if terms.payment_max.is_some_and(|most| transfer.amount > most) {
             return Some(Refusal::PaymentTooLarge);
         }
-        match self.room(now) {
-            Err(refusal) => return Some(refusal),
-            Ok(room) if transfer.amount > room => return Some(Refusal::Exhausted),
-            Ok(_) => {}
-        }
         let caps = terms.caps.iter().zip(&self.saved.windows);
         let mut over = caps.filter(|(cap, window)| {
             let spent = window.spent(cap, now.unix_ns);
             spent.saturating_add(transfer.amount) > cap.amount
         });
-        over.next().map(|_| Refusal::OverCap)
+        // Before the funds: for want of those a payment goes to the ledger, which knows no caps.
+        if over.next().is_some() {
+            return Some(Refusal::OverCap);
+        }
+        match self.room(now) {
+            Err(refusal) => Some(refusal),
+            Ok(room) if transfer.amount > room => Some(Refusal::Exhausted),
+            Ok(_) => None,
+        }
     }
 
     /// Of several that can pay, the lowest goes first: by priority, then by what lapses first, then by age.
@@ -207,8 +225,7 @@ impl Allowance {
     }
 
     pub(crate) fn accept(&mut self, accepted: Accepted, now: &Now) {
-        let reservation = self.saved.reservation.as_ref();
-        if reservation.is_some_and(|reservation| !reservation.is_valid(now)) {
+        if !self.possible().all(|it| it.is_valid(now)) {
             self.offline += accepted.transfer.amount;
         }
         self.unsettled_sum += accepted.transfer.amount;
@@ -291,7 +308,11 @@ impl Allowance {
             self.saved.demand.was_short(needed, terms);
         }
         let has_reservation = self.saved.reservation.is_some();
-        let count = count(terms.net && has_reservation, self.unsettled.iter());
+        // Each payment that is refused costs a turn. With all others in the next one again, whoever makes many of them could keep every
+        // turn from being applied until the ledger gives back what is reserved.
+        let sound = self.sound.take().filter(|_| has_reservation);
+        let waiting = self.unsettled.iter().take(sound.unwrap_or(usize::MAX));
+        let count = count(terms.net && has_reservation, waiting);
         let settled = self.unsettled.iter().take(count);
         let sum: u128 = settled.map(|accepted| accepted.transfer.amount).sum();
         // Accepted, and too much for one turn: the next reservation must hold it.
@@ -306,7 +327,9 @@ impl Allowance {
             Kind::Renew
         };
         let wanted = match kind {
-            Kind::Late | Kind::Leave | Kind::Close => 0,
+            Kind::Late | Kind::Close => 0,
+            // What was accepted stays covered, whoever has the record.
+            Kind::Leave => rest,
             Kind::Renew if self.saved.is_closing => rest,
             Kind::Renew => self.saved.demand.wanted(terms).max(rest),
         };

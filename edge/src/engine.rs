@@ -304,7 +304,12 @@ impl Engine {
     #[must_use]
     pub fn honours(&self, account: AccountId, ledger: u32, epoch: u64) -> bool {
         let all = self.allowances.of((account.0, ledger));
-        all.is_none_or(|all| all.iter().any(|it| it.saved.epoch == epoch))
+        all.is_none_or(|all| {
+            // One that is being given back pays nothing and leaves its payers to the ledger. Beside an open one it would be a right to that.
+            let is_open = all.iter().any(|it| !it.saved.is_closing);
+            let mut all = all.iter();
+            all.any(|it| it.saved.epoch == epoch && it.saved.is_closing != is_open)
+        })
     }
 
     /// Gives back what is left of the allowances for an account, or of all; `None` when there are none.

@@ -50,14 +50,13 @@ impl Allowance {
                 for version in &mut self.saved.versions[..records.len()] {
                     *version += 1;
                 }
-                self.saved.reservation =
-                    (turn.kind == Kind::Renew && turn.wanted > 0).then_some(Reservation {
-                        transfer: turn.base,
-                        amount: reserved,
-                        since: turn.since,
-                        valid_s: turn.terms.valid_s,
-                        grace_s: turn.terms.grace_s,
-                    });
+                self.saved.reservation = (turn.wanted > 0).then_some(Reservation {
+                    transfer: turn.base,
+                    amount: reserved,
+                    since: turn.since,
+                    valid_s: turn.terms.valid_s,
+                    grace_s: turn.terms.grace_s,
+                });
                 // Unless it was allowed again meanwhile.
                 self.saved.is_closed = turn.kind == Kind::Close && self.saved.is_closing;
                 self.offline = 0;
@@ -109,12 +108,24 @@ impl Allowance {
             .transfers(&self.place(edge, 0), self.unsettled.iter())
             .1;
         if item < behind.len() {
+            let before = behind[..item].iter().flat_map(|it| match it {
+                Behind::Payments(of) => of.as_slice(),
+                Behind::Void | Behind::Reserve => &[],
+            });
+            let mut before: Vec<usize> = before.copied().collect();
+            before.sort_unstable();
+            // One transfer may pay several: up to the first payment that stands behind a later one.
+            let sound = (0_usize..)
+                .zip(before)
+                .take_while(|(place, at)| place == at);
+            let sound = sound.count();
             match behind.swap_remove(item) {
                 // It has lapsed, or somebody gave it back.
                 Behind::Void => self.saved.reservation = None,
                 // The account takes no more, not even what it gets back: what there is is paid, and that is all.
                 Behind::Reserve => self.saved.is_closing = true,
                 Behind::Payments(mut of) => {
+                    self.sound = Some(sound);
                     if is_of_payee(status) {
                         of = self.to_the_same(&of, turn.count);
                     }

@@ -38,7 +38,7 @@ pub(crate) enum Kind {
     Renew,
     /// Without a next reservation.
     Close,
-    /// The same without the record, which somebody else keeps now.
+    /// Without the record, which somebody else keeps now. Only what was accepted stays reserved.
     Leave,
     /// Only payments, each by itself: there is no reservation any more.
     Late,
@@ -302,7 +302,7 @@ impl Turn {
                 behind.push(Behind::Payments(vec![at]));
             }
         }
-        if self.kind == Kind::Renew && self.wanted > 0 {
+        if self.wanted > 0 {
             let mut flags = TransferFlags::PENDING;
             if place.is_limited {
                 flags = flags.with(TransferFlags::BALANCING_DEBIT);

@@ -23,6 +23,10 @@ use crate::failure::{Class, Failure};
 
 /// No longer answer is read, in bytes: 16 MiB.
 const ANSWER_BYTES_MAX: usize = 16 << 20;
+/// What a rail has not taken after this is not sent any more. A connection that is closed, or whose process is gone, would go on sending
+/// for minutes, when its order is long taken for dead and another one was made. Workers allow 5 s for it.
+#[cfg(target_os = "linux")]
+const UNTAKEN_MAX: Duration = Duration::from_secs(4);
 
 /// Where a rail is, who asks, and how long it may take.
 #[derive(Clone, Deserialize)]
@@ -158,6 +162,9 @@ impl Http {
         connector.enforce_http(false);
         connector.set_nodelay(true);
         connector.set_connect_timeout(Some(Duration::from_millis(endpoint.connect_timeout_ms)));
+        // Other systems have no such option.
+        #[cfg(target_os = "linux")]
+        connector.set_tcp_user_timeout(Some(UNTAKEN_MAX));
         let connector = HttpsConnectorBuilder::new()
             .with_native_roots()
             .map_err(|error| EndpointError::Certificates(error.to_string()))?

@@ -8,8 +8,8 @@ use std::time::Duration;
 use farthing_rails::adapter::{Adapter as _, Standing};
 use farthing_rails::calendar::Calendar;
 use farthing_rails::failure::Class;
-use farthing_rails::http::Endpoint;
 use farthing_rails::http::bank::BankConfig;
+use farthing_rails::http::{Endpoint, Http, NoAnswer};
 use farthing_rails::iso20022::adapter::CreditTransferBank;
 use python::MockBank;
 use python::bank::{
@@ -17,7 +17,7 @@ use python::bank::{
 };
 use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 /// Hands requests on to the bank; the answer to the first file is thrown away.
 async fn forgetful(bank: u16) -> String {
@@ -212,6 +212,10 @@ async fn credentials_and_throttling_are_told_apart() {
             "HTTP/1.1 409 Conflict\r\nContent-Length: 0\r\n\r\n",
             Class::UnknownOutcome,
         ),
+        (
+            "HTTP/1.1 409 Conflict\r\nContent-Length: 17\r\n\r\n{\"reason\":\"DU01\"}",
+            Class::UnknownOutcome,
+        ),
     ] {
         let failure = transfers(stubborn(answer).await)
             .send(&order, NOW)
@@ -219,4 +223,27 @@ async fn credentials_and_throttling_are_told_apart() {
             .unwrap_err();
         assert_eq!(failure.class, class, "{answer}");
     }
+}
+
+#[tokio::test]
+async fn what_was_given_up_does_not_arrive_later() {
+    let socket = TcpSocket::new_v4().unwrap();
+    // So little that most of the file waits on our side.
+    socket.set_recv_buffer_size(4_096).unwrap();
+    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let slow = socket.listen(1).unwrap();
+    let impatient = Endpoint {
+        timeout_ms: 200,
+        ..Endpoint::new(format!("http://{}", slow.local_addr().unwrap()))
+    };
+    let file = vec![b'x'; 64 << 10];
+    let http = Http::new(&impatient).unwrap();
+    let sent = http.post("/payments", "text/plain", file.clone()).await;
+    assert!(matches!(sent, Err(NoAnswer::Lost(_))));
+    let (mut late, _) = slow.accept().await.unwrap();
+    tokio::time::sleep(Duration::from_secs(8)).await;
+    let mut arrived = Vec::new();
+    let reading = late.read_to_end(&mut arrived);
+    let _ = tokio::time::timeout(Duration::from_secs(2), reading).await;
+    assert!(arrived.len() < file.len(), "the whole file arrived");
 }

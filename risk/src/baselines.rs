@@ -17,20 +17,21 @@ const TREE_HEIGHT: u32 = 6;
 const TREE_WINDOW: u32 = 8_192;
 
 impl Row for PayerProfile {
-    fn last(&self) -> u64 {
+    fn worth(&self) -> u64 {
         self.last
     }
 }
 
 impl Row for PayeeProfile {
-    fn last(&self) -> u64 {
+    fn worth(&self) -> u64 {
         self.last
     }
 }
 
 impl Row for Prior {
-    fn last(&self) -> u64 {
-        self.last
+    /// Payments, not time: else whoever pays once under each of many codes makes the habits of all others forgotten.
+    fn worth(&self) -> u64 {
+        u64::from(self.count)
     }
 }
 

@@ -9,10 +9,10 @@ use crate::rows::Rows;
 /// Rows that are looked at when one must go.
 const LOOKED_AT: usize = 16;
 
-/// What a table keeps: a row that knows when it was last of use.
+/// What a table keeps.
 pub(crate) trait Row: Copy {
-    /// ns, of the last payment.
-    fn last(&self) -> u64;
+    /// Of those that are looked at, the one that is worth least goes: as a rule the one that was not of use for longest.
+    fn worth(&self) -> u64;
 }
 
 /// At most so many rows. When it is full, a new one takes the place of the one that was not of use for longest among
@@ -125,7 +125,7 @@ impl<R: Row> Table<R> {
         self.hand = (first + LOOKED_AT) % self.rows.len();
         let looked_at = (0..LOOKED_AT).map(|step| (first + step) % self.rows.len());
         looked_at
-            .min_by_key(|slot| self.rows.get(*slot).1.last())
+            .min_by_key(|slot| self.rows.get(*slot).1.worth())
             .unwrap_or(first)
     }
 }

@@ -4,7 +4,9 @@
 mod common;
 
 use farthing_ledger::{AccountId, Transfer, TransferFlags};
-use farthing_risk::{Baselines, Label, Model, PayeeProfile, PayerProfile, Payment, Verdict};
+use farthing_risk::{
+    Baselines, FEATURES, Label, Model, PayeeProfile, PayerProfile, Payment, Verdict,
+};
 
 #[test]
 fn the_largest_amounts_and_times_give_numbers() {
@@ -59,4 +61,27 @@ fn a_pending_transfer_is_one_payment_and_its_end_is_none() {
         transfer.flags = end;
         assert_eq!(Payment::of(&transfer), None);
     }
+}
+
+#[test]
+fn a_payer_with_many_codes_does_not_make_the_habits_of_others_forgotten() {
+    let payment = |payer, amount, segment| Payment {
+        payer: AccountId(payer),
+        payee: AccountId(1_000),
+        amount,
+        timestamp: 1 << 60,
+        segment,
+    };
+    let mut baselines = Baselines::new(10, 10, 0);
+    for _ in 0..200 {
+        baselines.follow(&payment(1, 1_000, 0));
+    }
+    for code in 1..8_000 {
+        baselines.follow(&payment(2, 0, code));
+    }
+    let features = baselines.features(&payment(3, 1_000_000, 0));
+    let at = FEATURES
+        .iter()
+        .position(|it| *it == "amount_segment_distance");
+    assert!(features[at.unwrap()] > 5.0, "{features:?}");
 }

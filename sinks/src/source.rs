@@ -128,6 +128,32 @@ pub(crate) fn from_client(error: farthing_client::Error) -> Error {
         E::Fenced { cursor } => Error::Fenced {
             message: format!("another sink has taken over the name of cursor {cursor}"),
         },
+        // A disk without room, a state that is being made again: it passes, or another node serves.
+        error
+            if error
+                .reason()
+                .is_some_and(farthing_client::Reason::is_retryable) =>
+        {
+            Error::transient(format!("the ledger: {error}"))
+        }
         error => Error::Client(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use farthing_client::{Reason, Refused};
+
+    use super::*;
+
+    #[test]
+    fn what_is_refused_and_passes_is_waited_out() {
+        let refused = |reason| from_client(Refused::new(reason, "no").into());
+        for reason in [Reason::DiskFull, Reason::NodeSuspect, Reason::Starting] {
+            let error = refused(reason);
+            assert!(matches!(error, Error::Transient { .. }), "{error:?}");
+        }
+        let error = refused(Reason::PermissionDenied);
+        assert!(matches!(error, Error::Client(_)), "{error:?}");
     }
 }

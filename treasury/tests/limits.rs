@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use farthing_treasury::operate::{Entry, Held, Journal, Rules, Seen, Standing, decide};
+use farthing_treasury::plan::Way;
 
 const SECOND_NS: u64 = 1_000_000_000;
 const NOW: u64 = 1_772_445_600 * SECOND_NS;
@@ -187,4 +188,41 @@ fn no_money_changes_its_currency_at_old_prices() {
     assert_eq!(held(0), [None]);
     assert_eq!(held(NOW / SECOND_NS), [None]);
     assert_eq!(held(NOW / SECOND_NS - 1), [Some(Held::Prices)]);
+}
+
+#[test]
+fn a_way_that_has_just_failed_gives_way_to_a_dearer_one() {
+    let mut rules = rules("cost_per_day = { EUR = 1000 }\ncool_down_s = 0");
+    let dear = Way {
+        rail: "dear".to_owned(),
+        fee: 9,
+        ..rules.ways[0].clone()
+    };
+    rules.ways.push(dear);
+    let rail = |journal: &Journal| {
+        let seen = [50_000, 0, 1_000].map(|balance| Seen {
+            balance,
+            ..Seen::default()
+        });
+        let decision = decide(&rules, &seen, journal, None, NOW).unwrap();
+        let [proposed] = decision.moves.try_into().unwrap();
+        assert_eq!(proposed.held, None);
+        proposed.what.rail
+    };
+    assert_eq!(rail(&Journal::default()), "books");
+    assert_eq!(rail(&moved(&rules, Standing::Failed, 60)), "dear");
+    assert_eq!(rail(&moved(&rules, Standing::Failed, 3_600)), "books");
+}
+
+#[test]
+fn moves_of_one_look_leave_what_waits_for_its_rail() {
+    let rules = rules("cost_per_day = { EUR = 1000 }");
+    let journal = moved(&rules, Standing::Waiting, 3_600);
+    let seen = [3_400, 0, 0].map(|balance| Seen {
+        balance,
+        ..Seen::default()
+    });
+    let decision = decide(&rules, &seen, &journal, None, NOW).unwrap();
+    let held: Vec<_> = decision.moves.into_iter().map(|it| it.held).collect();
+    assert_eq!(held, [None, Some(Held::Earlier)]);
 }

@@ -2,17 +2,25 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import pathlib
+import pickle
 import socket
+import threading
+import time
+from dataclasses import replace
 from typing import Any, Optional
 
+import grpc
 import pytest
+from google.protobuf import any_pb2
+from google.rpc import error_details_pb2, status_pb2
 
 import farthing
 from farthing import Account, AccountFilter, AccountFlag, Balances, Client, Ledger, Transfer, TransferFilter, TransferFlag
 from farthing import amounts, ids
-from farthing._router import Failure
+from farthing._router import Failure, failure_of
 
 VECTORS = json.loads((pathlib.Path(__file__).resolve().parents[2] / "vectors.json").read_text())
 
@@ -200,3 +208,120 @@ def test_a_leader_that_hangs_is_left(cluster, monkeypatch) -> None:
             client._router._leader = f"127.0.0.1:{silent.getsockname()[1]}"
             [outcome] = client.create_accounts([Account(ledger=1, code=1)])
             assert outcome.is_success
+
+
+def test_a_part_of_a_hold_is_never_posted_in_another_unit(cluster) -> None:
+    with Client(cluster.endpoints(), identity=cluster.identity(), deadline_s=30) as client:
+        client.create_ledgers([Ledger(840, "USD", scale=2)])
+        client.create_accounts([Account(id=1, ledger=840, code=1), Account(id=2, ledger=840, code=1)])
+        both = {"debit_account_id": 1, "credit_account_id": 2, "ledger": 840, "code": 1}
+        hold = Transfer(**both, amount=500_00, flags=frozenset({TransferFlag.PENDING}))
+        assert client.create_transfers([hold])[0].is_success
+        part = Transfer(pending_id=hold.id, amount=3_21, flags=frozenset({TransferFlag.POST_PENDING_TRANSFER}))
+        with pytest.raises(ValueError, match="ledger"):
+            client.create_transfers([part])
+        assert client.create_transfers([replace(part, ledger=840)])[0].is_success
+        assert client.lookup_transfers([part.id])[0].amount == 3_21
+
+
+def test_one_endpoint_is_enough(cluster) -> None:
+    clients = [Client([it], identity=cluster.identity(), deadline_s=30) for it in cluster.endpoints()]
+    for client in clients:
+        client.lookup_ledgers([1])
+    cluster.kill_leader()
+    for client in clients:
+        assert client.create_accounts([Account(ledger=1, code=1)])[0].is_success
+        client.close()
+
+
+@pytest.mark.parametrize(
+    "error",
+    [
+        farthing.UnknownOutcome([1, 2], "lost"),
+        farthing.Refused("INVALID_FIELD", "no", [farthing.FieldViolation("a", "b")]),
+    ],
+)
+def test_errors_travel_between_processes(error: Exception) -> None:
+    again = pickle.loads(pickle.dumps(error))
+    assert (type(again), str(again), vars(again)) == (type(error), str(error), vars(error))
+
+
+def test_a_node_that_is_away_is_looked_for_every_second() -> None:
+    tried = []
+
+    def hang_up(listener: socket.socket) -> None:
+        with contextlib.suppress(OSError):
+            while True:
+                listener.accept()[0].close()
+                tried.append(1)
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=hang_up, args=(listener,), daemon=True).start()
+        with Client([f"127.0.0.1:{listener.getsockname()[1]}"], deadline_s=0.2) as client:
+            until = time.monotonic() + 12
+            while time.monotonic() < until:
+                with pytest.raises(farthing.FarthingError):
+                    client.lookup_ledgers([1])
+    assert len(tried) > 8  # five or six by gRPC's own pauses
+
+
+def test_a_stale_read_needs_no_leader(cluster) -> None:
+    endpoints = cluster.endpoints()
+    with Client(endpoints, identity=cluster.identity(), deadline_s=30) as client:
+        client.create_accounts([Account(id=1, ledger=1, code=1)])
+    cluster.run("verify")  # every node has it
+    for node in ("1", "2"):
+        cluster.run("cluster", "kill", node)
+    with Client(endpoints, identity=cluster.identity(), deadline_s=5) as client:
+        assert client.lookup_accounts([1], stale=True) != [None]
+
+
+def test_a_chain_is_looked_at_within_the_deadline(cluster, monkeypatch) -> None:
+    with Client(cluster.endpoints(), identity=cluster.identity(), deadline_s=20) as client:
+        client.create_accounts([Account(id=1, ledger=1, code=1), Account(id=2, ledger=1, code=1)])
+        once, lost = client._router._once, []
+
+        def lose(address: str, method: str, *rest: Any) -> Any:
+            gone = farthing.NotReachable("lost")
+            if method == "Transfers/LookupTransfers":
+                raise Failure(gone, retryable=True, nothing_happened=True, leaves=False)
+            answer = once(address, method, *rest)
+            if method == "Transfers/CreateTransfers" and not lost:
+                lost.append(method)
+                raise Failure(gone, retryable=True, nothing_happened=False, leaves=False)
+            return answer
+
+        monkeypatch.setattr(client._router, "_once", lose)
+        both = {"debit_account_id": 1, "credit_account_id": 2, "amount": 5, "ledger": 1, "code": 1}
+        chain = [Transfer(**both, flags=frozenset({TransferFlag.LINKED})), Transfer(**both)]
+        begun = time.monotonic()
+        with pytest.raises(farthing.UnknownOutcome):
+            client.create_transfers(chain, deadline_s=2)
+        assert time.monotonic() - begun < 5
+
+
+@pytest.mark.parametrize(
+    "reason, kind, certain",
+    [
+        ("NO_LEADER", farthing.NotReachable, True),
+        ("DEADLINE", farthing.DeadlineExceeded, True),
+        ("TOO_LARGE", farthing.Refused, True),
+        ("OF_A_NEWER_NODE", farthing.Refused, False),
+    ],
+)
+def test_reasons_mean_what_they_do_in_rust(reason: str, kind: type, certain: bool) -> None:
+    info = any_pb2.Any()
+    info.Pack(error_details_pb2.ErrorInfo(reason=reason, domain="farthing"))
+    details = status_pb2.Status(details=[info]).SerializeToString()
+    told = grpc.RpcError()
+    told.trailing_metadata = lambda: [("grpc-status-details-bin", details)]
+    failure = failure_of("a node", told)
+    assert (type(failure.error), failure.nothing_happened) == (kind, certain)
+
+
+def test_a_dead_follower_does_not_cost_the_leader() -> None:
+    with Client(["127.0.0.1:1", "127.0.0.1:2"], deadline_s=0.2) as client:
+        client._router._leader = "127.0.0.1:3"
+        with pytest.raises(farthing.FarthingError):
+            client.lookup_accounts([1], stale=True)
+        assert client._router._leader == "127.0.0.1:3"

@@ -40,6 +40,7 @@ pub(crate) async fn run<L: Load>(router: Arc<Router>, mut calls: Vec<Call<L>>) {
             return apart(router, calls, second).await;
         }
         if failure.is_for_new_work() {
+            router.note_full();
             let (ending, new): (Vec<_>, Vec<_>) =
                 calls.into_iter().partition(|call| L::only_ends(&call.part));
             if !ending.is_empty() && !new.is_empty() {

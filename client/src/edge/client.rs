@@ -1,5 +1,6 @@
 //! Asks an edge.
 
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -22,6 +23,11 @@ use crate::error::Error;
 use crate::transport::failure::Failure;
 use crate::transport::node::connect_lazily;
 
+/// A connection that is refused is refused at once; what takes longer is a machine that does not answer.
+const SLOW: Duration = Duration::from_millis(500);
+/// How long nobody else tries it then: attempts to connect come one after the other, and each takes as long as it may.
+const AWAY: Duration = Duration::from_secs(2);
+
 /// What an edge says about a payment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Decision {
@@ -40,6 +46,8 @@ pub struct EdgeClient {
     pub(super) address: String,
     channel: Channel,
     right: Bytes,
+    /// Until when nobody tries to connect, after the machine did not answer.
+    away: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Client {
@@ -58,6 +66,7 @@ impl Client {
             address,
             channel,
             right: Bytes::new(),
+            away: Arc::default(),
         })
     }
 }
@@ -236,6 +245,25 @@ impl EdgeClient {
         self.once(StatusRequest {}, status).await
     }
 
+    /// Whether the machine did not answer a moment ago. One call at a time looks whether it is back.
+    fn is_away(&self) -> bool {
+        let mut away = self.away();
+        let now = Instant::now();
+        match *away {
+            Some(until) if now < until => true,
+            Some(_) => {
+                *away = Some(now + AWAY);
+                false
+            }
+            None => false,
+        }
+    }
+
+    /// A panic cannot happen while it is held: it only guards plain assignments.
+    fn away(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.away.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     async fn once<M: Clone, R, F>(
         &self,
         message: M,
@@ -256,6 +284,11 @@ impl EdgeClient {
     where
         F: Future<Output = Result<Response<R>, Status>>,
     {
+        if self.is_away() {
+            return Err(Failure::NotSent {
+                message: format!("{}: it did not answer a moment ago", self.address),
+            });
+        }
         let deadline = self.client.ends_at();
         let mut backoff = self.client.backoff();
         // Once an answer was lost, being told that nobody is there does not say that nothing was done.
@@ -266,11 +299,20 @@ impl EdgeClient {
             let mut request = Request::new(message.clone());
             let left = deadline.saturating_duration_since(Instant::now());
             request.set_timeout(left.max(Duration::from_millis(1)));
+            let began = Instant::now();
             let failure = match timeout_at(deadline, call(calls, request)).await {
-                Ok(Ok(response)) => return Ok(response.into_inner()),
-                Ok(Err(status)) if is_unsent(&status) => Failure::NotSent {
-                    message: format!("{}: {}", self.address, status.message()),
-                },
+                Ok(Ok(response)) => {
+                    *self.away() = None;
+                    return Ok(response.into_inner());
+                }
+                Ok(Err(status)) if is_unsent(&status) => {
+                    if began.elapsed() > SLOW {
+                        *self.away() = Some(Instant::now() + AWAY);
+                    }
+                    Failure::NotSent {
+                        message: format!("{}: {}", self.address, status.message()),
+                    }
+                }
                 Ok(Err(status)) => Failure::from_status(&self.address, &status),
                 Err(_) => Failure::Lost {
                     address: self.address.clone(),
@@ -296,14 +338,13 @@ impl EdgeClient {
 fn is_unsent(status: &Status) -> bool {
     let mut cause = std::error::Error::source(status);
     while let Some(error) = cause {
-        if let Some(error) = error.downcast_ref::<std::io::Error>() {
-            return matches!(
-                error.kind(),
-                std::io::ErrorKind::ConnectionRefused
-                    | std::io::ErrorKind::HostUnreachable
-                    | std::io::ErrorKind::NetworkUnreachable
-                    | std::io::ErrorKind::PermissionDenied
-            );
+        // With TLS the time for connecting ends outside of the connector. A connection that was there fails by the system's word.
+        let is_late = error
+            .downcast_ref::<std::io::Error>()
+            .and_then(std::io::Error::get_ref)
+            .is_some_and(|inner| inner.is::<tokio::time::error::Elapsed>());
+        if is_late || error.is::<tonic::ConnectError>() {
+            return true;
         }
         cause = error.source();
     }

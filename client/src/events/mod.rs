@@ -39,6 +39,7 @@ use std::time::Duration;
 
 use farthing_ledger::AccountId;
 use farthing_proto::convert::id::format_id;
+use farthing_proto::error::Reason;
 use farthing_proto::v1;
 
 pub(crate) use self::consumer::PASSED_MAX;
@@ -135,14 +136,18 @@ impl Client {
     /// # Errors
     /// [`Error::NotReachable`] when no node says it within the deadline.
     pub async fn newest_sequence(&self) -> Result<u64, Error> {
+        let signed = self.checkpoint().await?.size()?;
         let options = EventsOptions {
             // An event that exists is answered at once.
-            from: self.checkpoint().await?.size()?.max(1),
+            from: signed.max(1),
             patience: Some(self.deadline()),
             ..EventsOptions::default()
         };
         let mut feed = Feed::new(self.clone(), options, true);
-        feed.next(|_, reply| Ok(reply.newest_sequence)).await?;
-        Ok(feed.newest())
+        match feed.next(|_, reply| Ok(reply.newest_sequence)).await {
+            // Who may follow only a part is told what was signed last.
+            Err(error) if error.reason() == Some(Reason::PermissionDenied) => Ok(signed),
+            heard => heard.map(|_| feed.newest()),
+        }
     }
 }

@@ -20,6 +20,8 @@ use crate::config::{Builder, ENDPOINTS_MAX, address};
 
 /// How long a node may take to say what it is.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
+/// For how long a disk counts as full after a node has said so.
+const FULL_FOR: Duration = Duration::from_secs(10);
 /// How long the others may take to contradict a node that says it leads.
 const CONTRADICTION_TIMEOUT: Duration = Duration::from_millis(50);
 
@@ -96,6 +98,8 @@ pub(crate) struct Router {
     known: Mutex<Known>,
     /// One search at a time; the others wait for its result.
     search: tokio::sync::Mutex<()>,
+    /// When new work was last refused for want of room on a disk.
+    full_at: Mutex<Option<Instant>>,
 }
 
 #[derive(Default)]
@@ -123,8 +127,24 @@ impl Router {
                 ..Known::default()
             }),
             search: tokio::sync::Mutex::new(()),
+            full_at: Mutex::new(None),
             config,
         }
+    }
+
+    /// A disk has no room for new work.
+    pub(crate) fn note_full(&self) {
+        *self.full_at() = Some(Instant::now());
+    }
+
+    /// Whether new work was refused for want of room a short while ago. What ends pending transfers is carried out then, and must not
+    /// wait behind what is refused.
+    pub(crate) fn is_full(&self) -> bool {
+        self.full_at().is_some_and(|at| at.elapsed() < FULL_FOR)
+    }
+
+    fn full_at(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.full_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The connected leader.

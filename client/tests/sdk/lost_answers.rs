@@ -6,10 +6,10 @@ use std::time::Duration;
 use farthing_client::*;
 use farthing_proto::error::Refused;
 
-use crate::common::Fault;
 use crate::common::bank::{
-    BOB, LINKED, PLAIN, account, assert_unknown, bank, pay, record, transfer,
+    ALICE, BOB, LINKED, PLAIN, account, assert_unknown, bank, pay, record, transfer,
 };
+use crate::common::{Fault, at_once};
 
 #[tokio::test]
 async fn a_lost_answer_is_a_success_once_the_retry_finds_its_own_doing() {
@@ -198,4 +198,34 @@ async fn what_an_edge_may_have_accepted_is_not_called_refused() {
     // Of another payment the edge knows nothing, so the ledger's word counts.
     let other = edge.pay(&pay()).await.unwrap();
     assert!(matches!(other, edge::Paid::ByTheLedger(it) if !it.is_success_or_exists()));
+}
+
+/// A machine that is switched off refuses no connection: it says nothing.
+#[tokio::test]
+async fn what_an_edge_on_a_dark_machine_cannot_pay_the_ledger_pays() {
+    let (_cluster, client) = bank(1).await;
+    // Nobody accepts, and the queue is full.
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let dark = socket.listen(1).unwrap();
+    let address = dark.local_addr().unwrap();
+    let mut held = Vec::new();
+    let connect = || {
+        let connecting = tokio::net::TcpStream::connect(address);
+        tokio::time::timeout(Duration::from_millis(200), connecting)
+    };
+    while let Ok(stream) = connect().await {
+        held.push(stream.unwrap());
+    }
+    let edge = client.edge(address.to_string()).unwrap();
+    let pay = || {
+        let payment = client.transfer().debit(ALICE).credit(BOB);
+        let (edge, payment) = (edge.clone(), payment.amount(1_u128).ledger(1).code(1));
+        async move { edge.pay(&payment).await }
+    };
+    let first = pay().await.unwrap();
+    assert!(matches!(first, edge::Paid::ByTheLedger(it) if it.is_success()));
+    for paid in at_once((0..30).map(|_| pay())).await {
+        assert!(matches!(paid.unwrap(), edge::Paid::ByTheLedger(it) if it.is_success()));
+    }
 }

@@ -251,6 +251,21 @@ impl Certificates {
         Ok(count)
     }
 
+    /// Revokes those of a node that is no member any more: whoever has a copy of its key must not come back as one. Whether it ever had
+    /// any; half added and never started, or with authorities of your own, it has none here.
+    ///
+    /// # Errors
+    /// [`Code::Io`].
+    pub fn revoke_node(&self, id: u64) -> Result<bool, Failure> {
+        if !self.exist() {
+            return Ok(false);
+        }
+        match self.revoke(&Principal::Node(id)) {
+            Err(failure) if failure.code == Code::NotFound => Ok(false),
+            revoked => revoked.map(|_| true),
+        }
+    }
+
     /// Everything that was issued and still matters.
     ///
     /// # Errors

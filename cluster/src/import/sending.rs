@@ -49,6 +49,8 @@ struct Answered {
     batch: Batch,
     outcomes: Vec<Outcome<CreateTransferStatus>>,
     latency: Duration,
+    /// It was sent more than once, so that an answer may have been lost.
+    again: bool,
 }
 
 impl Sending<'_> {
@@ -105,9 +107,11 @@ impl Sending<'_> {
             batch,
             outcomes,
             latency,
+            again,
         } = answered;
-        self.tally
-            .batch(&batch.lines, &outcomes, self.begun_at, latency);
+        // What exists at the first attempt stands in the file twice, or was there before.
+        let begun_at = if again { self.begun_at } else { u64::MAX };
+        self.tally.batch(&batch.lines, &outcomes, begun_at, latency);
         self.answered_to = (batch.rows_after, batch.fingerprint_after);
         self.display
             .show(self.tally.answered(), self.position.permille());
@@ -183,9 +187,13 @@ async fn send(
     batch: Batch,
 ) -> Result<Answered, Failure> {
     let begun = Instant::now();
+    let mut again = false;
     let outcomes = patiently(
         patience,
-        |error| speaker.say(&format!("import: waiting, {error}")),
+        |error| {
+            again = true;
+            speaker.say(&format!("import: waiting, {error}"));
+        },
         || client.create_transfers(batch.transfers.clone()),
     )
     .await?;
@@ -193,6 +201,7 @@ async fn send(
         batch,
         outcomes,
         latency: begun.elapsed(),
+        again,
     })
 }
 

@@ -88,13 +88,16 @@ pub async fn remove(
 ) -> Result<Actions, Failure> {
     let _lock = layout.lock()?;
     let known = newest(client).await?;
-    if !known.members.iter().any(|member| member.id == id) {
+    let is_member = known.members.iter().any(|member| member.id == id);
+    if is_member {
+        change(client, &[], &[id], wait).await?;
+    }
+    let mut actions = Actions::default();
+    // Once it is no member, an earlier run has come so far: what is left are its certificates.
+    if !forget(layout, id, &mut actions)? && !is_member {
         let what = format!("node {id} is no member of this cluster");
         return Err(Failure::new(Code::NotFound, what));
     }
-    change(client, &[], &[id], wait).await?;
-    let mut actions = Actions::default();
-    forget(layout, id, &mut actions)?;
     Ok(actions)
 }
 
@@ -131,18 +134,14 @@ fn prepare(layout: &Layout, id: u64, cluster_id: &str, at: &At) -> Result<(), Fa
     Ok(())
 }
 
-/// Whoever has a copy of its key must not come back as a member.
-fn forget(layout: &Layout, id: u64, actions: &mut Actions) -> Result<(), Failure> {
+/// Revokes the certificates of a node that is no member any more. Whether it had any.
+fn forget(layout: &Layout, id: u64, actions: &mut Actions) -> Result<bool, Failure> {
     actions.add(id, "removed from the members");
-    let certificates = layout.certificates();
-    if certificates.exist() {
-        match certificates.revoke(&Principal::Node(id)) {
-            Err(failure) if failure.code == Code::NotFound => {}
-            revoked => drop(revoked?),
-        }
+    let revoked = layout.certificates().revoke_node(id)?;
+    if revoked {
         output::tell(format!(
             "stop node {id}, and give the other nodes the new revoked.pem"
         ));
     }
-    Ok(())
+    Ok(revoked)
 }

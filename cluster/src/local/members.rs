@@ -7,7 +7,6 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 use farthing_client::{Client, Error, Member, MemberRole, Reason, StatusReply};
-use farthing_tls::Principal;
 use tokio::time::sleep;
 
 use super::actions::Actions;
@@ -319,15 +318,8 @@ async fn forget(
     actions.nodes.extend(stopped.nodes);
     let insecure = description.insecure;
     let (cluster_id, nodes) = (description.cluster_id, description.nodes);
-    if !insecure {
-        // Whoever has a copy of its key must not come back as a member.
-        for id in ids {
-            match layout.certificates().revoke(&Principal::Node(*id)) {
-                // Half added and never started, it has none.
-                Err(failure) if failure.code == Code::NotFound => {}
-                revoked => drop(revoked?),
-            }
-        }
+    for id in ids {
+        layout.certificates().revoke_node(*id)?;
     }
     let kept = nodes
         .into_iter()

@@ -38,6 +38,10 @@ pub async fn upgrade(layout: &Layout, options: &UpOptions) -> Result<Actions, Fa
     }
     let mut ids: Vec<u64> = description.nodes.iter().map(|node| node.id).collect();
     ids.sort_by_key(|id| (health.leader == Some(*id), *id));
+    // Who has just come back knows the leader long before it has what it lacks: until then the others are all needed.
+    for id in &ids {
+        catch_up(layout, &description, &asker, *id, options.wait).await?;
+    }
     let mut actions = Actions::default();
     for id in ids {
         output::tell(format!(
@@ -76,12 +80,14 @@ async fn catch_up(
     let goal = committed(&asker.local(layout, description).await);
     loop {
         let health = asker.local(layout, description).await;
-        let applied = health.node(id).map_or(0, |node| node.applied_index);
-        if applied >= goal {
+        let node = health.node(id).filter(|node| node.reachable);
+        let applied = node.map_or(0, |node| node.applied_index);
+        // One that has lost a part of its log does not vote before that is refilled, whatever it has applied.
+        if applied >= goal && node.is_some_and(|node| node.suspect.is_empty()) {
             return Ok(());
         }
         if begun.elapsed() >= wait {
-            let what = format!("node {id} is back and behind: it has applied {applied} of {goal}");
+            let what = format!("node {id} has not caught up: it has applied {applied} of {goal}");
             return Err(Failure::new(Code::NotReachable, what).advise(
                 "wait until `farthing cluster status` shows it level, then run this again",
             ));

@@ -94,6 +94,10 @@ pub(super) fn of(
     let (span, source) = match (from, to, told) {
         (None, None, None) => return Err(unknown(statement)),
         (None, None, Some(told)) => told,
+        // An end that nobody said is that of the entries, and a file that was cut agrees with it.
+        (_, _, Some((span, PeriodSource::Entries))) if from.is_none() || to.is_none() => {
+            (span, PeriodSource::Entries)
+        }
         // Where nothing else is known the other end is open.
         (_, _, told) => (
             told.map_or(Span::UNKNOWN, |(span, _)| span),
@@ -174,7 +178,7 @@ mod tests {
         let statement = statement("1,1.00,,2026-01-31,\n");
         let found = of(&statement, Some(7), None).unwrap();
         assert_eq!((found.from, found.to), (7, (DAY + 1) * DAY_NS - 1));
-        assert_eq!(found.source, PeriodSource::Flags);
+        assert_eq!(found.source, PeriodSource::Entries);
         let failure = of(&statement, Some((DAY + 1) * DAY_NS), None).unwrap_err();
         assert_eq!(failure.code, Code::Usage);
         // To the end of time, and no farther.

@@ -9,7 +9,7 @@ use farthing_rails::order::{Currency, Party};
 use farthing_rails::workflow::books::rail_account;
 use farthing_rails::workflow::{Clock, Desk, DeskError, Payment, Phase};
 use farthing_treasury::fx::{Leg, position_account, transfers};
-use farthing_treasury::operate::{Holds, Mover, MoverError, PoolRule, Standing};
+use farthing_treasury::operate::{Holds, Mover, MoverError, PoolRule, Rules, Standing};
 use farthing_treasury::plan::Move;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -115,19 +115,23 @@ impl LedgerMover {
         Ok(())
     }
 
-    async fn outside(
+    /// The payment that carries a move over a rail, or why there can be none.
+    async fn payment(
         &self,
-        id: u128,
-        what: &Move,
+        rail: &str,
+        amount: u64,
         from: &PoolRule,
         to: &PoolRule,
-    ) -> Result<(), MoverError> {
+    ) -> Result<Payment, MoverError> {
         let (source, ledger) = self.place(from).await?;
-        let (target, _) = self.place(to).await?;
-        if source != rail_account(&what.rail, ledger) {
+        let (target, other) = self.place(to).await?;
+        if ledger != other {
+            return Err("a rail pays within one ledger".into());
+        }
+        if source != rail_account(rail, ledger) {
             return Err(format!(
-                "the rail {} pays out of its own account only, and {} is another",
-                what.rail, from.id
+                "the rail {rail} pays out of its own account only, and {} is another",
+                from.id
             )
             .into());
         }
@@ -157,7 +161,7 @@ impl LedgerMover {
             ledger,
             code: self.code,
             currency,
-            amount: what.amount,
+            amount,
             debtor: Party {
                 name: outside.name.clone(),
                 account: from
@@ -175,11 +179,38 @@ impl LedgerMover {
                 .chars()
                 .take(140)
                 .collect(),
-            deadline_s: DEADLINE_S,
-            rail: Some(what.rail.clone()),
+            deadline_s: deadline_s(to),
+            rail: Some(rail.to_owned()),
         };
+        payment.check()?;
+        Ok(payment)
+    }
+
+    async fn outside(
+        &self,
+        id: u128,
+        what: &Move,
+        from: &PoolRule,
+        to: &PoolRule,
+    ) -> Result<(), MoverError> {
+        let payment = self.payment(&what.rail, what.amount, from, to).await?;
         // The record says when it was first started: told again it is the same payment.
         self.desk.start(id, &payment, self.clock.now()).await?;
+        Ok(())
+    }
+
+    /// Whether the ways of these rules can be taken, which the treasury itself cannot tell.
+    ///
+    /// # Errors
+    /// Names the first that cannot.
+    pub async fn check(&self, rules: &Rules) -> Result<(), MoverError> {
+        let pool = |name: &str| rules.pools.iter().find(|pool| pool.id == name);
+        for way in rules.ways.iter().filter(|way| way.rail != BOOKS) {
+            if let (Some(from), Some(to)) = (pool(&way.from), pool(&way.to)) {
+                let found = self.payment(&way.rail, 1, from, to).await;
+                found.map_err(|error| format!("ways.{}.{}: {error}", way.from, way.to))?;
+            }
+        }
         Ok(())
     }
 
@@ -218,6 +249,13 @@ impl LedgerMover {
     }
 }
 
+/// For how long a move outside is tried: money that comes after it is needed is no help, and another way may be.
+fn deadline_s(to: &PoolRule) -> u32 {
+    let needed = to.needed_within_s;
+    let needed = needed.map(|it| u32::try_from(it).unwrap_or(DEADLINE_S));
+    needed.unwrap_or(DEADLINE_S).clamp(60, DEADLINE_S)
+}
+
 /// Debit and credit of what leaves a pool's account for another: what we have somewhere grows by debits, what somebody has with us by
 /// credits.
 fn leaves(pool: &PoolRule, account: AccountId, other: AccountId) -> (AccountId, AccountId) {
@@ -254,13 +292,42 @@ impl Mover for LedgerMover {
             };
             Ok(Some(match found.workflow.phase {
                 Phase::Paid { .. } => Standing::Done,
-                Phase::Failed { .. } | Phase::Cancelled { .. } => Standing::Failed,
+                Phase::Failed { seen, .. } => {
+                    // The treasury decides anew: nobody has to look at this one, and who tried it again would move the money twice.
+                    if !seen {
+                        self.desk.dismiss(id).await?;
+                    }
+                    Standing::Failed
+                }
+                Phase::Cancelled { .. } => Standing::Failed,
                 Phase::Returned { .. } => Standing::Returned,
                 Phase::Divided { parts } => return self.of_parts(&parts).await,
                 Phase::Sent(_) => Standing::Moving,
                 // A rail's money is kept only while it has an order: until then the pool that pays seems to have it still.
                 Phase::Ready { .. } | Phase::Review => Standing::Waiting,
             }))
+        }
+        .boxed()
+    }
+
+    fn cost(&self, id: u128) -> BoxFuture<'_, Result<Option<u64>, MoverError>> {
+        async move {
+            let (mut ids, mut cost) = (vec![id], None);
+            while let Some(id) = ids.pop() {
+                match self.desk.show(id).await {
+                    Ok(found) => match found.workflow.phase {
+                        Phase::Paid { attempt, .. } => {
+                            cost = Some(cost.unwrap_or(0_u64).saturating_add(attempt.fee));
+                        }
+                        Phase::Divided { parts } => ids.extend(parts),
+                        _ => {}
+                    },
+                    // It never left the ledger.
+                    Err(DeskError::NotFound) => return Ok(None),
+                    Err(error) => return Err(error.into()),
+                }
+            }
+            Ok(cost)
         }
         .boxed()
     }

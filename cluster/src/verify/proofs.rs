@@ -1,5 +1,6 @@
 //! Checks exported histories and proofs, by keys that are given or that the cluster's log has.
 
+use std::collections::BTreeSet;
 use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
 
@@ -60,10 +61,18 @@ impl Report for ProofsReport {
 /// # Errors
 /// When no node answers, or the log has no keys.
 pub async fn keys_in_the_log(client: &Client) -> Result<Vec<Verifier>, Failure> {
-    let keys: Vec<RecordKey> = members(client)
-        .await?
-        .iter()
-        .filter_map(|member| RecordKey::new(KEY_NAMESPACE, key_record(member.id).as_bytes()))
+    // Also of nodes that are gone: what they signed stays signed. Without this record none was ever replaced.
+    let last: Vec<RecordKey> = RecordKey::new(2, b"node-id-last").into_iter().collect();
+    let last = client.lookup_records(&last).await.map_err(failure)?;
+    let last = last.into_iter().flatten().next();
+    let last = last.and_then(|record| <[u8; 8]>::try_from(&record.value[..]).ok());
+    let last = last.map_or(0, u64::from_le_bytes);
+    // One lookup takes 8,189 keys.
+    let mut ids: BTreeSet<u64> = (1..=last).rev().take(4_096).collect();
+    ids.extend(members(client).await?.iter().map(|member| member.id));
+    let keys: Vec<RecordKey> = ids
+        .into_iter()
+        .filter_map(|id| RecordKey::new(KEY_NAMESPACE, key_record(id).as_bytes()))
         .collect();
     let found = client.lookup_records(&keys).await.map_err(failure)?;
     let records = found.iter().flatten();

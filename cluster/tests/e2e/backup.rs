@@ -205,12 +205,18 @@ fn a_restored_cluster_of_three_goes_on_and_damage_is_found() {
     let pruned = cluster.json(["backup", "prune", named, "--keep", "1"]);
     assert!(pruned["bases"].as_u64() <= Some(1), "{pruned:#}");
     cluster.ok(["backup", "verify", named]);
-    let files = place.join("files");
-    let source = std::fs::read_dir(&files).unwrap().next().unwrap().unwrap();
-    let sorted = std::fs::read_dir(source.path()).unwrap();
-    let mut sorted = sorted.map(|file| file.unwrap().path());
-    let damaged = sorted.find(|path| path.extension().is_some_and(|it| it == "sst"));
-    let damaged = damaged.unwrap();
+    let bases = std::fs::read_dir(place.join("bases")).unwrap();
+    let kept = bases.map(|base| base.unwrap().path()).next().unwrap();
+    let kept: Value = serde_json::from_slice(&std::fs::read(kept).unwrap()).unwrap();
+    let mut files = kept["files"].as_array().unwrap().iter();
+    let file = files.find(|file| file["name"].as_str().unwrap().ends_with(".sst"));
+    let file = file.unwrap();
+    let damaged = place.join("files").join(format!(
+        "{}/{:08x}-{}",
+        kept["source"].as_str().unwrap(),
+        file["crc32c"].as_u64().unwrap(),
+        file["name"].as_str().unwrap()
+    ));
     let mut bytes = std::fs::read(&damaged).unwrap();
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;

@@ -8,6 +8,7 @@ use farthing_client::{Account, AccountId, Client, Transfer, TransferId};
 use farthing_cluster::connect::Way;
 use tokio::runtime::Runtime;
 
+use super::edge::process::{Edge, prepared};
 use super::support::{Cluster, one_at_a_time, succeeded};
 
 const LEDGER: u32 = 9;
@@ -173,4 +174,24 @@ fn a_cluster_without_certificates_is_made_aloud() {
     succeeded(run(&["cluster", "kill", "all"]));
     succeeded(listed);
     assert!(!dir.path().join("certs").exists());
+}
+
+/// An edge looks at its folder as a node does.
+#[test]
+fn whoever_is_revoked_is_out_at_edges_too() {
+    let (cluster, runtime) = prepared("berlin");
+    let edge = Edge::start(&cluster, "127.0.0.1:0");
+    let way = as_client(&cluster, "stranger");
+    let paying = runtime.block_on(async {
+        let client = way.client().connect().await.unwrap();
+        let client = client.with_deadline(Duration::from_secs(1));
+        client.edge(&edge.address).unwrap()
+    });
+    runtime.block_on(paying.status()).unwrap();
+    cluster.ok(["cert", "revoke", "client/stranger"]);
+    let begun = Instant::now();
+    while runtime.block_on(paying.status()).is_ok() {
+        assert!(begun.elapsed() < Duration::from_secs(5), "it is served");
+        std::thread::sleep(Duration::from_millis(100));
+    }
 }

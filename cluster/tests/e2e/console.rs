@@ -3,6 +3,9 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::process::{Child, Stdio};
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
 
 use super::support::Cluster;
 
@@ -108,4 +111,34 @@ fn the_console_shows_what_there_is_to_whoever_has_its_key() {
     assert!(found.contains("location: /transfers/00000000"), "{found}");
     let missing = ask(&console.address, "/accounts/9", &console.cookie);
     assert!(missing.starts_with("HTTP/1.1 404"), "{missing}");
+}
+
+#[test]
+fn what_was_counted_stays_while_no_node_answers() {
+    let cluster = Cluster::start();
+    cluster.open_ledger("840", "USD");
+    cluster.ok([
+        "account", "create", "--id", "1", "--ledger", "840", "--code", "10",
+    ]);
+    let console = Console::open(&cluster);
+    let wait_for = |wanted: fn(&Value) -> bool| {
+        let begun = Instant::now();
+        loop {
+            let answer = console.page("/history");
+            let (_, looks) = answer.split_once("\r\n\r\n").unwrap();
+            let looks: Vec<Value> = serde_json::from_str(looks).unwrap();
+            if let Some(look) = looks.last().filter(|look| wanted(look)) {
+                return look.clone();
+            }
+            assert!(begun.elapsed() < Duration::from_secs(30), "{looks:?}");
+            std::thread::sleep(Duration::from_millis(100));
+        }
+    };
+    wait_for(|look| look["accounts"] == 1);
+    cluster.ok(["cluster", "kill", "all"]);
+    let silent = wait_for(|look| {
+        let mut nodes = look["nodes"].as_array().unwrap().iter();
+        nodes.all(|node| node["role"] == "no answer")
+    });
+    assert_eq!(silent["accounts"], 1);
 }

@@ -1,5 +1,6 @@
 //! Members that come and go while payments are being imported.
 
+use std::fs;
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -212,8 +213,20 @@ fn a_node_on_another_machine_takes_the_place_of_one() {
     let mut node = Started(node.stderr(Stdio::null()).spawn().unwrap());
     let said = succeeded(replacing.wait_with_output().unwrap());
     assert!(said.contains("votes") && said.contains("removed"), "{said}");
-    let arguments = ["--endpoints", &endpoints, "cluster", "remove", "4"];
-    let said = succeeded(cluster.command_of(&arguments).output().unwrap());
+    let issued = cluster.path().join("cluster/certs/issued.toml");
+    let before = fs::read(&issued).unwrap();
+    let remove = |id: &str| {
+        let arguments = ["--endpoints", &endpoints, "cluster", "remove", id];
+        cluster.command_of(&arguments).output().unwrap()
+    };
+    let said = succeeded(remove("4"));
     assert!(said.contains("removed"), "{said}");
     assert!(node.0.try_wait().unwrap().is_none());
+    // Interrupted right after the vote, the command is run again and ends the rest: nobody comes back with the node's key.
+    let after = fs::read(&issued).unwrap();
+    assert_ne!(before, after);
+    fs::write(&issued, before).unwrap();
+    succeeded(remove("4"));
+    assert_eq!(fs::read(&issued).unwrap(), after);
+    assert!(!remove("17").status.success());
 }

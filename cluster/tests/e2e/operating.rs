@@ -137,6 +137,15 @@ fn another_file_needs_a_namespace_of_its_own() {
     assert!(advice.contains("--namespace"), "{advice}");
     let report = cluster.json(["import", "--namespace", "other", &other]);
     assert_eq!(report["created"], 1);
+    // Two exports that overlap, one behind the other.
+    let text = std::fs::read_to_string(&other).unwrap();
+    let row = text.lines().last().unwrap();
+    std::fs::write(&other, format!("{text}{row}\n")).unwrap();
+    let report = cluster.json(["import", "--namespace", "twice", &other]);
+    assert_eq!(
+        (&report["created"], &report["existed"]),
+        (&1.into(), &1.into())
+    );
 }
 
 #[test]

@@ -87,6 +87,7 @@ fn a_client_may_do_what_its_roles_say_and_nothing_else() {
             ..EventsOptions::default()
         };
         assert!(!refused(shop.events(own(false)).next_event().await));
+        assert!(!refused(shop.newest_sequence().await), "how far it is");
         let balances = refused(shop.events(own(true)).next_event().await);
         assert!(balances, "those of whom it pays");
         assert!(refused(shop.packed_events(own(false)).next().await));
@@ -170,19 +171,23 @@ fn a_client_may_do_what_its_roles_say_and_nothing_else() {
     let told = cluster.ok(["audit", "--refused", "--who", "client/shop"]);
     assert!(!told.contains("allowed") && told.contains("it needs `operate`"));
     // Nobody but a node writes there, whatever rights it has.
-    let forged = RecordItem {
+    let forged = |namespace| RecordItem {
         operation_id: 2,
         expected_version: 0,
-        namespace: farthing_client::audit::NAMESPACE,
+        namespace,
         flags: Default::default(),
         reserved: 0,
         key: b"node/9",
         value: b"{}",
     };
-    assert!(runtime.block_on(async {
+    runtime.block_on(async {
         let admin = cluster.way().client().connect().await.unwrap();
-        refused(admin.write_records(&[forged]).await)
-    }));
+        // The last node id, the nodes' keys, what they decided.
+        for namespace in [2, 3, farthing_client::audit::NAMESPACE] {
+            let found = admin.write_records(&[forged(namespace)]).await;
+            assert!(refused(found), "{namespace}");
+        }
+    });
     let shown = cluster.ok(["role", "show", "shop", "client/shop"]);
     assert!(
         shown.contains("amount-max=100") && shown.contains("no role"),

@@ -8,7 +8,7 @@ use farthing_client::format_id;
 use farthing_rails::registry::Registry;
 use farthing_rails::route::{self, Router};
 use farthing_rails::workflow::books::rail_account;
-use farthing_rails::workflow::{Config, Desk, Routed, Worker, Worth};
+use farthing_rails::workflow::{Clock, Config, Desk, Phase, Routed, Worker, Worth};
 
 use crate::support::Cluster;
 use crate::treasury::{fund, prepare};
@@ -52,13 +52,55 @@ fn a_surplus_that_waits_for_its_rail_is_moved_once_also_when_it_is_divided() {
     let registry = Registry::load(rails).unwrap();
     let router = Router::new(&registry, route::Config::default(), 1).unwrap();
     let chooser = Arc::new(Routed::new(registry, router, Worth::default()));
-    let worker = Worker::new(&client, Config::new(BTreeMap::new(), chooser));
+    let worker = Worker::new(
+        &client,
+        Config::new(BTreeMap::new(), Arc::clone(&chooser) as _),
+    );
     runtime
         .block_on(async { worker.run(tokio::time::sleep(Duration::from_secs(3))).await })
         .unwrap();
     cluster.json(["treasury", "run", "--once"]);
     let open = runtime.block_on(Desk::new(&client).list(10)).unwrap();
     assert_eq!(open.len(), 2, "{open:?}");
+
+    // Its deadline passes, and the treasury decides anew.
+    let later = Clock::of_cluster().now() + 25 * 3_600_000_000_000;
+    let config = Config {
+        clock: Arc::new(Clock::of_another_day(later, 1)),
+        ..Config::new(BTreeMap::new(), chooser)
+    };
+    let worker = Worker::new(&client, config);
+    runtime
+        .block_on(async { worker.run(tokio::time::sleep(Duration::from_secs(3))).await })
+        .unwrap();
+    cluster.json(["treasury", "run", "--once"]);
+    let open = runtime.block_on(Desk::new(&client).list(10)).unwrap();
+    let is_failed = |phase: &Phase| matches!(phase, Phase::Failed { .. });
+    assert!(
+        !open.iter().any(|it| is_failed(&it.workflow.phase)),
+        "{open:?}"
+    );
+}
+
+#[test]
+fn a_way_that_no_rail_can_take_is_refused_with_the_rules() {
+    let cluster = Cluster::start();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(async {
+        prepare(&cluster.way().client().connect().await.unwrap()).await;
+    });
+    let pool = |id: &str, account| {
+        format!(
+            "[[pools]]\nid = \"{id}\"\naccount = \"{}\"\ncurrency = \"EUR\"\nlowest = 0\ntarget = 1\nhighest = 2\n",
+            format_id(account)
+        )
+    };
+    let way = "[[ways]]\nfrom = \"bank\"\nto = \"shop\"\nrail = \"sweep\"\nmost = 9\n";
+    let file = cluster.path().join("treasury.toml");
+    std::fs::write(&file, pool("bank", 101) + &pool("shop", 102) + way).unwrap();
+    let refused = cluster.run(["treasury", "rules", file.to_str().unwrap()]);
+    let said = String::from_utf8_lossy(&refused.stderr);
+    assert!(said.contains("out of its own account only"), "{said}");
 }
 
 #[test]

@@ -1,12 +1,18 @@
 //! The treasury against real nodes: it fills a pool that is empty, keeps to its limits, and settles payments that wait for each other.
 
+use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::time::Duration;
 
 use farthing_client::{
     Account, AccountFlags, AccountId, Client, Ledger, Transfer, TransferId, format_id, ids,
 };
 use farthing_treasury::gridlock::Order;
+use farthing_treasury::operate::{Mover, MoverError, PoolRule, Rules, Standing, Treasurer};
+use farthing_treasury::plan::Move;
 use farthing_treasury::queue::{Queue, Queued};
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
 
 use crate::support::Cluster;
 
@@ -261,4 +267,105 @@ fn payments_that_wait_for_each_other_are_settled_together() {
         }
     });
     cluster.ok(["verify"]);
+}
+
+/// Moves at once; during the first move somebody stops the treasury.
+struct Struck {
+    treasurer: Treasurer,
+    known: Mutex<BTreeMap<u128, Standing>>,
+}
+
+impl Mover for Struck {
+    fn begin<'a>(
+        &'a self,
+        id: u128,
+        _: &'a Move,
+        _: &'a PoolRule,
+        _: &'a PoolRule,
+    ) -> BoxFuture<'a, Result<(), MoverError>> {
+        async move {
+            self.known.lock().unwrap().insert(id, Standing::Done);
+            self.treasurer.stop(Some("bank strike")).await?;
+            Ok(())
+        }
+        .boxed()
+    }
+
+    fn standing(&self, id: u128) -> BoxFuture<'_, Result<Option<Standing>, MoverError>> {
+        let standing = self.known.lock().unwrap().get(&id).copied();
+        std::future::ready(Ok(standing)).boxed()
+    }
+
+    fn withdraw<'a>(
+        &'a self,
+        id: u128,
+        _: Option<&'a PoolRule>,
+    ) -> BoxFuture<'a, Result<(), MoverError>> {
+        let mut known = self.known.lock().unwrap();
+        known.entry(id).or_insert(Standing::Failed);
+        std::future::ready(Ok(())).boxed()
+    }
+}
+
+#[test]
+fn nothing_begins_behind_a_stop_within_the_same_look() {
+    let cluster = Cluster::start();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(async {
+        let client = cluster.way().client().connect().await.unwrap();
+        prepare(&client).await;
+        let treasurer = Treasurer::new(&client);
+        let rules = Rules::load(&rules(1_000)).unwrap();
+        treasurer.set_rules(&rules).await.unwrap();
+        let mover = Struck {
+            treasurer: Treasurer::new(&client),
+            known: Mutex::default(),
+        };
+        let now = 1_772_445_600_000_000_000;
+        let decided = treasurer.act(&mover, now).await.unwrap();
+        let chosen = decided.moves.iter().filter(|it| it.held.is_none());
+        assert_eq!(chosen.count(), 2);
+        let known = mover.known.into_inner().unwrap();
+        let begun = known.values().filter(|it| **it == Standing::Done);
+        assert_eq!(begun.count(), 1);
+    });
+}
+
+#[test]
+fn a_payment_is_queued_when_others_have_taken_the_places_that_were_free() {
+    use farthing_client::places::{PAGE_PLACES, Places};
+    use farthing_client::{RecordFlags, RecordItem, VERSION_ABSENT};
+    use farthing_treasury::queue::QUEUE_NAMESPACE;
+
+    let cluster = Cluster::start();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(async {
+        let client = cluster.way().client().connect().await.unwrap();
+        prepare(&client).await;
+        let queue = Queue::new(&client);
+        let payment = || Queued {
+            id: ids::new(),
+            debit: AccountId(101),
+            credit: AccountId(102),
+            amount: 1,
+            ledger: EUR,
+            code: 7,
+            priority: 0,
+            queued_at: 1,
+        };
+        queue.add(payment()).await.unwrap();
+        let keys: Vec<[u8; 4]> = (0..PAGE_PLACES).map(Places::key).collect();
+        let taken = keys.iter().map(|key| RecordItem {
+            operation_id: ids::new(),
+            expected_version: VERSION_ABSENT,
+            namespace: QUEUE_NAMESPACE,
+            flags: RecordFlags::default(),
+            reserved: 0,
+            key,
+            value: b"taken",
+        });
+        let taken: Vec<_> = taken.collect();
+        client.write_records(&taken).await.unwrap();
+        queue.add(payment()).await.unwrap();
+    });
 }

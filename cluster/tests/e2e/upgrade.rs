@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 use farthing_client::{Account, AccountId, Client, Ledger, Transfer, TransferId};
 use tokio::runtime::Runtime;
 
-use super::support::{Cluster, nodes};
+use super::payments::write_file;
+use super::support::{Cluster, finished, nodes, succeeded};
 
 const LEDGER: u32 = 3;
 
@@ -136,4 +137,23 @@ fn an_upgrade_fails_nobodys_payment() {
             .count(),
         2
     );
+}
+
+#[test]
+fn nobody_is_stopped_while_another_is_behind() {
+    let cluster = Cluster::start();
+    cluster.ok(["cluster", "kill", "follower"]);
+    let file = write_file(cluster.path(), 200_000);
+    finished(cluster.begin_import(&file));
+    // It comes back, and needs seconds for what it lacks.
+    let mut up = cluster.command_of(&["cluster", "up"]);
+    up.env("FARTHING_NODE_FAILPOINTS", "state.before_apply=sleep(300)");
+    succeeded(up.output().unwrap());
+    let before = cluster.status();
+    let refused = cluster.run(["cluster", "upgrade", "--wait", "100ms"]);
+    assert_eq!(refused.status.code(), Some(3));
+    for (before, after) in nodes(&before).zip(nodes(&cluster.status())) {
+        assert_eq!(before["pid"], after["pid"]);
+        assert_eq!(after["suspect"], "");
+    }
 }

@@ -11,19 +11,15 @@ pub(super) mod rails;
 pub(super) mod transfers;
 pub(super) mod treasury;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
-use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Redirect, Response};
 use farthing_client::{AccountId, Error, Reason, TransferId, parse_id};
-use futures::{Stream, stream};
 use maud::{DOCTYPE, Markup, html};
 use serde::Deserialize;
 
-use super::kept::FRESH;
 use super::shared::Shared;
 use super::text;
 
@@ -100,26 +96,6 @@ pub(super) fn document(title: &str, contents: &Markup) -> Markup {
             }
         }
     }
-}
-
-/// What a part of a page says from now on, every few seconds. While it cannot be said, the page keeps what it has.
-fn renewed<Said>(
-    shared: Arc<Shared>,
-    say: impl Fn(Arc<Shared>) -> Said + Send + 'static,
-) -> Sse<impl Stream<Item = Result<Event, Infallible>>>
-where
-    Said: Future<Output = Result<Markup, Failed>> + Send,
-{
-    let parts = stream::unfold((shared, say), async |(shared, say)| {
-        loop {
-            tokio::time::sleep(FRESH).await;
-            if let Ok(part) = say(Arc::clone(&shared)).await {
-                let told = serde_json::json!({ "part": part.into_string() }).to_string();
-                return Some((Ok(Event::default().data(told)), (shared, say)));
-            }
-        }
-    });
-    Sse::new(parts).keep_alive(KeepAlive::default())
 }
 
 /// The link to the next page of a list; `query` says what is asked for.

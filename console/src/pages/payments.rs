@@ -1,12 +1,7 @@
 //! Payments out of the ledger that are open, those that need somebody first.
 
-use std::convert::Infallible;
-use std::sync::Arc;
-
 use axum::extract::{Query, State};
-use axum::response::sse::{Event, Sse};
 use farthing_rails::workflow::{Phase, Workflow};
-use futures::Stream;
 use maud::{Markup, html};
 use serde::Deserialize;
 
@@ -14,7 +9,7 @@ use super::super::payments::{Need, Open, need};
 use super::super::shared::Shared;
 use super::super::text::{count, id, minor, span};
 use super::payment::path;
-use super::{Console, Failed, ROWS, document, renewed};
+use super::{Console, Failed, ROWS, document};
 
 /// How payments stand, as the page groups them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
@@ -88,14 +83,12 @@ pub(in super::super) async fn list(
     ))
 }
 
-/// The same from now on.
+/// Its contents alone, for the page to renew them.
 pub(in super::super) async fn live(
     State(shared): Console,
     Query(narrowed): Query<Narrowed>,
-) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    renewed(shared, move |shared: Arc<Shared>| async move {
-        contents(&shared, narrowed.only).await
-    })
+) -> Result<Markup, Failed> {
+    contents(&shared, narrowed.only).await
 }
 
 async fn contents(shared: &Shared, only: Option<Group>) -> Result<Markup, Failed> {

@@ -1,24 +1,20 @@
 //! Rails: what we have at each, and of those that were named, when they are open and what they take.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
-use std::sync::Arc;
 
 use axum::extract::State;
-use axum::response::sse::{Event, Sse};
 use farthing_client::queries::QueryOptions;
 use farthing_client::{Account, AccountFilter, AccountId, Error, Ledger};
 use farthing_rails::failure::Class;
 use farthing_rails::registry::{Fee, Rail, Registry};
 use farthing_rails::workflow::books::{RAIL_CODE, fees_account, owed_account, rail_account};
 use farthing_rails::workflow::{Phase, Workflow};
-use futures::Stream;
 use maud::{Markup, html};
 
 use super::super::payments::Open;
 use super::super::shared::Shared;
 use super::super::text::{account_path, count, id, minor, moment, money};
-use super::{Console, Failed, document, renewed};
+use super::{Console, Failed, document};
 
 /// Accounts at rails that are shown.
 const ACCOUNTS_MAX: u32 = 200;
@@ -33,13 +29,9 @@ pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Fai
     ))
 }
 
-/// The same from now on.
-pub(in super::super) async fn live(
-    State(shared): Console,
-) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    renewed(shared, |shared: Arc<Shared>| async move {
-        contents(&shared).await
-    })
+/// Its contents alone, for the page to renew them.
+pub(in super::super) async fn live(State(shared): Console) -> Result<Markup, Failed> {
+    contents(&shared).await
 }
 
 /// What open payments say of a rail.

@@ -1,19 +1,14 @@
 //! The treasury: pools against their bands, what was moved and what it cost, and what would be moved next.
 
-use std::convert::Infallible;
-use std::sync::Arc;
-
 use axum::extract::State;
-use axum::response::sse::{Event, Sse};
 use farthing_treasury::operate::{Entry, Seen, Standing, View};
 use farthing_treasury::plan::Pool;
-use futures::Stream;
 use maud::{Markup, html};
 
 use super::super::shared::Shared;
 use super::super::text::{count, minor, moment};
 use super::super::treasury::{Glance, Unseen};
-use super::{Console, Failed, document, renewed};
+use super::{Console, Failed, document};
 
 /// Pools that are shown.
 const POOLS_MAX: usize = 200;
@@ -33,13 +28,9 @@ pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Fai
     ))
 }
 
-/// The same from now on.
-pub(in super::super) async fn live(
-    State(shared): Console,
-) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    renewed(shared, |shared: Arc<Shared>| async move {
-        contents(&shared).await
-    })
+/// Its contents alone, for the page to renew them.
+pub(in super::super) async fn live(State(shared): Console) -> Result<Markup, Failed> {
+    contents(&shared).await
 }
 
 async fn contents(shared: &Shared) -> Result<Markup, Failed> {

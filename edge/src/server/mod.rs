@@ -43,7 +43,7 @@ const RETRY_AFTER: Duration = Duration::from_millis(100);
 const PAGE: usize = 100;
 const PAGE_MAX: usize = 1_000;
 
-/// Binds the edge's address. Without certificates it speaks plaintext with whoever comes, which only a loopback address may.
+/// Binds the edge's address, within a Tokio runtime. Without certificates it speaks plaintext with whoever comes, which only a loopback address may.
 ///
 /// # Errors
 /// [`Error::Listen`].
@@ -59,6 +59,10 @@ pub fn listen(address: &str, certificates: Option<&Path>) -> Result<Listener, Er
     let acceptor = acceptor
         .transpose()
         .map_err(|error| failed(error.to_string()))?;
+    if let Some(acceptor) = &acceptor {
+        // Whoever is revoked is shown out, and what was renewed is taken up.
+        tokio::spawn(acceptor.clone().keep_looking());
+    }
     let is_plaintext = acceptor.is_none();
     let config = farthing_listener::Config {
         name: "payers",

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use farthing_client::edge::{ALLOWANCE_NAMESPACE, AllowanceId};
 use farthing_client::{
-    CreateTransferStatus, RecordFlags, RecordItem, Request, SectionOutcomes, Transfer,
+    CreateTransferStatus, Reason, RecordFlags, RecordItem, Request, SectionOutcomes, Transfer,
     WriteRecordStatus, ids,
 };
 use tokio::task::JoinSet;
@@ -31,6 +31,12 @@ pub(super) async fn run(shared: Arc<Shared>) -> Result<(), Error> {
         while let Some(ended) = under_way.try_join_next() {
             match ended {
                 Ok(Err(Error::Lost(lost))) => return Err(lost.into()),
+                // It is refused again each time, and what was accepted waits with it.
+                Ok(Err(Error::Ledger(error)))
+                    if error.reason() == Some(Reason::PermissionDenied) =>
+                {
+                    tracing::error!(%error, "this edge's role does not allow a turn: payments wait");
+                }
                 Ok(Err(error)) => tracing::debug!(%error, "a turn has to be repeated"),
                 Ok(Ok(_)) => {}
                 Err(error) => tracing::error!(%error, "a turn has ended badly"),

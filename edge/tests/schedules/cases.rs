@@ -1,9 +1,9 @@
 //! What schedules meet too seldom, one case each. The ledger is not needed: it says yes, or what the case is about.
 
 use farthing_edge::{
-    AllowanceId, Answer, Engine, Found, Items, Moment, Now, Outcome, Refusal, Settings, Terms,
+    AllowanceId, Answer, Cap, Engine, Found, Items, Moment, Now, Outcome, Refusal, Settings, Terms,
 };
-use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferId};
+use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferFlags, TransferId};
 
 const S: u64 = 1_000_000_000;
 const LEDGER: u32 = 840;
@@ -209,4 +209,96 @@ fn every_allowance_comes_up_in_time_and_never_all_of_them() {
         all.len() - 1,
         "all but the one that was renewed"
     );
+}
+
+#[test]
+fn payments_to_nobody_do_not_keep_funds_from_being_reserved_anew() {
+    let mut case = Case::new(|_| {});
+    let (id, _) = case.reserve(&terms(1));
+    assert!(case.pay(1, 2).is_accepted());
+    for nobody in 100..150 {
+        assert!(case.pay(1, nobody).is_accepted());
+    }
+    let mut refused = 0;
+    while case.engine.unsettled_count() > 0 {
+        let sent = case.begin(id).unwrap().transfers;
+        let mut payees = sent.iter().map(|it| it.credit_account_id.0);
+        let outcome = match payees.position(|payee| (100..150).contains(&payee)) {
+            Some(at) => Outcome::Refused(at, CreateTransferStatus::CreditAccountNotFound),
+            None => Outcome::Applied { reserved: 1_000 },
+        };
+        let is_refused = matches!(outcome, Outcome::Refused(..));
+        refused = if is_refused { refused + 1 } else { 0 };
+        assert!(refused < 2, "the reservation grows old");
+        case.finish(id, outcome);
+    }
+}
+
+#[test]
+fn who_was_replaced_keeps_reserved_what_one_turn_does_not_pay() {
+    let mut case = Case::new(|_| {});
+    let (id, _) = case.allow(&Terms::new(1, LEDGER, 2_000));
+    assert!(case.begin(id).is_some());
+    case.finish(id, Outcome::Applied { reserved: 2_000 });
+    for _ in 0..1_200 {
+        assert!(case.pay(1, 2).is_accepted());
+    }
+    assert!(case.begin(id).is_some());
+    case.finish(id, Outcome::Superseded);
+    let sent = case.begin(id).unwrap().transfers;
+    let last = sent.last().unwrap();
+    assert!(last.flags.contains(TransferFlags::PENDING));
+    assert_eq!(last.amount, 200);
+}
+
+#[test]
+fn shorter_terms_count_from_when_the_ledger_may_have_them() {
+    let mut case = Case::new(|_| {});
+    let (id, _) = case.reserve(&terms(1));
+    case.allow(&Terms {
+        valid_s: 2,
+        grace_s: 2,
+        ..terms(1)
+    });
+    assert!(case.begin(id).is_some());
+    let now = case.now();
+    case.engine.unanswered(id, &now);
+    assert!(case.pay(1, 2).is_accepted());
+    case.at_s += 5;
+    assert!(!case.pay(1, 2).is_accepted(), "it may be given back by now");
+}
+
+#[test]
+fn what_is_over_a_cap_does_not_go_to_the_ledger_for_want_of_funds() {
+    let mut case = Case::new(|_| {});
+    let cap = Cap {
+        window_s: 3_600,
+        amount: 3,
+    };
+    let (id, _) = case.allow(&Terms {
+        caps: vec![cap],
+        ..terms(1)
+    });
+    assert!(case.begin(id).is_some());
+    case.finish(id, Outcome::Applied { reserved: 3 });
+    assert!((0..3).all(|_| case.pay(1, 2).is_accepted()));
+    let Answer::Refused { why, .. } = case.pay(1, 2) else {
+        panic!("nothing is left");
+    };
+    assert_eq!(why, Refusal::OverCap);
+}
+
+#[test]
+fn a_right_that_was_taken_back_is_none_to_the_accounts_next_allowance() {
+    let mut case = Case::new(|_| {});
+    let (_, stolen) = case.reserve(&Terms {
+        name: "food".into(),
+        ..terms(1)
+    });
+    case.at_s += 1;
+    case.reserve(&terms(1));
+    case.engine.release(None);
+    let (_, epoch) = case.allow(&terms(1));
+    assert!(case.engine.honours(AccountId(1), LEDGER, epoch));
+    assert!(!case.engine.honours(AccountId(1), LEDGER, stolen));
 }

@@ -19,8 +19,7 @@ use std::time::{Duration, Instant};
 use farthing_ledger::RequestResults;
 use tokio::sync::oneshot;
 
-pub use self::room::Permit;
-use self::room::Room;
+pub use self::room::{Permit, REQUEST_OVERHEAD_BYTES, Room};
 pub use self::work::Work;
 use crate::consensus;
 use crate::consensus::Member;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::Refusal;
 
 /// Overhead of a request in the queue, so that empty ones are not free.
-pub(super) const REQUEST_OVERHEAD_BYTES: usize = 256;
+pub const REQUEST_OVERHEAD_BYTES: usize = 256;
 /// What to tell a refused caller: about what it takes to apply a quarter of the door's bytes.
 pub(super) const RETRY_AFTER: Duration = Duration::from_millis(50);
 /// What one principal may hold for each byte that is left.
@@ -41,7 +41,7 @@ impl Drop for Permit {
 
 /// A bounded number of bytes. Cheap to clone; clones share the room.
 #[derive(Debug, Clone)]
-pub(super) struct Room {
+pub struct Room {
     held: Arc<Mutex<Held>>,
     bytes_max: usize,
 }
@@ -53,7 +53,9 @@ struct Held {
 }
 
 impl Room {
-    pub(super) fn new(bytes_max: usize) -> Self {
+    /// Room for so many bytes.
+    #[must_use]
+    pub fn new(bytes_max: usize) -> Self {
         Self {
             held: Arc::default(),
             bytes_max: bytes_max.max(1),
@@ -61,7 +63,10 @@ impl Room {
     }
 
     /// Takes room for a request of `bytes` and its overhead, or refuses at once.
-    pub(super) fn permit(&self, who: &str, bytes: usize) -> Result<Permit, Refusal> {
+    ///
+    /// # Errors
+    /// [`Refusal::Overloaded`] when there is no room for this one, [`Refusal::TooLarge`] when there never will be.
+    pub fn permit(&self, who: &str, bytes: usize) -> Result<Permit, Refusal> {
         let wanted = bytes.saturating_add(REQUEST_OVERHEAD_BYTES);
         if wanted > self.bytes_max {
             let why = format!("{bytes} bytes; the door holds {}", self.bytes_max);

@@ -298,7 +298,7 @@ impl Config {
             run_interval_ms: flags
                 .run_interval_ms
                 .or(file.run_interval_ms)
-                .unwrap_or(60_000)
+                .unwrap_or(600_000)
                 .max(1),
             block_cache_bytes: flags
                 .block_cache_bytes

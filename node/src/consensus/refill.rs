@@ -26,8 +26,6 @@ use crate::storage::{self, Manifest};
 const PAUSE: Duration = Duration::from_millis(500);
 /// A peer may have to write a run before it can answer.
 const BEGIN_MAX: Duration = Duration::from_secs(60);
-/// The whole of a checkpoint has arrived within this, or another peer is asked.
-const RECEIVE_MAX: Duration = Duration::from_secs(600);
 /// How often a node that waits says so.
 const SAY_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -83,20 +81,16 @@ async fn receive(
     (id, member): (u64, &Member),
     index_min: u64,
 ) -> Result<(std::path::PathBuf, Manifest), Status> {
-    let late = |what| Status::deadline_exceeded(format!("{what} took too long"));
     let mut client = network
         .snapshots(&member.peer_address)
         .map_err(Status::unavailable)?;
     let request = network.request(id, wire::FetchCheckpointRequest { index_min });
     let chunks = tokio::time::timeout(BEGIN_MAX, client.fetch_checkpoint(request))
         .await
-        .map_err(|_| late("the first answer"))??
+        .map_err(|_| Status::deadline_exceeded("the first answer took too long"))??
         .into_inner();
     let receiver = Receiver::new(parts.storage.clone(), id);
-    let files = tokio::time::timeout(RECEIVE_MAX, receiver.receive_files(chunks, index_min))
-        .await
-        .map_err(|_| late("receiving a checkpoint"))??;
-    match files {
+    match receiver.receive_files(chunks, index_min).await? {
         SnapshotFiles::Received { dir, manifest } => Ok((dir, manifest)),
         _ => Err(Status::internal("nothing was received")),
     }

@@ -4,12 +4,13 @@
 use std::io::Read as _;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use farthing_proto::peer::v1 as wire;
 use farthing_proto::peer::v1::snapshot_chunk::Part;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
@@ -25,6 +26,8 @@ use crate::storage::{self, Manifest, SnapshotSource, Store};
 const CHUNK_BYTES: usize = 1 << 20;
 /// Rest after a piece was read or written, in times that it took.
 const REST_TIMES: u32 = 3;
+/// Longest silence of a sender. However much there is, it is taken as long as it comes.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
 /// Messages read ahead of the network.
 const CHUNKS_AHEAD: usize = 4;
 
@@ -129,7 +132,7 @@ async fn read_files(
         let of = Arc::clone(checkpoint);
         let opened = blocking::run(move || of.open(position)).await?;
         let mut source = opened.map_err(|error| {
-            checkpoint.condemn();
+            checkpoint.condemn(position);
             other(error)
         })?;
         let number = u32::try_from(position).map_err(other)?;
@@ -147,7 +150,7 @@ async fn read_files(
             .await?;
             source = back;
             let worked = began.elapsed();
-            let data = data.inspect_err(|_| checkpoint.condemn())?;
+            let data = data.inspect_err(|_| checkpoint.condemn(position))?;
             crc = crc32c::crc32c_append(crc, &data);
             send(Part::Chunk(wire::FileChunk {
                 file: number,
@@ -164,11 +167,21 @@ async fn read_files(
                 file = file.name,
                 "a snapshot's file is damaged: another snapshot takes its place"
             );
-            checkpoint.condemn();
+            checkpoint.condemn(position);
             return Err(other("a file of the snapshot is damaged"));
         }
     }
     Ok(())
+}
+
+/// The next message, unless the sender is silent for too long.
+async fn next(
+    chunks: &mut Streaming<wire::SnapshotChunk>,
+) -> Result<Option<wire::SnapshotChunk>, Status> {
+    let silent = |_| Err(Status::deadline_exceeded("the sender of a snapshot is silent"));
+    timeout(SILENCE_MAX, chunks.message())
+        .await
+        .unwrap_or_else(silent)
 }
 
 fn other(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> std::io::Error {
@@ -215,7 +228,7 @@ impl Receiver {
         mut chunks: Streaming<wire::SnapshotChunk>,
         index_min: u64,
     ) -> Result<SnapshotFiles, Status> {
-        match chunks.message().await?.and_then(|chunk| chunk.part) {
+        match next(&mut chunks).await?.and_then(|chunk| chunk.part) {
             Some(Part::Header(header)) => self.take(&header.manifest, chunks, index_min, 0).await,
             _ => Err(Status::invalid_argument(
                 "a checkpoint begins with its header",
@@ -237,7 +250,7 @@ impl Receiver {
         }
         tracing::info!(from = self.from, log_id = ?manifest.log_id, files = manifest.files.len(), "receiving a snapshot");
         let mut incoming = blocking(move || self.storage.receive(manifest)).await?;
-        while let Some(chunk) = chunks.message().await? {
+        while let Some(chunk) = next(&mut chunks).await? {
             let Some(Part::Chunk(chunk)) = chunk.part else {
                 return Err(Status::invalid_argument("a snapshot has one header"));
             };

@@ -63,7 +63,8 @@ fn services(context: &Context) -> Vec<(&'static str, ServingStatus)> {
         }
     };
     let writes = serving(status.role == Role::Leader);
-    let reads = serving(status.leader.is_some());
+    // While the state is made again every read is refused.
+    let reads = serving(status.leader.is_some() && !context.consensus().is_rebuilding());
     WRITE_SERVICES
         .map(|service| (service, writes))
         .into_iter()

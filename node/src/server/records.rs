@@ -2,9 +2,11 @@
 
 use farthing_ledger::SectionKind;
 use farthing_proto::convert;
-use farthing_proto::error::Refused;
+use farthing_proto::error::{Reason, Refused};
+use farthing_proto::limits::REQUEST_BYTES_MAX;
 use farthing_proto::v1;
 use farthing_proto::v1::records_server::Records;
+use prost::Message as _;
 use tonic::{Request, Response, Status};
 
 use super::access::{Access, refusal_of_record};
@@ -59,16 +61,30 @@ impl Records for Service {
                 namespaces.find_map(|namespace| refusal_of_record(rights, namespace))
             })
             .await?;
+        access.pay(keys.len())?;
         let reader = self.0.reader(request.consistency.into(), until).await?;
         let records = tokio::task::block_in_place(|| {
-            keys.iter()
-                .map(|key| Ok(convert::record::to_wire(key, reader.record(key)?.as_ref())))
-                .collect::<Result<Vec<_>, crate::storage::Error>>()
-        });
-        let records = records.map_err(|error| storage_failed(self.0.storage(), &error))?;
+            // A key takes ten bytes and its record 4 KiB: what no answer holds is not gathered first.
+            let (mut records, mut left) = (Vec::with_capacity(keys.len()), REQUEST_BYTES_MAX);
+            for key in &keys {
+                let found = reader.record(key);
+                let found = found.map_err(|error| storage_failed(self.0.storage(), &error))?;
+                let record = convert::record::to_wire(key, found.as_ref());
+                let rest = left.checked_sub(record.encoded_len());
+                left = rest.ok_or_else(too_large)?;
+                records.push(record);
+            }
+            Ok::<_, Refused>(records)
+        })?;
         Ok(self.0.reply(v1::LookupRecordsReply {
             records,
             applied_index: reader.applied_index(),
         }))
     }
+}
+
+/// An answer holds no more than a request.
+fn too_large() -> Refused {
+    let message = format!("the records have more than {REQUEST_BYTES_MAX} bytes: ask for fewer");
+    Refused::new(Reason::TooLarge, message)
 }

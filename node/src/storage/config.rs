@@ -50,7 +50,7 @@ impl Config {
             node_id: 0,
             run_transfers_max: 1_000_000,
             run_bytes_max: 256 << 20,
-            run_interval: Duration::from_secs(60),
+            run_interval: Duration::from_secs(600),
             accounts_in_memory_max: 1 << 20,
             block_cache_bytes: 128 << 20,
             open_files_max: 1_024,

@@ -11,8 +11,9 @@ use rocksdb::ErrorKind::{Corruption, IOError, InvalidArgument, NotFound};
 use super::error::Error;
 use super::files;
 
-/// Damaged states that are kept for whoever wants to look at them; older ones go, because each takes the room of a state.
-const KEPT_MAX: usize = 2;
+/// Damaged states that are kept for whoever wants to look at them; older ones go, because each takes the room of a state,
+/// and there is room for two with the new one.
+const KEPT_MAX: usize = 1;
 
 impl Error {
     /// Whether bytes or files that were written are not there any more, so that trying again cannot help. A disk that
@@ -116,7 +117,7 @@ mod tests {
         }
         let left = files::list(dir.path()).unwrap();
         let names: Vec<&str> = left.iter().map(|(name, _)| name.as_str()).collect();
-        assert_eq!(names, ["state.damaged.3", "state.damaged.4"]);
+        assert_eq!(names, ["state.damaged.4"]);
         let kept = std::fs::read_to_string(dir.path().join("state.damaged.4/which")).unwrap();
         assert_eq!(kept, "4");
     }

@@ -73,7 +73,8 @@ impl Resources {
         table.set_pin_l0_filter_and_index_blocks_in_cache(true);
         table.set_format_version(6);
         match name {
-            // In the order of the log: files never overlap, so they sink to the last level without being rewritten.
+            // In the order of the log: files never overlap, so they sink to the last level without being rewritten, and
+            // nothing but `Database::merge_newest` makes fewer of them.
             family::TRANSFERS | family::EVENTS | family::ACCOUNT_TIMES => {
                 table.set_block_size(16 << 10)
             }

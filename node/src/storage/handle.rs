@@ -130,8 +130,16 @@ impl Handle {
     /// Begins to receive a snapshot; what it returns at the end goes to [`super::Writer::install`].
     ///
     /// # Errors
-    /// When it is of another cluster or the disk refuses.
+    /// When it is of another cluster, there is no room for it, or the disk refuses.
     pub fn receive(&self, manifest: Manifest) -> Result<Incoming, Error> {
+        let (needed, free) = (manifest.length(), self.shared.free_bytes()?);
+        if needed > free {
+            // Said here, because the leader only tries again.
+            tracing::warn!(needed, free, "no room for a snapshot");
+            return Err(Error::Snapshot(format!(
+                "it has {needed} bytes, and there is room for {free}"
+            )));
+        }
         Incoming::create(
             &self.shared.layout.incoming(),
             self.shared.config.cluster_id,

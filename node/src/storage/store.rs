@@ -84,8 +84,8 @@ pub trait SnapshotSource: Debug + Send + Sync {
     /// What it is.
     fn manifest(&self) -> &Manifest;
 
-    /// Its files are not what its manifest says: it is not to be used again.
-    fn condemn(&self) {}
+    /// The file at a position of [`Manifest::files`] is not what the manifest says: this is not to be used again.
+    fn condemn(&self, _position: usize) {}
 
     /// Opens the file at a position of [`Manifest::files`].
     ///
@@ -175,8 +175,8 @@ impl SnapshotSource for Checkpoint {
         Self::manifest(self)
     }
 
-    fn condemn(&self) {
-        Self::condemn(self);
+    fn condemn(&self, position: usize) {
+        Self::condemn(self, position);
     }
 
     fn open(&self, position: usize) -> Result<Box<dyn Read + Send>, Error> {

@@ -95,7 +95,7 @@ impl Bank {
                 // A conflict without a reason is with what is there already.
                 if matches!(
                     (answer.status, code.as_deref()),
-                    (_, Some("DUPL")) | (409, None)
+                    (_, Some("DUPL" | "DU01" | "DU02" | "DU04" | "DU05")) | (409, None)
                 ) {
                     return Ok(Received::Duplicate);
                 }

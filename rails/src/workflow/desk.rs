@@ -127,6 +127,9 @@ impl Desk {
                 currency,
             });
         }
+        if !ledgers.contains_key(&number) {
+            self.open_shared_accounts(number).await?;
+        }
         ledgers.insert(number, ledger);
         units_per_minor(currency, ledger.scale).ok_or(DeskError::Scale {
             ledger: number,
@@ -134,6 +137,15 @@ impl Desk {
             currency,
             digits: currency.digits(),
         })
+    }
+
+    /// The first payment of a ledger may be there before any worker. Who may not open accounts leaves it to one.
+    async fn open_shared_accounts(&self, ledger: u32) -> Result<(), DeskError> {
+        let shared = books::accounts("", ledger, false).into_iter().take(2);
+        match self.client.create_accounts(shared.collect()).await {
+            Ok(_) | Err(Error::Refused(_)) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
     }
 
     /// Creates the accounts that a rail needs on a ledger; what is there stays as it is.

@@ -4,8 +4,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use farthing_client::places::Places;
-use farthing_client::{Client, CreateTransferStatus, Error, ids};
+use farthing_client::{Client, CreateTransferStatus, Error, format_id, ids};
 use tokio::time::timeout;
+use tracing::error;
 
 use super::books::reserve;
 use super::chain::Step;
@@ -16,7 +17,7 @@ use super::held::Held;
 use super::lessons::Lessons;
 use super::progress::Progress;
 use super::state::{Attempt, Phase, Workflow};
-use super::steps::{Money, Task};
+use super::steps::{Money, SECOND_NS, Task};
 use super::worker::{Config, Quiet, lock};
 use crate::adapter::{Now, Standing};
 use crate::failure::{Class, Failure};
@@ -26,6 +27,8 @@ use crate::order::Order;
 const ASK_TIMEOUT: Duration = Duration::from_secs(10);
 /// Steps of one payment in a row, before others have their turn.
 const STEPS_MAX: usize = 8;
+/// So long after its deadline somebody is told of a payment that its rail has not decided: a day.
+const SILENCE_NS: u64 = 86_400 * SECOND_NS;
 
 pub(super) struct Carrier {
     pub(super) client: Client,
@@ -218,7 +221,8 @@ impl Carrier {
         };
         let order = held.workflow.order(&attempt);
         let asked_at = self.config.clock.now();
-        let heard = match self.config.adapters.get(&attempt.rail) {
+        let adapter = self.config.adapters.get(&attempt.rail);
+        let heard = match adapter {
             Some(adapter) => {
                 let asked = timeout(ASK_TIMEOUT, adapter.ask(&order, asked_at)).await;
                 asked.unwrap_or_else(|_| Err(Failure::new(Class::Network, "timeout", "no answer")))
@@ -230,7 +234,15 @@ impl Carrier {
             )),
         };
         lock(&self.progress).questions += 1;
-        self.hear(held, heard, Some(asked_at)).await
+        let goes_on = self.hear(held, heard, Some(asked_at)).await?;
+        let decided_by = held.workflow.deadline().saturating_add(SILENCE_NS);
+        let is_silent = matches!(held.workflow.phase, Phase::Sent(_)) && asked_at > decided_by;
+        if adapter.is_none() || is_silent {
+            error!(id = %format_id(held.workflow.id), rail = %attempt.rail,
+                "nobody learns from its rail what became of a payment: is the rail in the file of rails?");
+            lock(&self.progress).stuck += 1;
+        }
+        Ok(goes_on)
     }
 
     async fn hear(

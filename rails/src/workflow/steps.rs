@@ -279,7 +279,16 @@ impl Workflow {
         let later = now.saturating_add(ASK_LONGEST_NS);
         match &mut self.phase {
             Phase::Ready { at, .. } => *at = later,
-            Phase::Sent(attempt) | Phase::Paid { attempt, .. } => attempt.ask_at = later,
+            Phase::Sent(attempt) => attempt.ask_at = later,
+            // Money that came back is owed until it is booked, however long that takes.
+            Phase::Paid {
+                attempt,
+                watch_until,
+                ..
+            } => {
+                attempt.ask_at = later;
+                *watch_until = later.max(*watch_until);
+            }
             // Its deadline has passed, so that what follows is still its end.
             Phase::Review => {
                 self.phase = Phase::Ready {

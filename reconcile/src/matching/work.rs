@@ -1,6 +1,6 @@
 //! Both sides while they are compared: what is open, and what was settled.
 
-use super::groups::{Groups, Verdict};
+use super::groups::{Group, Groups, Rule, Verdict};
 use super::options::{Field, Options};
 use super::{ENTRIES_MAX, ReconcileError};
 use crate::amount::Net;
@@ -155,7 +155,7 @@ impl<'a> Work<'a> {
     }
 
     /// Whether the partner of what is missing or extra may be in the statement before or behind.
-    pub(crate) fn is_near_edge(&self, statement: &[u32], ledger: &[u32]) -> bool {
+    fn is_near_edge(&self, statement: &[u32], ledger: &[u32]) -> bool {
         let Some(period) = self.period else {
             return false;
         };
@@ -169,6 +169,20 @@ impl<'a> Work<'a> {
         entries
             .chain(transfers)
             .any(|span| span.is_known() && (span.first_ns < begin || span.last_ns > end))
+    }
+
+    /// Whether the statement before or behind may have to do with these: the partner of what is missing or extra may be in it, and so
+    /// may an entry of its own for a transfer beyond the period that only amount and time tie to these.
+    pub(crate) fn is_at_edge(&self, group: &Group<'_>) -> bool {
+        match group.verdict {
+            Verdict::Missing | Verdict::Extra => self.is_near_edge(group.statement, group.ledger),
+            Verdict::Matched(rule) if rule >= Rule::AmountAndTime => {
+                let mut times = group.ledger.iter().map(|rank| self.ledger(*rank).timestamp);
+                self.period
+                    .is_some_and(|period| times.any(|time| !period.contains(time)))
+            }
+            _ => false,
+        }
     }
 
     /// Gives entries their verdict. Both sides must be sorted and open.

@@ -158,7 +158,7 @@ impl<'a> Item<'a> {
             named_by: None,
             reasons: Vec::new(),
             doubt: None,
-            near_edge: false,
+            near_edge: work.is_at_edge(group),
             statement: entries()
                 .map(|index| StatementItem::of(work, work.statement.entry(*index as usize)))
                 .collect(),
@@ -177,10 +177,7 @@ impl<'a> Item<'a> {
                 item.reasons = reasons(work, group);
                 item.details = details(work, group, field);
             }
-            Verdict::Outside => {}
-            Verdict::Missing | Verdict::Extra => {
-                item.near_edge = work.is_near_edge(group.statement, group.ledger);
-            }
+            Verdict::Outside | Verdict::Missing | Verdict::Extra => {}
         }
         item
     }

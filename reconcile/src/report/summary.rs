@@ -173,9 +173,7 @@ impl Summary {
                 both.ledger.add(Some((entry.direction, entry.amount)));
             }
             let class = group.verdict.class();
-            if matches!(class, Class::Missing | Class::Extra) {
-                both.near_edge = work.is_near_edge(group.statement, group.ledger).into();
-            }
+            both.near_edge = work.is_at_edge(&group).into();
             for (_, sum) in classes.iter_mut().filter(|(other, _)| *other == class) {
                 *sum = sum.plus(&both);
             }

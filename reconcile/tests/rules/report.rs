@@ -158,3 +158,21 @@ fn nothing_on_either_side_agrees() {
     check(&[], &[transfer(1, 5, 0)], &["extra:  = 1"]);
     check(&[line("", 5, 0)], &[], &["missing: 1 = "]);
 }
+
+#[test]
+fn a_transfer_that_two_statements_can_claim_is_marked() {
+    let ledger = [transfer(1, 999, 25)];
+    let near = [(0, 24, 23), (25, 48, 25)].map(|(first, last, hour)| {
+        let options = Options {
+            period: Some(Span {
+                first_ns: at(first),
+                last_ns: at(last),
+            }),
+            ..Options::default()
+        };
+        let statement = statement(&[line("", 999, hour)]);
+        let report = reconcile(&statement, &ledger, &options).unwrap();
+        report.summary().class(Class::Matched).near_edge
+    });
+    assert_eq!(near, [1, 0]);
+}

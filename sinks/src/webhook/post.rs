@@ -130,7 +130,7 @@ fn judge(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Answer {
         408 | 425 | 429 | 500..=599 => Answer::Later {
             message,
             retry_after: retry_after(headers, SystemTime::now()),
-            is_away: matches!(status.as_u16(), 429 | 503),
+            is_away: matches!(status.as_u16(), 429 | 502 | 503 | 504),
         },
         401 | 403 | 404 | 405 | 407 | 410 | 415 => Answer::Closed { message },
         400..=499 => Answer::Refused { message },
@@ -177,6 +177,10 @@ mod tests {
         assert_eq!(of(204), Answer::Taken);
         for status in [408, 425, 429, 500, 502, 503, 504] {
             assert!(matches!(of(status), Answer::Later { .. }), "{status}");
+        }
+        for status in [429, 502, 503, 504] {
+            let is_away = matches!(of(status), Answer::Later { is_away: true, .. });
+            assert!(is_away, "{status}");
         }
         for status in [301, 401, 403, 404, 405, 410, 415] {
             assert!(matches!(of(status), Answer::Closed { .. }), "{status}");

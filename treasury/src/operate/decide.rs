@@ -1,12 +1,13 @@
 //! Which moves are made, and which are held back and why. Pure: the same code answers `plan`, which changes nothing, and `run`.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use super::journal::{Entry, Journal, Standing};
 use super::rules::Rules;
-use crate::plan::{Move, Plan, PlanError, Problem, Search, plan};
+use crate::plan::{Move, Plan, PlanError, Problem, Quality, Search, plan};
 
 /// What is known of a pool at a moment, in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -127,6 +128,31 @@ impl Decision {
     }
 }
 
+/// The cheapest plan; without ways that have just failed, where others bring as many pools into their bands. Otherwise the cheapest way is
+/// chosen again and again, however often it fails.
+fn plan_around(problem: &Problem, journal: &Journal, now: u64) -> Result<Plan, PlanError> {
+    let cheapest = plan(problem, Search::default())?;
+    let has_failed = |from: &str, to: &str, rail: &str| journal.has_failed(from, to, rail, now);
+    let mut moves = cheapest.moves.iter();
+    if !moves.any(|it| has_failed(&it.from, &it.to, &it.rail)) {
+        return Ok(cheapest);
+    }
+    let mut others = problem.clone();
+    for way in &mut others.ways {
+        if has_failed(&way.from, &way.to, &way.rail) {
+            (way.least, way.most) = (0, 0);
+        }
+    }
+    let found = plan(&others, Search::default())?;
+    if found.unmet.len() > cheapest.unmet.len() {
+        return Ok(cheapest);
+    }
+    Ok(Plan {
+        quality: Quality::Estimated,
+        ..found
+    })
+}
+
 /// Decides. `stopped` has the words of whoever has stopped all moves.
 ///
 /// # Errors
@@ -139,7 +165,7 @@ pub fn decide(
     now: u64,
 ) -> Result<Decision, PlanError> {
     let problem = rules.problem(seen);
-    let plan = plan(&problem, Search::default())?;
+    let plan = plan_around(&problem, journal, now)?;
     let limits = &rules.limits;
     let mut in_flight = journal.moving().count();
     let mut spent = journal.spent(now);
@@ -178,23 +204,28 @@ pub fn decide(
     let is_needed = |what: &Move| {
         lacks(&what.to) || (passes(&what.to) && plan.moves.iter().any(|it| lacks(&it.to)))
     };
-    let is_promised = |what: &Move| {
+    let is_promised = |what: &Move, leaving: u64| {
         let promised = promised(&what.from);
         let pool = problem.pools.iter().find(|pool| pool.id == what.from);
         let is_too_much = pool.is_some_and(|pool| {
             let have = pool.balance.saturating_add(pool.in_flight);
-            let left = have.saturating_sub(promised);
+            let left = have
+                .saturating_sub(promised)
+                .saturating_sub_unsigned(leaving);
             left.saturating_sub_unsigned(what.amount) < pool.lowest
         });
         // A surplus may be the very money that waits; nobody needs it at once.
         promised > 0 && (is_too_much || !is_needed(what))
     };
+    // What this look has decided leaves its pool as well.
+    let mut leaving = BTreeMap::<String, u64>::new();
     let mut moves = Vec::with_capacity(plan.moves.len());
     for what in &plan.moves {
         let is_exchange = currency(&what.from) != currency(&what.to);
         let is_stale = limits.prices_until_s != 0 && now / 1_000_000_000 > limits.prices_until_s;
         let currency = currency(&what.from);
         let spent = spent.entry(currency.clone()).or_default();
+        let leaves = leaving.entry(what.from.clone()).or_default();
         let left = limits
             .cost_per_day
             .get(&currency)
@@ -214,7 +245,7 @@ pub fn decide(
             && !passes(&what.to)
         {
             Some(Held::InBand)
-        } else if is_unsure(&what.from) || is_unsure(&what.to) || is_promised(what) {
+        } else if is_unsure(&what.from) || is_unsure(&what.to) || is_promised(what, *leaves) {
             Some(Held::Earlier)
         } else if is_exchange && is_stale {
             Some(Held::Prices)
@@ -236,6 +267,7 @@ pub fn decide(
         if held.is_none() {
             in_flight += 1;
             *spent = spent.saturating_add(what.cost);
+            *leaves = leaves.saturating_add(what.amount);
         }
         moves.push(Proposed {
             what: what.clone(),

@@ -3,7 +3,7 @@
 use farthing_client::parse_id;
 use tracing::{info, warn};
 
-use super::journal::{Entry, Journal, Standing};
+use super::journal::{Entry, Standing};
 use super::mover::{Mover, MoverError};
 use super::rules::{PoolRule, Rules};
 
@@ -11,9 +11,9 @@ use super::rules::{PoolRule, Rules};
 /// may begin nothing else is decided about its pools.
 const BEGINS_WITHIN_NS: u64 = 600_000_000_000;
 
-/// Brings a journal up to date. True when anything has changed in it.
+/// Brings moves up to date. True when anything has changed.
 pub(super) async fn follow(
-    journal: &mut Journal,
+    moves: &mut [Entry],
     rules: &Rules,
     is_stopped: bool,
     mover: &dyn Mover,
@@ -21,7 +21,7 @@ pub(super) async fn follow(
 ) -> bool {
     let pool = |name: &str| rules.pools.iter().find(|pool| pool.id == name);
     let mut is_changed = false;
-    let open = journal.moves.iter_mut();
+    let open = moves.iter_mut();
     for entry in open.filter(|entry| !entry.standing.is_over()) {
         let ends = (pool(&entry.what.from), pool(&entry.what.to));
         let is_old = now.saturating_sub(entry.at) > BEGINS_WITHIN_NS;
@@ -37,12 +37,27 @@ pub(super) async fn follow(
                     "moved"
                 );
                 entry.standing = standing;
+                match standing {
+                    // For a while other ways are better, and that begins now.
+                    Standing::Failed => entry.at = now,
+                    Standing::Done => entry.what.cost = cost(entry, mover).await,
+                    _ => {}
+                }
                 is_changed = true;
             }
             Err(error) => warn!(id = entry.id, %error, "a move waits"),
         }
     }
     is_changed
+}
+
+/// What a move has cost: the budget is for what rails take, not for what the rules say that they take.
+async fn cost(entry: &Entry, mover: &dyn Mover) -> u64 {
+    let told = match parse_id(&entry.id) {
+        Ok(id) => mover.cost(id).await.ok().flatten(),
+        Err(_) => None,
+    };
+    told.unwrap_or(entry.what.cost)
 }
 
 /// Asks first: what has begun is never told again, because rules may have changed since, and a chain that is there already is refused.
@@ -83,6 +98,7 @@ mod tests {
     use futures::FutureExt as _;
     use futures::future::BoxFuture;
 
+    use super::super::journal::Journal;
     use super::*;
     use crate::plan::Move;
 
@@ -95,6 +111,7 @@ mod tests {
         /// Nothing can be begun at this moment.
         is_away: bool,
         begun: Mutex<u32>,
+        fee: Option<u64>,
     }
 
     impl Mover for Books {
@@ -127,6 +144,10 @@ mod tests {
         fn standing(&self, id: u128) -> BoxFuture<'_, Result<Option<Standing>, MoverError>> {
             let standing = self.known.lock().unwrap().get(&id).copied();
             std::future::ready(Ok(standing)).boxed()
+        }
+
+        fn cost(&self, _: u128) -> BoxFuture<'_, Result<Option<u64>, MoverError>> {
+            std::future::ready(Ok(self.fee)).boxed()
         }
 
         fn withdraw<'a>(
@@ -175,7 +196,7 @@ mod tests {
     }
 
     fn look(journal: &mut Journal, rules: &Rules, stopped: bool, books: &Books, now: u64) {
-        let followed = follow(journal, rules, stopped, books, now);
+        let followed = follow(&mut journal.moves, rules, stopped, books, now);
         followed.now_or_never().unwrap();
     }
 
@@ -188,6 +209,17 @@ mod tests {
         look(&mut journal, &rules, false, &books, 200);
         assert_eq!(journal.moves[0].standing, Standing::Done);
         assert_eq!(*books.begun.lock().unwrap(), 1);
+    }
+
+    #[test]
+    fn the_budget_counts_what_a_rail_took() {
+        let books = Books {
+            fee: Some(25),
+            ..Books::default()
+        };
+        let mut journal = decided();
+        look(&mut journal, &rules(), false, &books, 100);
+        assert_eq!(journal.spent(101).get("EUR"), Some(&25));
     }
 
     #[test]

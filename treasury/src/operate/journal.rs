@@ -45,7 +45,7 @@ impl Standing {
 pub struct Entry {
     /// Its id, under which it is made once.
     pub id: String,
-    /// When it was decided, in ns.
+    /// When it was decided, in ns; of one that failed, when that was known.
     pub at: u64,
     /// The currency of its cost.
     pub currency: String,
@@ -97,6 +97,17 @@ impl Journal {
         let mut same = self.moves.iter().rev();
         same.find(|entry| entry.what.from == from && entry.what.to == to)
             .map(|entry| entry.at)
+    }
+
+    /// Whether the last move by a way has failed, less than an hour ago.
+    #[must_use]
+    pub fn has_failed(&self, from: &str, to: &str, rail: &str, now: u64) -> bool {
+        let mut moves = self.moves.iter().rev();
+        let last =
+            moves.find(|it| it.what.from == from && it.what.to == to && it.what.rail == rail);
+        last.is_some_and(|it| {
+            it.standing == Standing::Failed && it.at.saturating_add(HOUR_NS) > now
+        })
     }
 
     /// Adds moves, and forgets the oldest that are over, but not what they have cost today.

@@ -1,5 +1,6 @@
 //! The seam to whatever moves money: the treasury decides, somebody else carries it out.
 
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
 use super::journal::Standing;
@@ -22,6 +23,12 @@ pub trait Mover: Send + Sync {
 
     /// Where a move stands; `None` for one that has not begun and still can.
     fn standing(&self, id: u128) -> BoxFuture<'_, Result<Option<Standing>, MoverError>>;
+
+    /// What a move that has arrived has cost, in minor units of the pool that paid; `None`: what was planned.
+    fn cost(&self, id: u128) -> BoxFuture<'_, Result<Option<u64>, MoverError>> {
+        let _ = id;
+        std::future::ready(Ok(None)).boxed()
+    }
 
     /// Sees to it that a move that has not begun never does, whoever tries. One that has begun goes on. `from` is the pool that would pay, as
     /// long as the rules have it.

@@ -304,8 +304,17 @@ impl Treasurer {
             return Ok(());
         }
         let rules = self.rules().await?;
-        let is_stopped = self.stopped().await?.is_some();
-        if follow(&mut journal, &rules, is_stopped, mover, now).await {
+        let mut is_changed = false;
+        for entry in &mut journal.moves {
+            if entry.standing.is_over() {
+                continue;
+            }
+            // Asked before each: many moves take a while, and none begins behind a stop.
+            let is_stopped = self.stopped().await?.is_some();
+            let one = std::slice::from_mut(entry);
+            is_changed |= follow(one, &rules, is_stopped, mover, now).await;
+        }
+        if is_changed {
             // When somebody else was first, the next look sees what became of the rest.
             document.write(&self.client, &journal.to_bytes()).await?;
         }
@@ -316,13 +325,13 @@ impl Treasurer {
     pub async fn run(
         &self,
         mover: Arc<dyn Mover>,
-        clock: impl Fn() -> u64,
+        clock: impl AsyncFn() -> u64,
         interval: Duration,
         stop: impl Future<Output = ()>,
     ) {
         let mut stop = std::pin::pin!(stop);
         loop {
-            if let Err(error) = self.act(mover.as_ref(), clock()).await {
+            if let Err(error) = self.act(mover.as_ref(), clock().await).await {
                 warn!(%error, "the treasury has not acted; again soon");
             }
             select! {

@@ -14,17 +14,33 @@ pub(super) fn can_be_made(queued: &Queued, accounts: &HashMap<AccountId, Account
         let account = accounts.get(id);
         account.filter(|it| it.ledger == queued.ledger && !it.flags.contains(AccountFlags::CLOSED))
     };
-    let (Some(_), Some(credit)) = (open(&queued.debit), open(&queued.credit)) else {
-        return false;
-    };
-    // Who may not have more credits than debits cannot take what a settlement brings in any order.
-    let takes = !credit
-        .flags
-        .contains(AccountFlags::CREDITS_MUST_NOT_EXCEED_DEBITS);
-    takes
+    open(&queued.debit).is_some()
+        && open(&queued.credit).is_some()
         && queued.debit != queued.credit
         && queued.code != 0
         && (1..=AMOUNT_MAX).contains(&queued.amount)
+}
+
+/// How much an account can be credited, in whatever order it is.
+pub(super) fn room(account: &Account) -> u128 {
+    let limit = AccountFlags::CREDITS_MUST_NOT_EXCEED_DEBITS;
+    if !account.flags.contains(limit) {
+        return u128::MAX;
+    }
+    let credits = account
+        .credits_posted
+        .saturating_add(account.credits_pending);
+    account.debits_posted.saturating_sub(credits)
+}
+
+/// Takes a payment out of its payee's room, if it fits.
+pub(super) fn fits(rooms: &mut HashMap<AccountId, u128>, queued: &Queued) -> bool {
+    let Some(room) = rooms.get_mut(&queued.credit) else {
+        return false;
+    };
+    let left = room.checked_sub(queued.amount);
+    *room = left.unwrap_or(*room);
+    left.is_some()
 }
 
 /// What an account can pay: its posted credits less all debits when it may not be overdrawn, otherwise anything.
@@ -82,11 +98,24 @@ mod tests {
             can_be_made(&queued, &accounts)
         };
         assert!(can(1, 2, 1, 1) && can(5, 2, AMOUNT_MAX, 1));
-        for credit in [1, 3, 4, 5, 6] {
+        for credit in [1, 3, 4, 6] {
             assert!(!can(1, credit, 1, 1), "to {credit}");
         }
+        assert!(can(1, 5, 1, 1));
         assert!(!can(3, 1, 1, 1) && !can(1, 2, 0, 1) && !can(1, 2, 1 << 101, 1));
         assert!(!can(1, 2, 1, 0));
+    }
+
+    #[test]
+    fn what_we_have_somewhere_takes_what_fits() {
+        let bank = Account {
+            debits_posted: 100,
+            credits_posted: 30,
+            credits_pending: 10,
+            flags: AccountFlags::CREDITS_MUST_NOT_EXCEED_DEBITS,
+            ..Account::default()
+        };
+        assert_eq!((room(&bank), room(&Account::default())), (60, u128::MAX));
     }
 
     #[test]

@@ -22,7 +22,7 @@ use sha2::{Digest, Sha256};
 
 pub use self::queued::Queued;
 
-use self::accounts::{can_be_made, participant};
+use self::accounts::{can_be_made, fits, participant, room};
 use crate::gridlock::{
     self, AMOUNT_MAX, Kind, Order, Participant, Payment, QueueError, Settings, Settlement,
 };
@@ -123,7 +123,7 @@ impl Queue {
             });
             match entered.map(|outcome| outcome.status) {
                 // The place was taken.
-                None | Some(CreateTransferStatus::LinkedEventFailed) => {}
+                None | Some(CreateTransferStatus::LinkedEventFailed) => self.places.forget().await,
                 Some(CreateTransferStatus::Created | CreateTransferStatus::Exists) => return Ok(()),
                 Some(status) if status.is_of_another() => return Err(SettleError::IdTaken),
                 Some(status) => return Err(SettleError::Refused(status)),
@@ -196,7 +196,13 @@ impl Queue {
             known.extend(found.into_iter().flatten().map(|it| (it.id, it)));
         }
         let mut ids = HashSet::with_capacity(waiting.len());
-        waiting.retain(|(_, it)| can_be_made(it, &known) && ids.insert(it.id));
+        // Places say nothing of who came first.
+        waiting
+            .sort_unstable_by_key(|(_, it)| (std::cmp::Reverse(it.priority), it.queued_at, it.id));
+        let mut rooms: HashMap<AccountId, u128> =
+            known.iter().map(|(id, it)| (*id, room(it))).collect();
+        waiting
+            .retain(|(_, it)| can_be_made(it, &known) && ids.insert(it.id) && fits(&mut rooms, it));
         let participants: Vec<Participant> = accounts
             .iter()
             .filter_map(|id| known.get(id).map(participant))

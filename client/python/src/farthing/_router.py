@@ -34,8 +34,28 @@ _RETRYABLE = {
     "DISK_FULL",
     "NODE_SUSPECT",
 }
-# Reasons after which the request may have been applied, or may still be.
-_UNCERTAIN = {"OUTCOME_UNKNOWN", "INTERNAL"}
+# Reasons after which the request was certainly not applied. One of a newer node is never taken for that.
+_NOTHING_HAPPENED = (_RETRYABLE - {"OUTCOME_UNKNOWN"}) | {
+    "DEADLINE",
+    "TOO_LARGE",
+    "INVALID_FIELD",
+    "CLUSTER_ID_MISMATCH",
+    "DIGEST_NOT_KEPT",
+    "LOG_NOT_KEPT",
+    "NODE_UNKNOWN",
+    "MEMBERS_UNSAFE",
+    "UNSUPPORTED",
+    "UNAUTHENTICATED",
+    "PERMISSION_DENIED",
+}
+# What passes by itself is no refusal.
+_PASSES = {
+    "DEADLINE": errors.DeadlineExceeded,
+    "NOT_LEADER": errors.NotReachable,
+    "NO_LEADER": errors.NotReachable,
+    "SHUTTING_DOWN": errors.NotReachable,
+    "STARTING": errors.NotReachable,
+}
 # An overloaded leader, or one without room, is still the leader.
 _STAYS = {"OVERLOADED", "DISK_FULL", "INDEX_NOT_REACHED", "DEADLINE", "INVALID_FIELD", "PERMISSION_DENIED", "TOO_LARGE"}
 _OPTIONS = [
@@ -45,6 +65,10 @@ _OPTIONS = [
     ("grpc.keepalive_timeout_ms", 3_000),
     # Repeating is this module's: it knows which node to ask.
     ("grpc.enable_retries", 0),
+    # Otherwise it waits up to two minutes before it looks again whether a node is back, and says meanwhile that nobody is there.
+    ("grpc.initial_reconnect_backoff_ms", 100),
+    ("grpc.min_reconnect_backoff_ms", 1_000),
+    ("grpc.max_reconnect_backoff_ms", 1_000),
 ]
 
 
@@ -78,10 +102,11 @@ def failure_of(address: str, error: grpc.RpcError) -> Failure:
         if reason == "CLUSTER_ID_MISMATCH":
             mismatch = errors.ClusterMismatch(f"{address}: {message}")
             return Failure(mismatch, retryable=False, nothing_happened=True, leaves=True)
+        passes = _PASSES.get(reason)
         return Failure(
-            errors.Refused(reason, message, violations),
+            passes(f"{address}: {message}") if passes else errors.Refused(reason, message, violations),
             retryable=reason in _RETRYABLE,
-            nothing_happened=reason not in _UNCERTAIN,
+            nothing_happened=reason in _NOTHING_HAPPENED,
             leaves=reason not in _STAYS,
             retry_after_s=retry_after_s,
             leader=leader,
@@ -162,11 +187,12 @@ class Router:
         """
         wait_s, doubtful = _BACKOFF_S[0], False
         while True:
+            address = None
             try:
                 address = self._next() if any_node else self._find_leader(deadline)
                 return self._once(address, method, request, reply, deadline), doubtful
             except Failure as failure:
-                self._note(failure)
+                self._note(address, failure)
                 doubtful = doubtful or not failure.nothing_happened
                 pause = max(wait_s * random.uniform(0.5, 1.0), failure.retry_after_s)
                 wait_s = min(wait_s * 2, _BACKOFF_S[1])
@@ -234,9 +260,10 @@ class Router:
             self._turn += 1
             return self._endpoints[self._turn % len(self._endpoints)]
 
-    def _note(self, failure: Failure) -> None:
-        if failure.leaves:
-            with self._lock:
+    def _note(self, address: Optional[str], failure: Failure) -> None:
+        """Leaves the leader after a failure on it, unless somebody has already."""
+        with self._lock:
+            if failure.leaves and self._leader == address:
                 self._leader = _address(failure.leader) if failure.leader else None
 
     def _find_leader(self, deadline: float) -> str:
@@ -265,6 +292,12 @@ class Router:
             status = self._once(address, "Admin/Status", admin_pb2.StatusRequest(), admin_pb2.StatusReply, until)
         except Failure:
             return None
+        with self._lock:
+            # The one that was given may be gone when the next leader is looked for.
+            for member in status.members:
+                known = _address(member.client_address)
+                if known and known not in self._endpoints and len(self._endpoints) < 64:
+                    self._endpoints.append(known)
         leads = status.role == admin_pb2.ROLE_LEADER
         leader = address if leads else _address(status.leader_address)
         return (status.term, leads, leader) if leader else None

@@ -89,7 +89,8 @@ def balances_from(message: Any, scale: int) -> Balances:
     )
 
 
-def transfer_to(transfer: Transfer, scale: int) -> transfers_pb2.Transfer:
+def transfer_to(transfer: Transfer, scale: Optional[int]) -> transfers_pb2.Transfer:
+    """``scale`` is None when nothing is known of the ledger."""
     message = transfers_pb2.Transfer(
         id=ids.format_id(transfer.id),
         debit_account_id=_id(transfer.debit_account_id),
@@ -111,7 +112,10 @@ def transfer_to(transfer: Transfer, scale: int) -> transfers_pb2.Transfer:
     elif isinstance(transfer.amount, str):
         raise ValueError(f"{transfer.amount!r} is no amount: give units, ALL or AS_MUCH_AS_POSSIBLE")
     elif transfer.amount or TransferFlag.VOID_PENDING_TRANSFER not in transfer.flags:
-        message.amount = amounts.to_text(amounts.to_units(transfer.amount, scale), scale)
+        if transfer.amount and scale is None and (transfer.ledger or transfer.pending_id):
+            # It travels as text in the ledger's unit: 321 cents would be read as 321 dollars.
+            raise ValueError(f"amount {transfer.amount} needs the number of a ledger that exists, also in a post")
+        message.amount = amounts.to_text(amounts.to_units(transfer.amount, scale or 0), scale or 0)
     return message
 
 

@@ -75,12 +75,13 @@ class Client:
         items = list(accounts)
         request = accounts_pb2.CreateAccountsRequest(accounts=[_wire.account_to(item) for item in items])
         numbers = [item.id for item in items]
+        until = self._until(deadline_s)
 
         def settle(told: list[Outcome]) -> list[Outcome]:
-            return _chains.settle(told, items, AccountFlag.LINKED, self.lookup_accounts)
+            return _chains.settle(told, items, AccountFlag.LINKED, lambda sent: self._accounts(sent, None, until))
 
         reply = accounts_pb2.CreateAccountsReply
-        return self._create("Accounts/CreateAccounts", request, reply, numbers, deadline_s, settle=settle)
+        return self._create("Accounts/CreateAccounts", request, reply, numbers, deadline_s, until, settle)
 
     def create_transfers(self, transfers: Iterable[Transfer], *, deadline_s: Optional[float] = None) -> list[Outcome]:
         """Creates transfers. One outcome for each, in order; at most 8,189. A chain of linked ones must not be split.
@@ -91,12 +92,12 @@ class Client:
         items = list(transfers)
         until = self._until(deadline_s)
         scales = self._scales_of({item.ledger for item in items if item.ledger}, until)
-        messages = [_wire.transfer_to(item, scales.get(item.ledger, 0)) for item in items]
+        messages = [_wire.transfer_to(item, scales.get(item.ledger)) for item in items]
         request = transfers_pb2.CreateTransfersRequest(transfers=messages)
         numbers = [item.id for item in items]
 
         def settle(told: list[Outcome]) -> list[Outcome]:
-            return _chains.settle(told, items, TransferFlag.LINKED, self.lookup_transfers)
+            return _chains.settle(told, items, TransferFlag.LINKED, lambda sent: self._transfers(sent, None, until))
 
         reply = transfers_pb2.CreateTransfersReply
         return self._create("Transfers/CreateTransfers", request, reply, numbers, deadline_s, until, settle)
@@ -137,28 +138,32 @@ class Client:
         self, account_ids: Iterable[int], *, min_log_index: Optional[int] = None, stale: bool = False
     ) -> list[Optional[Account]]:
         """Accounts by id, in the order asked; None where there is none."""
+        return self._accounts(account_ids, _wire.consistency_to(min_log_index, stale), self._until(None))
+
+    def _accounts(self, account_ids: Iterable[int], consistency: Any, until: float) -> list[Optional[Account]]:
         texts = [ids.format_id(number) for number in account_ids]
         if not texts:
             return []
-        consistency = _wire.consistency_to(min_log_index, stale)
         request = accounts_pb2.LookupAccountsRequest(ids=texts, consistency=consistency)
-        reply = self._read("Accounts/LookupAccounts", request, accounts_pb2.LookupAccountsReply)
+        reply = self._read("Accounts/LookupAccounts", request, accounts_pb2.LookupAccountsReply, until)
         found = [it.account if it.HasField("account") else None for it in reply.accounts]
-        scales = self._scales_of({it.ledger for it in found if it is not None}, self._until(None))
+        scales = self._scales_of({it.ledger for it in found if it is not None}, until, reply.applied_index)
         return [it and _wire.account_from(it, scales.get(it.ledger, 0)) for it in found]
 
     def lookup_transfers(
         self, transfer_ids: Iterable[int], *, min_log_index: Optional[int] = None, stale: bool = False
     ) -> list[Optional[Transfer]]:
         """Transfers by id, in the order asked; None where there is none."""
+        return self._transfers(transfer_ids, _wire.consistency_to(min_log_index, stale), self._until(None))
+
+    def _transfers(self, transfer_ids: Iterable[int], consistency: Any, until: float) -> list[Optional[Transfer]]:
         texts = [ids.format_id(number) for number in transfer_ids]
         if not texts:
             return []
-        consistency = _wire.consistency_to(min_log_index, stale)
         request = transfers_pb2.LookupTransfersRequest(ids=texts, consistency=consistency)
-        reply = self._read("Transfers/LookupTransfers", request, transfers_pb2.LookupTransfersReply)
+        reply = self._read("Transfers/LookupTransfers", request, transfers_pb2.LookupTransfersReply, until)
         found = [it.transfer if it.HasField("transfer") else None for it in reply.transfers]
-        scales = self._scales_of({it.ledger for it in found if it is not None}, self._until(None))
+        scales = self._scales_of({it.ledger for it in found if it is not None}, until, reply.applied_index)
         return [it and _wire.transfer_from(it, scales.get(it.ledger, 0)) for it in found]
 
     def query_transfers_page(
@@ -294,12 +299,14 @@ class Client:
         answer, _ = self._router.call(method, request, reply, until or self._until(None), any_node=level is not None)
         return answer
 
-    def _scales_of(self, ledgers: set[int], until: float) -> dict[int, int]:
+    def _scales_of(self, ledgers: set[int], until: float, seen_at: Optional[int] = None) -> dict[int, int]:
         """Scales never change once a ledger is registered; a ledger without a row may still get any."""
         with self._lock:
             missing = [number for number in ledgers if number not in self._scales]
         if missing:
-            request = ledgers_pb2.LookupLedgersRequest(numbers=missing)
+            # Where rows were read their ledgers are too, on any node: no leader is needed for them.
+            consistency = _wire.consistency_to(seen_at, False)
+            request = ledgers_pb2.LookupLedgersRequest(numbers=missing, consistency=consistency)
             reply = self._read("Ledgers/LookupLedgers", request, ledgers_pb2.LookupLedgersReply, until)
             with self._lock:
                 for found in reply.ledgers:

@@ -21,9 +21,13 @@ class UnknownOutcome(FarthingError):
     """
 
     def __init__(self, ids: list[int], cause: str) -> None:
-        super().__init__(f"the outcome is unknown ({cause}): send the same ids again")
+        # Every argument: an error that cannot be read again hangs a pool of processes.
+        super().__init__(ids, cause)
         self.ids = ids
         """Ids of the items."""
+
+    def __str__(self) -> str:
+        return f"the outcome is unknown ({self.args[1]}): send the same ids again"
 
 
 class DeadlineExceeded(FarthingError):
@@ -56,9 +60,12 @@ class Refused(FarthingError):
     """The server refused the call as a whole; nothing was applied."""
 
     def __init__(self, reason: str, message: str, violations: list[FieldViolation] | None = None) -> None:
-        fields = "".join(f"; {it.field}: {it.description}" for it in violations or [])
-        super().__init__(f"{message} [{reason}]{fields}")
+        super().__init__(reason, message, violations)
         self.reason = reason
         """Stable text for programs, such as ``TOO_LARGE``."""
         self.violations = violations or []
         """Refused fields, when the reason is ``INVALID_FIELD``."""
+
+    def __str__(self) -> str:
+        fields = "".join(f"; {it.field}: {it.description}" for it in self.violations)
+        return f"{self.args[1]} [{self.reason}]{fields}"

@@ -186,3 +186,36 @@ async fn a_full_disk_refuses_new_payments_and_not_the_voids_beside_them() {
         "{sent:?}"
     );
 }
+
+#[tokio::test]
+async fn voids_do_not_wait_behind_payments_that_a_full_disk_refuses() {
+    let (cluster, client) = bank().await;
+    let hold = transfer(11, 1, 3, 1, TransferFlags::PENDING);
+    let held = client.create_transfers(vec![hold]).await.unwrap();
+    assert!(held[0].is_success());
+    let full = Refused::new(Reason::DiskFull, "full").with_retry_after(Duration::from_secs(3));
+    let mut waiting = Vec::new();
+    for id in [20, 21] {
+        let before = cluster.request_count();
+        cluster.fault(Fault::Refuse(full.clone()));
+        let client = client.clone();
+        waiting.push(tokio::spawn(async move {
+            client.create_transfers(vec![payment(id)]).await
+        }));
+        while cluster.request_count() == before {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+    }
+    let void = Transfer {
+        id: TransferId(22),
+        pending_id: TransferId(11),
+        flags: TransferFlags::VOID_PENDING_TRANSFER,
+        ..Transfer::default()
+    };
+    let voided = client.create_transfers(vec![void]);
+    let voided = tokio::time::timeout(Duration::from_secs(1), voided).await;
+    assert!(voided.unwrap().unwrap()[0].is_success());
+    for call in waiting {
+        assert!(call.await.unwrap().unwrap()[0].is_success());
+    }
+}

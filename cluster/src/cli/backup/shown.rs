@@ -119,6 +119,7 @@ pub(super) struct Verified {
     files: u64,
     bytes: u64,
     wrong: Vec<String>,
+    gaps: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     restored: Option<Made>,
 }
@@ -130,6 +131,7 @@ impl Verified {
             files: findings.files,
             bytes: findings.bytes,
             wrong: findings.wrong,
+            gaps: findings.gaps,
             restored,
         }
     }
@@ -155,10 +157,9 @@ impl Report for Verified {
     }
 
     fn notes(&self) -> Vec<String> {
-        self.wrong
-            .iter()
-            .map(|what| format!("WRONG: {what}"))
-            .collect()
+        let wrong = self.wrong.iter().map(|what| format!("WRONG: {what}"));
+        let gaps = self.gaps.iter().map(|what| format!("GAP: {what}"));
+        wrong.chain(gaps).collect()
     }
 }
 

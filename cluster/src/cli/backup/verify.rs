@@ -15,7 +15,8 @@ use crate::output::Printer;
 
 /// Check that a backup can be restored, by restoring it.
 ///
-/// Every file of every base must be there, with its length and its checksum, and the log without a gap. Then the newest moment, or the
+/// Every file of every base must be there, with its length and its checksum, and the log behind the newest base without a gap;
+/// earlier gaps are told. Then the newest moment, or the
 /// one that is named, is restored into a directory that goes again: rows, digests and changes are checked as in a real restore.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct VerifyArgs {

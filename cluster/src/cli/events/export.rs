@@ -72,7 +72,9 @@ impl Export {
             let written = write(io::stdout().lock(), before, &note, client, options).await;
             return written.map(|_| ExitCode::SUCCESS);
         };
-        let unfinished = out.with_extension("partial");
+        let mut unfinished = out.clone().into_os_string();
+        unfinished.push(".partial");
+        let unfinished = PathBuf::from(unfinished);
         let file = File::create(&unfinished)
             .map_err(|error| Failure::io("create", &unfinished, &error))?;
         let file = write(file, before, &note, client, options).await?;

@@ -139,7 +139,7 @@ impl Answer<'_> {
         let source = match period.source {
             PeriodSource::Flags => "as asked for",
             PeriodSource::Statement => "as the statement says",
-            PeriodSource::Entries => "from its first entry to its last",
+            PeriodSource::Entries => "as far as its entries go where nobody says it",
         };
         let currency = self.report.summary().currency.as_deref();
         format!(
@@ -186,10 +186,17 @@ impl Answer<'_> {
                 summary.sums_not_searched
             ));
         }
+        let near = summary.class(Class::Matched).near_edge;
+        if near > 0 {
+            notes.push(format!(
+                "{near} matched by amount and time alone rest on transfers beyond the period. Those must be extra in the \
+                 neighbouring statement's report; one that is matched there too hides an entry that was never booked."
+            ));
+        }
         if self.origin.period.source == PeriodSource::Entries {
             notes.push(
                 "The statement does not say which time it covers; what the ledger has before its first entry or behind \
-                 its last is not held against it. Give the period with --from and --to."
+                 its last is not held against it where --from or --to does not say so. Give the period with --from and --to."
                     .to_owned(),
             );
         }

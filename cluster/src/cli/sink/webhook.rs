@@ -44,7 +44,7 @@ pub(in crate::cli) struct WebhookFlags {
     /// Where events are put that the receiver does not take, as lines of JSON; made if it is not there.
     #[arg(long, value_name = "DIR")]
     dead_letters: Option<PathBuf>,
-    /// With --dead-letters: attempts after which a batch is put aside [default: never, it is tried for ever]. A receiver that is not there or says 429 or 503
+    /// With --dead-letters: attempts after which a batch is put aside [default: never, it is tried for ever]. A receiver that is not there or says 429, 502, 503 or 504
     /// does not count.
     #[arg(long, requires = "dead_letters", value_parser = clap::value_parser!(u32).range(1..), value_name = "COUNT")]
     attempts: Option<u32>,

@@ -150,7 +150,7 @@ impl TreasuryCommand {
                     return Ok(ExitCode::SUCCESS);
                 }
                 treasurer.rules().await.map_err(refused)?;
-                let (clock, looks) = (|| clock.now(), Looks::default());
+                let (time, looks) = (|| clock.now(), Looks::default());
                 let scrapers = match args.metrics {
                     Some(address) => Some(listen(address).await?),
                     None => None,
@@ -158,7 +158,7 @@ impl TreasuryCommand {
                 let metrics = async {
                     match scrapers {
                         Some(scrapers) => {
-                            tell_of_treasury(scrapers, &treasurer, clock, &looks).await;
+                            tell_of_treasury(scrapers, &treasurer, time, &looks).await;
                         }
                         None => std::future::pending().await,
                     }
@@ -175,7 +175,11 @@ impl TreasuryCommand {
                 tokio::spawn(stop_on_signal(stop.clone())?);
                 tell("looking after the pools; `farthing treasury stop REASON` stops all moves");
                 // Each look begins with the time.
-                let now = || looks.at(clock());
+                let now = async || {
+                    // A machine that has slept is behind.
+                    let _ = clock.set(&client).await;
+                    looks.at(clock.now())
+                };
                 tokio::select! {
                     () = treasurer.run(mover, now, args.interval, stop.cancelled()) => {}
                     () = metrics => {}
@@ -194,6 +198,9 @@ impl TreasuryCommand {
                 let rules = rules.map_err(|error| {
                     Failure::new(Code::Usage, format!("{}: {error}", path.display()))
                 })?;
+                let mover = LedgerMover::new(&client, MOVES_CODE, Arc::clone(&clock));
+                let checked = mover.check(&rules).await;
+                checked.map_err(|error| Failure::new(Code::Usage, error.to_string()))?;
                 treasurer.set_rules(&rules).await.map_err(refused)?;
                 printer.say(&format!(
                     "{} pools, {} ways between them",

@@ -82,6 +82,14 @@ pub struct NodeHealth {
     pub version: String,
     /// What a person must look at.
     pub alarms: Vec<String>,
+    /// What it has lost of its log, in words: until that is refilled it neither votes nor leads. Empty when it has all.
+    pub suspect: String,
+    /// When the last pass over what is at rest ended without a finding, in s since 1970; 0 before the first.
+    pub scrub_finished_unix_s: u64,
+    /// How long it took, in seconds.
+    pub scrub_took_s: u64,
+    /// Bytes that it read.
+    pub scrub_bytes: u64,
 }
 
 impl NodeHealth {
@@ -129,6 +137,10 @@ impl NodeHealth {
             uptime_s: status.uptime_s,
             version: status.version,
             alarms: status.alarms,
+            suspect: status.suspect,
+            scrub_finished_unix_s: status.scrub_finished_unix_s,
+            scrub_took_s: status.scrub_took_s,
+            scrub_bytes: status.scrub_bytes,
         }
     }
 

@@ -128,7 +128,7 @@ impl Collector for Payments {
         )?;
         figures.counter(
             "payments_stuck",
-            "Steps that the ledger refused; each needs somebody",
+            "Steps that the ledger refused, and questions that no rail answers; each needs somebody",
             one(progress.stuck),
         )?;
         let failures = progress.healed.iter().map(|(class, then, count)| {

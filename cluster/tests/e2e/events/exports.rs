@@ -63,6 +63,7 @@ fn two_nodes_export_the_same_history_and_anybody_can_check_it() {
     let last = size(&cluster);
     let dir = tempfile::tempdir().unwrap();
     let file = |name: &str| dir.path().join(name);
+    std::fs::write(file("1.partial"), "mine").unwrap();
     for node in [1, 2] {
         let out = file(&format!("{node}.ndjson"));
         cluster.ok(words(&format!(
@@ -70,6 +71,7 @@ fn two_nodes_export_the_same_history_and_anybody_can_check_it() {
             out.display()
         )));
     }
+    assert_eq!(std::fs::read_to_string(file("1.partial")).unwrap(), "mine");
     let (one, two) = (lines(&file("1.ndjson")), lines(&file("2.ndjson")));
     assert_eq!(
         one.len() as u64,
@@ -158,4 +160,18 @@ fn a_proof_outlives_the_cluster_that_gave_it() {
         words(&format!("verify --proof {altered} --key {key}")),
         1,
     );
+}
+
+#[test]
+fn what_a_node_signed_stays_signed_when_it_is_replaced() {
+    let cluster = with_payments(2);
+    let last = size(&cluster);
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("history.ndjson").display().to_string();
+    cluster.ok(words(&format!("events export --until {last} --out {file}")));
+    let text = cluster.ok(words(&format!("verify --proof {file}")));
+    let signer = text.split_once("node-").unwrap().1;
+    let signer = signer.split('.').next().unwrap();
+    cluster.ok(["cluster", "replace", signer]);
+    cluster.ok(words(&format!("verify --proof {file}")));
 }

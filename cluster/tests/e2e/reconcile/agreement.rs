@@ -155,7 +155,7 @@ fn the_period_says_what_must_be_in_a_statement() {
     let (told, status) = report(&cluster, &file, &["--to", &last]);
     assert_eq!(status, 1);
     assert_eq!(items(&told), ["extra :  = 15", "extra :  = 32"]);
-    assert_eq!(told["period"]["source"], "flags");
+    assert_eq!(told["period"]["source"], "entries");
     // The other way round: what is asked for begins later.
     let file = write(&cluster, "late.csv", &csv_of(&rows[2..]));
     let (late, status) = report(

@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 
 use farthing_client::{Account, AccountId, Client, Ledger, Transfer, TransferId, ids};
 use farthing_rails::adapter::{Adapter, Standing};
-use farthing_rails::failure::Class;
-use farthing_rails::order::Party;
+use farthing_rails::failure::{Class, Failure};
+use farthing_rails::order::{Order, Party};
 use farthing_rails::registry::Registry;
 use farthing_rails::route::{self, Router};
 use farthing_rails::simulator::{Conditions, Script, SimulatedRail, Simulator};
@@ -19,6 +19,8 @@ use farthing_rails::workflow::books::{fees_account, owed_account, rail_account, 
 use farthing_rails::workflow::{
     Clock, Config, Desk, DeskError, Payment, Phase, Routed, Worker, Workflow, Worth,
 };
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
 
 use crate::support::Cluster;
 
@@ -374,5 +376,75 @@ fn a_payment_is_looked_at_called_back_and_tried_again() {
         until(&desk, id, "paid").await;
         assert_eq!(balance(&client, PAYER).await, 50_000);
         worker.abort();
+    });
+}
+
+/// Has every order, and never decides.
+struct Silent;
+
+impl Adapter for Silent {
+    fn send<'a>(&'a self, _: &'a Order, _: u64) -> BoxFuture<'a, Result<Standing, Failure>> {
+        async { Ok(Standing::Accepted) }.boxed()
+    }
+
+    fn ask<'a>(&'a self, _: &'a Order, _: u64) -> BoxFuture<'a, Result<Standing, Failure>> {
+        async { Ok(Standing::Accepted) }.boxed()
+    }
+}
+
+#[test]
+fn somebody_is_told_of_a_payment_that_no_rail_decides() {
+    let cluster = Cluster::start();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(async {
+        let client = cluster.way().client().connect().await.unwrap();
+        let desk = Desk::new(&client);
+        prepare(&client, &desk, &RAILS).await;
+        let silent = || {
+            let rails = RAILS.map(|name| (name.to_owned(), Arc::new(Silent) as Arc<dyn Adapter>));
+            BTreeMap::from(rails)
+        };
+        let clock = Arc::new(Clock::of_another_day(START, SPEED));
+        let id = ids::new();
+        desk.start(id, &payment(500, 3_600), START).await.unwrap();
+        let first = Worker::new(&client, config_of(registry(), silent(), &clock, 1));
+        let first = tokio::spawn(first.run(std::future::pending()));
+        until(&desk, id, "sent").await;
+        first.abort();
+
+        let later = Arc::new(Clock::of_another_day(START + 3 * 86_400_000_000_000, SPEED));
+        // The rail was taken out of the file; then it is back, and says nothing for days.
+        for (adapters, clock) in [(BTreeMap::new(), &clock), (silent(), &later)] {
+            let worker = Worker::new(&client, config_of(registry(), adapters, clock, 2));
+            let progress = worker.progress();
+            let worker = tokio::spawn(worker.run(std::future::pending()));
+            let begun = Instant::now();
+            while progress.lock().unwrap().stuck == 0 {
+                assert!(begun.elapsed() < Duration::from_secs(30), "nobody is told");
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            worker.abort();
+        }
+    });
+}
+
+#[test]
+fn the_first_payment_of_a_ledger_may_come_before_any_worker() {
+    let cluster = Cluster::start();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(async {
+        let client = cluster.way().client().connect().await.unwrap();
+        let ledger = Ledger::new(LEDGER, "EUR", 4);
+        client.create_ledgers(&[ledger]).await.unwrap();
+        let payer = Account {
+            id: PAYER,
+            ledger: LEDGER,
+            code: 1,
+            ..Account::default()
+        };
+        client.create_accounts(vec![payer]).await.unwrap();
+        let desk = Desk::new(&client);
+        let started = desk.start(ids::new(), &payment(500, 60), START).await;
+        assert!(started.unwrap());
     });
 }

@@ -14,6 +14,7 @@ use tower::{Layer, Service};
 
 use super::rules::{self, Needs};
 use super::{Access, Context};
+use crate::admission::Permit;
 use crate::listener::Caller;
 use crate::telemetry::traces::{self, Answered};
 use crate::telemetry::{slow, times};
@@ -85,14 +86,15 @@ fn done(call: &'static str, answer: Response<Body>) -> Response<Body> {
     answer
 }
 
-async fn let_in(access: &Access, path: &str) -> Result<(), Refused> {
+/// Lets a call in, with the place that it takes if it is a question.
+async fn let_in(access: &Access, path: &str) -> Result<Option<Permit>, Refused> {
     match rules::of(path) {
         None => Err(Refused::new(
             Reason::Unsupported,
             format!("{path} is no call of this node"),
         )),
         // Whoever leads must be found also while the state cannot be read.
-        Some(Needs::Nothing | Needs::WhatItHolds) => Ok(()),
+        Some(Needs::Nothing | Needs::WhatItHolds) => Ok(None),
         Some(needs) => {
             access.require(|rights| denied(needs, rights)).await?;
             if matches!(
@@ -105,7 +107,10 @@ async fn let_in(access: &Access, path: &str) -> Result<(), Refused> {
             if needs == Needs::One(Verb::Read) {
                 access.pay(1)?;
             }
-            Ok(())
+            if path.starts_with("/farthing.v1.Queries/") {
+                return access.context.question(&access.principal()).map(Some);
+            }
+            Ok(None)
         }
     }
 }
@@ -167,7 +172,7 @@ where
         let mut inner = std::mem::replace(&mut self.inner, next);
         Box::pin(async move {
             let answer = match let_in(&access, request.uri().path()).await {
-                Ok(()) => {
+                Ok(_place) => {
                     request.extensions_mut().insert(access.clone());
                     let begun = Instant::now();
                     let answer = inner.call(request).await?;

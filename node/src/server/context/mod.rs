@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use farthing_ledger::{RequestBuilder, SectionKind};
+use farthing_proofs::KEY_NAMESPACE;
 use farthing_proto::access::NAMESPACE as ROLES;
 use farthing_proto::audit::NAMESPACE as DECISIONS;
 use farthing_proto::convert::consistency::Consistency;
@@ -21,8 +22,9 @@ use tonic::metadata::MetadataMap;
 pub(super) use self::deadlines::{deadline, message_deadline, unary_deadline};
 pub(super) use self::refusals::storage_failed;
 use super::access::{Access, Known, Trail, namespaces, refusal_of};
+use super::own_records::CLUSTER;
 use super::scales::Scales;
-use crate::admission::{self, Answer, Work};
+use crate::admission::{self, Answer, Permit, REQUEST_OVERHEAD_BYTES, Room, Work};
 use crate::listener::Gauges;
 use crate::telemetry::slow;
 use crate::telemetry::times::{self, Stage};
@@ -34,6 +36,9 @@ const SUBSCRIBERS_MAX: usize = 1_000;
 
 /// Backups at a time, bases and logs together: each base keeps a snapshot's files from being removed.
 const BACKUPS_MAX: usize = 8;
+
+/// Questions at a time: each may read for half a second on a thread of its own, and whoever pays needs the processors too.
+const QUESTIONS_MAX: usize = 32;
 
 /// Which node of which cluster answers.
 #[derive(Debug, Clone)]
@@ -93,6 +98,7 @@ struct Inner {
     events: events::Handle,
     subscribers: Arc<Semaphore>,
     backups: Arc<Semaphore>,
+    questions: Room,
     stopping: watch::Sender<bool>,
     started: Instant,
 }
@@ -129,6 +135,7 @@ impl Context {
             events,
             subscribers: Arc::new(Semaphore::new(SUBSCRIBERS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
+            questions: Room::new(QUESTIONS_MAX * REQUEST_OVERHEAD_BYTES),
             stopping: watch::Sender::new(false),
             started: Instant::now(),
         };
@@ -198,6 +205,12 @@ impl Context {
         })
     }
 
+    /// A place for one more question, as long as it is held. Nobody gets all of them.
+    pub(super) fn question(&self, who: &str) -> Result<Permit, Refused> {
+        let place = self.inner.questions.permit(who, 0);
+        place.map_err(|refusal| self.refused(refusal))
+    }
+
     pub(super) fn scales(&self) -> &Scales {
         &self.inner.scales
     }
@@ -250,8 +263,9 @@ impl Context {
         access
             .require(|rights| refusal_of(rights, sections))
             .await?;
-        if !access.is_own() && namespaces(sections).any(|namespace| namespace == DECISIONS) {
-            let message = "what was decided about callers is written by nodes alone";
+        let is_nodes = |namespace: u32| matches!(namespace, CLUSTER | KEY_NAMESPACE | DECISIONS);
+        if !access.is_own() && namespaces(sections).any(is_nodes) {
+            let message = "node ids, nodes' keys and what was decided about callers are written by nodes alone";
             return Err(Refused::new(Reason::PermissionDenied, message));
         }
         if namespaces(sections).any(|namespace| namespace == ROLES) {

@@ -5,7 +5,7 @@ mod subscribe;
 use bytes::Bytes;
 use farthing_proofs::{Hash, ProofError, consistency, inclusion};
 use farthing_proto::convert;
-use farthing_proto::error::{FieldError, Refused};
+use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::v1;
 use farthing_proto::v1::events_server::Events;
 use futures::stream::BoxStream;
@@ -22,8 +22,18 @@ use crate::storage::{Error, Keeper};
 pub(super) struct Service(pub(super) Context);
 
 impl Service {
+    /// A node whose state cannot be trusted vouches for nothing.
+    fn check_sound(&self) -> Result<(), Refused> {
+        if self.0.consensus().verdict().serves() {
+            return Ok(());
+        }
+        let message = "this node's state is damaged or differs from the majority's, so it proves nothing; ask another node";
+        Err(Refused::new(Reason::NodeSuspect, message))
+    }
+
     /// Asks the tree, which may read.
     fn ask<T>(&self, ask: impl FnOnce(&Keeper) -> Result<T, Error>) -> Result<T, Refused> {
+        self.check_sound()?;
         let found = tokio::task::block_in_place(|| ask(&self.0.events().tree()?));
         found.map_err(|error| storage_failed(self.0.storage(), &error))
     }
@@ -92,6 +102,7 @@ impl Events for Service {
         &self,
         request: Request<v1::GetCheckpointRequest>,
     ) -> Result<Response<v1::GetCheckpointReply>, Status> {
+        self.check_sound()?;
         let events = self.0.events();
         let note = match request.into_inner().size {
             0 => events.checkpoint().note.clone(),

@@ -84,7 +84,10 @@ fn next(shared: &Shared) -> Option<Job> {
 
 fn perform(shared: &Shared, job: Job) -> Result<(), Error> {
     match job {
-        Job::Run(sealed) => write::write(shared, &sealed),
+        Job::Run(sealed) => {
+            write::write(shared, &sealed)?;
+            shared.published().database.merge_newest()
+        }
         Job::Checkpoint(ticket) => snapshot::take(shared, &ticket),
     }
 }

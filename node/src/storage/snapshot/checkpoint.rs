@@ -4,9 +4,10 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use super::manifest::{MANIFEST_NAME, Manifest, ManifestFile};
+use super::ticket::{SealTicket, TicketState};
 use crate::cold;
 use crate::storage::config::Config;
 use crate::storage::error::{Error, step};
@@ -17,94 +18,14 @@ use crate::storage::{AppliedState, LogId};
 
 const BUILDING: &str = "building-";
 
-/// A window sealed for a snapshot; its checkpoint is taken when its run is committed.
-#[derive(Clone)]
-pub struct SealTicket {
-    inner: Arc<Ticket>,
-}
-
-struct Ticket {
-    applied: AppliedState,
-    state: Mutex<TicketState>,
-    changed: Condvar,
-}
-
-enum TicketState {
-    Waiting,
-    /// Linked into a directory, nothing else.
-    Taken(PathBuf),
-    Cancelled(String),
-}
-
-impl Drop for Ticket {
-    fn drop(&mut self) {
-        let state = self.state.get_mut().unwrap_or_else(PoisonError::into_inner);
-        // Not there any more when a snapshot was made of it.
-        if let TicketState::Taken(dir) = state
-            && let Err(error) = files::remove_dir(dir)
-        {
-            tracing::warn!(%error, "an unused checkpoint stays until the next start");
-        }
-    }
-}
-
-impl SealTicket {
-    /// A ticket for the snapshot of exactly what is applied now.
-    pub fn new(applied: AppliedState) -> Self {
-        let inner = Ticket {
-            applied,
-            state: Mutex::new(TicketState::Waiting),
-            changed: Condvar::new(),
-        };
-        Self {
-            inner: Arc::new(inner),
-        }
-    }
-
-    /// What the snapshot will contain.
-    pub fn applied(&self) -> &AppliedState {
-        &self.inner.applied
-    }
-
-    fn settle(&self, state: TicketState) {
-        *lock(&self.inner.state) = state;
-        self.inner.changed.notify_all();
-    }
-
-    pub(crate) fn cancel(&self, why: &str) {
-        self.settle(TicketState::Cancelled(why.into()));
-    }
-
-    fn wait(&self, shared: &Shared) -> Result<PathBuf, Error> {
-        let mut state = lock(&self.inner.state);
-        loop {
-            match &*state {
-                TicketState::Taken(dir) => return Ok(dir.clone()),
-                TicketState::Cancelled(why) => return Err(Error::Snapshot(why.clone())),
-                TicketState::Waiting => {}
-            }
-            shared.check()?;
-            if lock(&shared.queue).stopping {
-                return Err(Error::Cancelled("storage is shutting down"));
-            }
-            let pause = std::time::Duration::from_millis(50);
-            state = self
-                .inner
-                .changed
-                .wait_timeout(state, pause)
-                .unwrap_or_else(PoisonError::into_inner)
-                .0;
-        }
-    }
-}
-
 /// A complete snapshot on disk. Its directory goes when a newer one has replaced it and nobody holds this any more.
 #[derive(Debug)]
 pub struct Checkpoint {
     dir: PathBuf,
     manifest: Manifest,
     doomed: AtomicBool,
-    condemned: AtomicBool,
+    /// Position of the file that was found damaged.
+    condemned: OnceLock<usize>,
 }
 
 impl Checkpoint {
@@ -113,7 +34,7 @@ impl Checkpoint {
             dir,
             manifest,
             doomed: AtomicBool::new(false),
-            condemned: AtomicBool::new(false),
+            condemned: OnceLock::new(),
         }
     }
 
@@ -127,13 +48,14 @@ impl Checkpoint {
         &self.manifest
     }
 
-    /// Its files are not what its manifest says: it is not to be used again, and a new one takes its place.
-    pub fn condemn(&self) {
-        self.condemned.store(true, Ordering::Release);
+    /// The file at a position of [`Manifest::files`] is not what the manifest says: a new snapshot takes this one's place.
+    pub fn condemn(&self, position: usize) {
+        // The first one is enough.
+        let _ = self.condemned.set(position);
     }
 
     pub(crate) fn is_condemned(&self) -> bool {
-        self.condemned.load(Ordering::Acquire)
+        self.condemned.get().is_some()
     }
 
     /// Opens the file at a position of [`Manifest::files`], for sending it.
@@ -165,13 +87,12 @@ fn name(id: LogId) -> String {
 
 /// Links the state as it is after the last commit. Run writer only, so no run is half in.
 pub(crate) fn take(shared: &Shared, ticket: &SealTicket) -> Result<(), Error> {
-    if Arc::strong_count(&ticket.inner) == 1 {
+    if ticket.is_unwanted() {
         return Ok(());
     }
     let published = shared.published();
     let Some(log_id) = ticket
-        .inner
-        .applied
+        .applied()
         .log_id
         .filter(|id| published.committed == Some(*id))
     else {
@@ -197,7 +118,7 @@ pub(crate) fn take(shared: &Shared, ticket: &SealTicket) -> Result<(), Error> {
 /// are new since the last one, for their checksums.
 pub(crate) fn build(shared: &Shared, ticket: &SealTicket) -> Result<Arc<Checkpoint>, Error> {
     let dir = ticket.wait(shared)?;
-    finish(shared, &dir, &ticket.inner.applied, &[])
+    finish(shared, &dir, ticket.applied(), &[]).inspect_err(|error| shared.damage.note(error))
 }
 
 /// Gives a linked directory its manifest and its name.
@@ -237,6 +158,9 @@ pub(super) fn finish(
                 .map(|file| (file.name.as_str(), file)),
         );
     }
+    let rotten = current
+        .as_ref()
+        .and_then(|last| last.manifest.files.get(*last.condemned.get()?));
     let mut list = vec![];
     for (name, path) in files::list(dir)? {
         let length = std::fs::metadata(&path)
@@ -245,6 +169,16 @@ pub(super) fn finish(
         let known = checksums
             .get(name.as_str())
             .filter(|file| name.ends_with(".sst") && file.length == length);
+        // The state shares its files with its snapshots: when it still has the damaged one, another snapshot is no help.
+        if let Some(file) = known
+            && rotten.is_some_and(|rotten| rotten.name == file.name)
+            && files::checksum(&path).ok() != Some((file.length, file.crc32c))
+        {
+            return Err(Error::damaged(
+                "state",
+                format!("{name} is not what it was"),
+            ));
+        }
         let (length, crc32c) = match known {
             Some(file) => (file.length, file.crc32c),
             None => files::checksum(&path)?,

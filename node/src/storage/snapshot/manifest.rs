@@ -12,8 +12,6 @@ use crate::storage::{AppliedState, LogId};
 /// Name of the manifest's file.
 pub const MANIFEST_NAME: &str = "MANIFEST.farthing";
 const FORMAT_VERSION: u16 = 1;
-/// Files of a snapshot: far above what any state has.
-const FILES_MAX: usize = 20_000;
 const NAME_BYTES_MAX: usize = 64;
 
 /// One file of a snapshot.
@@ -127,8 +125,8 @@ impl Manifest {
                 stored.format_version
             )));
         }
-        if stored.files.len() > FILES_MAX || stored.files.is_empty() {
-            return Err(Error::Snapshot(format!("{} files", stored.files.len())));
+        if stored.files.is_empty() {
+            return Err(Error::Snapshot("it has no files".into()));
         }
         if let Some(file) = stored.files.iter().find(|file| !is_plain_name(&file.name)) {
             return Err(Error::Snapshot(format!(

@@ -8,11 +8,13 @@ mod checkpoint;
 mod incoming;
 mod install;
 mod manifest;
+mod ticket;
 
-pub use checkpoint::{Checkpoint, SealTicket};
+pub use checkpoint::Checkpoint;
 pub use incoming::Incoming;
 pub use install::Repair;
 pub use manifest::{MANIFEST_NAME, Manifest, ManifestFile};
+pub use ticket::SealTicket;
 
 pub(crate) use checkpoint::{build, newest, take};
 pub(crate) use install::install;

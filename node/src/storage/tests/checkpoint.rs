@@ -1,6 +1,7 @@
 //! Snapshots of a node's own: which are built, kept and dropped.
 
 use std::io::Read;
+use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -104,4 +105,65 @@ fn a_ticket_that_is_dropped_takes_nothing_from_another_for_the_same_entry() {
     drop(dropped);
     let checkpoint = handle.build_checkpoint(&kept).unwrap();
     assert_eq!(checkpoint.manifest().log_id, log_id(29));
+}
+
+#[test]
+fn many_small_runs_leave_few_files() {
+    let log = log(28, 200, 10, Ids::TimeOrdered);
+    let dir = tempfile::tempdir().unwrap();
+    // Every entry with a transfer becomes a run.
+    let (mut writer, handle) = open(config(dir.path(), 1));
+    replay(&mut writer, &log).unwrap();
+    let ticket = writer.seal().unwrap();
+    handle.build_checkpoint(&ticket).unwrap();
+    let published = handle.shared().published();
+    let files = published.database.db().unwrap().live_files().unwrap();
+    for family in ["transfers", "events", "account_times"] {
+        let own = files
+            .iter()
+            .filter(|file| file.column_family_name == family);
+        assert!(own.count() < 16, "{family}");
+    }
+}
+
+#[test]
+fn a_snapshot_without_room_is_refused_before_its_first_byte() {
+    let log = log(30, 10, 10, Ids::TimeOrdered);
+    let source = tempfile::tempdir().unwrap();
+    let checkpoint = snapshot_of(source.path(), &log, 10);
+    let dir = tempfile::tempdir().unwrap();
+    let (_writer, handle) = open(config(dir.path(), 100));
+    let mut manifest = checkpoint.manifest().clone();
+    manifest.files[0].length = u64::MAX / 2;
+    assert!(matches!(handle.receive(manifest), Err(Error::Snapshot(_))));
+}
+
+#[test]
+fn a_damaged_file_that_the_state_still_has_is_damage_of_the_state() {
+    let log = log(32, 30, 30, Ids::TimeOrdered);
+    let dir = tempfile::tempdir().unwrap();
+    let (mut writer, handle) = open(config(dir.path(), 10_000));
+    replay(&mut writer, &log).unwrap();
+    let ticket = writer.seal().unwrap();
+    let checkpoint = handle.build_checkpoint(&ticket).unwrap();
+    let mut files = checkpoint.manifest().files.iter();
+    let position = files.position(|file| file.name.ends_with(".sst")).unwrap();
+    // In place: the state has the same file.
+    let path = checkpoint
+        .dir()
+        .join(&checkpoint.manifest().files[position].name);
+    let file = std::fs::OpenOptions::new()
+        .read(true)
+        .write(true)
+        .open(path)
+        .unwrap();
+    let mut byte = [0];
+    file.read_exact_at(&mut byte, 20).unwrap();
+    file.write_all_at(&[!byte[0]], 20).unwrap();
+
+    checkpoint.condemn(position);
+    let ticket = writer.seal().unwrap();
+    let built = handle.build_checkpoint(&ticket);
+    assert!(matches!(built, Err(Error::Damaged { .. })));
+    assert!(handle.damage().is_some());
 }

@@ -180,3 +180,16 @@ async fn a_million_items() {
     assert_eq!(status.code(), Code::OutOfRange, "{status:?}");
     world.is_unchanged().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn records_that_no_answer_holds() {
+    let world = World::start().await;
+    let client = &world.client;
+    let item = record(1, b"key", &[7; 4_096]);
+    client.write_records(&[item]).await.unwrap();
+    let keys = |count| vec![(1, b"key".as_slice()); count];
+    let found = client.lookup_records(&keys(200)).await.unwrap();
+    assert!(found.iter().all(|it| it.record.is_some()));
+    let status = client.lookup_records(&keys(ITEMS_MAX)).await.unwrap_err();
+    Refusal::expect(&status, Code::InvalidArgument, "TOO_LARGE");
+}

@@ -4,6 +4,9 @@ use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
+use farthing_proto::v1;
+use tonic::Code;
+
 use crate::bank::Bank;
 use crate::support::{Cluster, Node, Refusal, eventually};
 
@@ -65,6 +68,9 @@ async fn stops_serving(node: &Node, bank: &Bank, word: &str) {
         (Refusal::of(&status).reason == "NODE_SUSPECT").then_some(())
     })
     .await;
+    let request = client.request(v1::GetCheckpointRequest { size: 0 });
+    let refused = client.events().get_checkpoint(request).await.unwrap_err();
+    Refusal::expect(&refused, Code::Unavailable, "NODE_SUSPECT");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

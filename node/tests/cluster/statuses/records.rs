@@ -141,7 +141,7 @@ async fn every_status_of_write_records() {
 
 /// A million rows of the shortest kind: the only way to the limit, which is a constant of the log format.
 async fn a_namespace_is_full_at_its_limit(client: &Client, coverage: &mut Coverage) {
-    const NAMESPACE: u32 = 2;
+    const NAMESPACE: u32 = 1_000;
     let rows = u32::try_from(NAMESPACE_ROWS_MAX).unwrap();
     let numbers: Vec<u32> = (0..rows).collect();
     let mut requests = futures::stream::iter(numbers.chunks(ITEMS_MAX))

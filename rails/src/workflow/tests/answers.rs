@@ -141,3 +141,19 @@ fn a_rail_that_names_a_moment_instead_of_a_time_is_asked_again() {
     quiet.keep("one", 1_790_000_000_000, SECOND);
     assert_eq!(quiet.until("one"), 3_601 * SECOND);
 }
+
+#[test]
+fn money_that_came_back_is_not_forgotten_while_the_ledger_refuses_it() {
+    let mut workflow = sent();
+    let around = Circumstances {
+        returns_ns: 3_600 * SECOND,
+        ..Circumstances::default()
+    };
+    let settled = Ok(Standing::Settled { fee: None });
+    workflow.hear(settled, None, &around, &mut Lessons::default(), SECOND);
+    // Each time a quarter of an hour: ten days.
+    for _ in 0..1_000 {
+        let due = workflow.due().expect("nobody asks about it any more");
+        workflow.postpone(due);
+    }
+}
