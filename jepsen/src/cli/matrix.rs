@@ -46,6 +46,9 @@ pub(super) struct Matrix {
     /// Go on with cells that have run least until the file of results holds so many faults.
     #[arg(long)]
     until_faults: Option<u64>,
+    /// Only one of so many shares of the cells, such as 2/4. Shards can run at the same time with one file of results.
+    #[arg(long, value_name = "K/N", default_value = "1/1", value_parser = shard)]
+    shard: (usize, usize),
     /// Print the sums over the file of results and run nothing.
     #[arg(long)]
     summary: bool,
@@ -146,11 +149,50 @@ impl Matrix {
             for workload in workloads {
                 let nemeses = accompanied(&[workload], &nemeses);
                 let cell = Cell { workload, nemeses };
-                if !cells.contains(&cell) {
+                // What was asked for by name is tried, and says why it cannot run.
+                let is_named =
+                    self.together || !self.workload.is_empty() && !self.nemesis.is_empty();
+                if (is_named || cell.is_possible()) && !cells.contains(&cell) {
                     cells.push(cell);
                 }
             }
         }
-        cells
+        let (number, count) = self.shard;
+        cells.into_iter().skip(number - 1).step_by(count).collect()
+    }
+}
+
+fn shard(text: &str) -> Result<(usize, usize), String> {
+    text.split_once('/')
+        .and_then(|(number, count)| number.parse().ok().zip(count.parse().ok()))
+        .filter(|(number, count)| (1..=*count).contains(number))
+        .ok_or_else(|| "K/N with K from 1 to N, such as 2/4".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Line {
+        #[command(flatten)]
+        matrix: Matrix,
+    }
+
+    #[test]
+    fn every_cell_that_can_run_is_in_one_shard() {
+        let cells = |shard| {
+            Line::parse_from(["matrix", "--shard", shard])
+                .matrix
+                .cells()
+        };
+        let (all, shards) = (cells("1/1"), ["1/3", "2/3", "3/3"].map(cells).concat());
+        assert_eq!(all.len(), shards.len());
+        assert!(all.iter().all(|it| it.is_possible() && shards.contains(it)));
+        for wrong in ["0/3", "4/3", "1/0", "3"] {
+            assert!(shard(wrong).is_err(), "{wrong}");
+        }
     }
 }

@@ -29,6 +29,13 @@ impl Cell {
         let names: Vec<&str> = self.nemeses.iter().map(|name| name.text()).collect();
         names.join(",")
     }
+
+    /// Whether it can run: a member that comes has no certificate.
+    #[must_use]
+    pub fn is_possible(&self) -> bool {
+        !self.nemeses.contains(&Nemesis::Members)
+            || !self.nemeses.iter().any(|name| name.needs_certificates())
+    }
 }
 
 /// One line of the file of results.
@@ -58,7 +65,7 @@ pub struct Line {
     pub faults: u64,
     /// How often a person would have been needed.
     pub hands: u64,
-    /// Faults of this and all earlier lines.
+    /// Faults of this and all earlier lines, without those of shards that ran beside it.
     pub faults_total: u64,
     /// Faults by the nemesis that made them; older lines have none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -155,7 +162,7 @@ impl Results {
         let mut totals = Totals::default();
         for line in BufReader::new(&file).lines() {
             let line: Line = serde_json::from_str(&line?)?;
-            faults_total = line.faults_total;
+            faults_total += line.faults;
             totals.add(&line);
             count(&mut done, line);
         }
@@ -281,6 +288,7 @@ mod tests {
         let totals = results.totals();
         assert_eq!((totals.runs, totals.cells), (3, 2));
         assert_eq!((totals.faults, totals.hands), (12, 3));
+        assert_eq!(results.faults_total(), 12, "as shards write them");
         assert_eq!(totals.by_nemesis["kill"], 9);
         assert_eq!(totals.by_nemesis["pause"], 3);
         let open: Vec<&String> = totals.open.keys().collect();
