@@ -19,11 +19,7 @@ impl Hash {
     /// A leaf.
     #[inline]
     pub fn of_leaf(data: &[u8]) -> Self {
-        if data.len() <= SHORT_BYTES_MAX {
-            return short(0, data);
-        }
-        let hash = Sha256::new().chain_update([0]).chain_update(data);
-        Self(hash.finalize().into())
+        of(0, data)
     }
 
     /// A node above two others.
@@ -32,8 +28,32 @@ impl Hash {
         let mut bytes = [0; 2 * HASH_BYTES];
         bytes[..HASH_BYTES].copy_from_slice(&left.0);
         bytes[HASH_BYTES..].copy_from_slice(&right.0);
-        short(1, &bytes)
+        of(1, &bytes)
     }
+}
+
+/// SHA-256 of a byte and what follows it, in the way that is faster on this processor.
+#[inline]
+fn of(first: u8, rest: &[u8]) -> Hash {
+    // Elsewhere `sha2` falls back to plain code.
+    #[cfg(target_arch = "x86_64")]
+    let has_instructions = std::is_x86_feature_detected!("sha");
+    #[cfg(not(target_arch = "x86_64"))]
+    let has_instructions = false;
+    if has_instructions && rest.len() <= SHORT_BYTES_MAX {
+        short(first, rest)
+    } else {
+        by_ring(first, rest)
+    }
+}
+
+fn by_ring(first: u8, rest: &[u8]) -> Hash {
+    let mut context = ring::digest::Context::new(&ring::digest::SHA256);
+    context.update(&[first]);
+    context.update(rest);
+    let mut hash = [0; HASH_BYTES];
+    hash.copy_from_slice(context.finish().as_ref());
+    Hash(hash)
 }
 
 /// Bytes that SHA-256 takes at a time.
@@ -102,6 +122,9 @@ mod tests {
             let expected = Sha256::new().chain_update([0]).chain_update(data);
             let expected: [u8; HASH_BYTES] = expected.finalize().into();
             assert_eq!(Hash::of_leaf(data).0, expected, "{length} bytes");
+            // Both ways, whichever this processor takes.
+            assert_eq!(by_ring(0, data).0, expected, "{length} bytes");
+            assert!(length > SHORT_BYTES_MAX || short(0, data).0 == expected);
         }
         let (left, right) = (Hash::of_leaf(b"left"), Hash::of_leaf(b"right"));
         let together = [&[1][..], &left.0, &right.0].concat();
