@@ -76,7 +76,8 @@ impl Resources {
             // In the order of the log: files never overlap, so they sink to the last level without being rewritten, and
             // nothing but `Database::merge_newest` makes fewer of them.
             family::TRANSFERS | family::EVENTS | family::ACCOUNT_TIMES => {
-                table.set_block_size(16 << 10)
+                // Less than 64 transfers: a history reads one row here and one there, and unpacks what stands around each.
+                table.set_block_size(4 << 10)
             }
             // Looked up by keys that mostly are not there.
             family::IDS => {

@@ -1,8 +1,8 @@
 //! Lists of changes on disk: whose history (`history`) or what carries a value (`by_user_data_*`).
 //!
 //! key = what the list is of, first sequence u64 BE; value = `log_index u64`, then items of `sequence - first u32,
-//! side u8, offset u8`. One row holds what one entry added to one list (at most 64 items, then the next row begins): a
-//! busy list costs one row an entry and not one a change. In a history the side is 0 for debit and 1 for credit, plus 2
+//! side u8, offset u8`. One row holds what one run added to a history, or one entry to another list (at most 64 items,
+//! then the next row begins); the log index is that of its first item. In a history the side is 0 for debit and 1 for credit, plus 2
 //! for an expiry, whose event has the sequence; elsewhere it is 0. A transfer's block has the key `sequence - offset`;
 //! the offset of an event is 0.
 
@@ -28,7 +28,7 @@ pub(crate) fn split_key(key: &[u8]) -> Option<(&[u8], u64)> {
     Some((list, super::u64_key(sequence)?))
 }
 
-/// Replaces `out` by the value of a row; `postings` are 1 to 64 of one list and entry, by sequence.
+/// Replaces `out` by the value of a row; `postings` are 1 to 64 of one list, by sequence.
 #[inline]
 pub(crate) fn write_value(
     log_index: u64,

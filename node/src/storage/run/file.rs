@@ -1,5 +1,7 @@
 //! Sorted files on their way into a family.
 
+use std::fs::File;
+use std::io::Read as _;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -13,9 +15,11 @@ use super::Sealed;
 /// Longest that a run takes its time. What it writes has to be replayed when the node dies before its end.
 const LEISURE_MAX: Duration = Duration::from_secs(10);
 /// Bytes between two looks at the time: less than a millisecond's work, after which others may go on.
-const LOOK_BYTES: u64 = 128 << 10;
-/// Work that writes nothing is done for so long before others may go on, for three times as long.
-const BREATH: Duration = Duration::from_millis(1);
+const LOOK_BYTES: u64 = 32 << 10;
+/// Work is done for so long before others may go on, for three times as long.
+const BREATH: Duration = Duration::from_micros(300);
+/// Bytes that are read back at a time: a sync of the log waits behind little.
+const WARM_BYTES: usize = 256 << 10;
 /// Longest sleep in one piece, so that whoever comes to wait does not wait long.
 const SLEEP_MAX: Duration = Duration::from_millis(20);
 
@@ -72,10 +76,12 @@ impl<'a> Pace<'a> {
         if let Some(early) = due.checked_sub(self.began.elapsed()) {
             std::thread::sleep(early.min(Duration::from_millis(100)));
         }
+        // Also when it is behind its plan, as after work that wrote nothing: it does not make up for that in one go.
+        self.breathe()?;
         self.take_time()
     }
 
-    /// Lets others go on between two parts of work that writes nothing.
+    /// Lets others go on between two parts of work.
     ///
     /// # Errors
     /// When the run shall end early.
@@ -93,7 +99,7 @@ impl<'a> Pace<'a> {
     }
 
     /// Waits until so much of the run was due, unless another window or a checkpoint waits for it.
-    fn take_time(&self) -> Result<(), Error> {
+    fn take_time(&mut self) -> Result<(), Error> {
         let done = self.bytes as f64 / self.expected_bytes.max(1) as f64;
         let due = self.leisure.mul_f64(done.min(1.0));
         while let Some(early) = due.checked_sub(self.began.elapsed())
@@ -101,6 +107,7 @@ impl<'a> Pace<'a> {
             && lock(&self.shared.queue).jobs.is_empty()
         {
             std::thread::sleep(early.min(SLEEP_MAX));
+            self.breathed = Instant::now();
             self.check()?;
         }
         Ok(())
@@ -197,6 +204,25 @@ impl<'o> RunFile<'o> {
         self.close()?;
         Ok(self.paths)
     }
+}
+
+/// Reads finished files into the system's cache, out of which RocksDB throws what it writes. Their rows are the newest: whoever found
+/// a hundred of them in the window a moment ago would wait for a hundred reads of the disk once the run is committed.
+pub(crate) fn warm(files: &[PathBuf], pace: &mut Pace<'_>) -> Result<(), Error> {
+    let mut buffer = vec![0; WARM_BYTES];
+    for path in files {
+        // Nothing depends on it: what cannot be read is found by whoever needs it.
+        let Ok(mut file) = File::open(path) else {
+            continue;
+        };
+        // No reading ahead, which would come in megabytes.
+        #[cfg(target_os = "linux")]
+        let _ = rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::Random);
+        while file.read(&mut buffer).is_ok_and(|count| count > 0) {
+            pace.breathe()?;
+        }
+    }
+    Ok(())
 }
 
 /// Lets finished files into a family, all by one manifest edit.

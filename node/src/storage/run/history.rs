@@ -12,8 +12,14 @@ use super::super::rows::postings::{ITEMS_MAX, Posting, write_value};
 use super::super::rows::transfers::packed_accounts;
 use super::super::rows::{events, family};
 use super::super::window::chunk::Chunk;
-use super::file::{RunFile, ingest};
+use super::file::{Pace, RunFile, ingest};
+use super::leftovers::Leftovers;
 use super::write::Run;
+
+/// Touches in a row. Runs of tests are small, and shall have several rows for an account too.
+const ROW_ITEMS: usize = if cfg!(test) { 3 } else { ITEMS_MAX };
+/// Touches that are counted, or laid into place, without a breath: less than a millisecond.
+const TOGETHER: usize = 2_048;
 
 /// A touch in its place among those of its account.
 #[derive(Clone, Copy, Default)]
@@ -42,7 +48,7 @@ struct Touches {
     first_sequence: u64,
 }
 
-pub(super) fn write(run: &mut Run<'_>) -> Result<(), Error> {
+pub(super) fn write(run: &mut Run<'_>, mut leftovers: Leftovers<'_>) -> Result<(), Error> {
     let transfers = run.sealed.window.transfer_count();
     let mut touches = Touches {
         accounts: vec![],
@@ -54,7 +60,7 @@ pub(super) fn write(run: &mut Run<'_>) -> Result<(), Error> {
         run.pace.breathe()?;
         touches.add(chunk, number as u32)?;
     }
-    let (laid, ends) = touches.by_account();
+    let (laid, ends) = touches.by_account(&mut run.pace)?;
     let mut sorted: Vec<(u128, u32)> = touches
         .accounts
         .iter()
@@ -70,30 +76,22 @@ pub(super) fn write(run: &mut Run<'_>) -> Result<(), Error> {
         let begin = number
             .checked_sub(1)
             .map_or(0, |before| ends[before as usize]) as usize;
-        let mut rest = &laid[begin..ends[number as usize] as usize];
-        while let Some(&first) = rest.first() {
-            // One row: the touches of one entry, at most so many.
-            let same = rest
-                .iter()
-                .take(ITEMS_MAX)
-                .take_while(|laid| laid.chunk == first.chunk);
-            let (row, later) = rest.split_at(same.count());
-            rest = later;
-            let log_index = run
-                .view
-                .window()
-                .chunk(first.chunk as usize)
-                .map_or(0, |chunk| chunk.log_index);
-            write_value(
-                log_index,
-                row.iter().map(|&laid| touches.touch(laid)),
-                &mut value,
-            );
-            file.put(
-                &key(id, touches.touch(first).sequence),
-                &value,
-                &mut run.pace,
-            )?;
+        let mut left = leftovers.of(id)?.into_iter().peekable();
+        for row in laid[begin..ends[number as usize] as usize].chunks(ROW_ITEMS) {
+            let first = touches.touch(row[0]).sequence;
+            while let Some(old) = left.next_if(|old| *old <= first) {
+                if old < first {
+                    file.delete(&key(id, old), &mut run.pace)?;
+                }
+            }
+            let chunk = run.view.window().chunk(row[0].chunk as usize);
+            let log_index = chunk.map_or(0, |chunk| chunk.log_index);
+            let postings = row.iter().map(|&laid| touches.touch(laid));
+            write_value(log_index, postings, &mut value);
+            file.put(&key(id, first), &value, &mut run.pace)?;
+        }
+        for old in left {
+            file.delete(&key(id, old), &mut run.pace)?;
         }
     }
     let files = file.finish()?;
@@ -174,21 +172,29 @@ impl Touches {
     }
 
     /// The touches, grouped by account number and by sequence within it, and the end of each group.
-    fn by_account(&mut self) -> (Vec<Laid>, Vec<u32>) {
+    fn by_account(&mut self, pace: &mut Pace<'_>) -> Result<(Vec<Laid>, Vec<u32>), Error> {
+        let entries = std::mem::take(&mut self.entries);
         let mut next = vec![0_u32; self.accounts.len() + 1];
-        for entry in &self.entries {
-            next[entry.account as usize + 1] += 1;
+        let mut laid = Vec::with_capacity(entries.len());
+        for some in entries.chunks(TOGETHER) {
+            pace.breathe()?;
+            laid.resize(laid.len() + some.len(), Laid::default());
+            for entry in some {
+                next[entry.account as usize + 1] += 1;
+            }
         }
         for account in 1..next.len() {
             next[account] += next[account - 1];
         }
-        let mut laid = vec![Laid::default(); self.entries.len()];
-        for entry in std::mem::take(&mut self.entries) {
-            let place = &mut next[entry.account as usize];
-            laid[*place as usize] = entry.laid;
-            *place += 1;
+        for some in entries.chunks(TOGETHER) {
+            pace.breathe()?;
+            for entry in some {
+                let place = &mut next[entry.account as usize];
+                laid[*place as usize] = entry.laid;
+                *place += 1;
+            }
         }
         next.pop();
-        (laid, next)
+        Ok((laid, next))
     }
 }

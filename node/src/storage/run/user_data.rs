@@ -39,7 +39,7 @@ pub(super) fn write(run: &mut Run<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-fn collect(run: &Run<'_>, field: Field) -> Result<Vec<Item>, Error> {
+fn collect(run: &mut Run<'_>, field: Field) -> Result<Vec<Item>, Error> {
     let before = run.sealed.began.clock.sequence;
     let number = |sequence: u64| {
         let number = sequence.checked_sub(before);
@@ -49,6 +49,7 @@ fn collect(run: &Run<'_>, field: Field) -> Result<Vec<Item>, Error> {
     };
     let mut items = vec![];
     for (chunk, rows) in run.view.chunks().enumerate() {
+        run.pace.breathe()?;
         let mut add = |of, value, sequence, offset| {
             if value != 0 {
                 items.push(Item {

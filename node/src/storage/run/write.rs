@@ -1,6 +1,7 @@
 //! A sealed window becomes a run. Immutable rows go in first, family by family; then everything mutable and the
 //! commit record enter `current` by one manifest edit, the commit point. A crash anywhere before it leaves rows that
-//! do not exist (their log index is above the commit record's) and that the replay overwrites with the same bytes.
+//! do not exist (their log index is above the commit record's) and that the replay overwrites with the same bytes,
+//! or deletes: see `leftovers`.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,7 +20,8 @@ use super::super::rows::{account_times, commit, current, events, family, merkle}
 use super::super::shared::Shared;
 use super::super::window::WindowView;
 use super::Sealed;
-use super::file::{Pace, RunFile, ingest};
+use super::file::{Pace, RunFile, ingest, warm};
+use super::leftovers::Leftovers;
 use super::{history, user_data};
 
 /// Files of families in log order, which never overlap, are cut at this size, so that each is synced soon.
@@ -55,16 +57,17 @@ pub(super) fn write(shared: &Shared, sealed: &Sealed) -> Result<(), Error> {
     wait_for_space(&run)?;
     let began = Instant::now();
     step("storage.run.begin")?;
+    let leftovers = Leftovers::behind(&published.database, sealed.began.clock.sequence)?;
     run.transfers()?;
     step("storage.run.transfers")?;
     let id_ranges = run.ids(&published.id_ranges)?;
     step("storage.run.ids")?;
-    history::write(&mut run)?;
+    run.events()?;
+    step("storage.run.events")?;
+    history::write(&mut run, leftovers)?;
     step("storage.run.history")?;
     user_data::write(&mut run)?;
     step("storage.run.user_data")?;
-    run.events()?;
-    step("storage.run.events")?;
     run.account_times()?;
     step("storage.run.account_times")?;
     run.merkle(published.generation)?;
@@ -157,6 +160,9 @@ impl Run<'_> {
         }
         let files = file.finish()?;
         step("storage.run.transfers.written")?;
+        if self.sealed.window.was_listed() {
+            warm(&files, &mut self.pace)?;
+        }
         ingest(&self.database, family::TRANSFERS, &files)
     }
 

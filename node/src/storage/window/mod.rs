@@ -180,6 +180,11 @@ impl Window {
         self.id_count.load(Ordering::Relaxed)
     }
 
+    /// Whether anybody has asked for a list of its changes.
+    pub(crate) fn was_listed(&self) -> bool {
+        self.lists.memory_bytes() > 0
+    }
+
     /// Memory it takes.
     pub(crate) fn memory_bytes(&self) -> usize {
         self.chunk_bytes.load(Ordering::Relaxed)
