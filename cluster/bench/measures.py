@@ -157,6 +157,15 @@ MEASURES = [
         main="queries.latency_us.p99",
     ),
     Measure(
+        "history",
+        "the same beside 50,000 transfers/s, 10 million held",
+        # After so many nearly every account has a hundred.
+        "--rate 50000 --transfer-batch-size 500 --warmup 600000 --transfer-count 3000000 --queries 50",
+        (Aim("queries.latency_us.p99", most=10_000),),
+        held=10_000_000,
+        main="queries.latency_us.p99",
+    ),
+    Measure(
         "restart",
         "a follower killed (SIGKILL) as 4 million end, started again",
         aims=(Aim("replayed_per_second", least=500_000),),

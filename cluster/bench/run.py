@@ -17,10 +17,12 @@ from cluster import Cluster, Failed
 from floor import floor
 from measures import Measure
 
-# Seconds before the new node is added, and after it votes: what the load is without and with it.
-CALM_S = 20
+# Seconds of the load without a new node: every node writes a run in them, as it does while one joins.
+CALM_S = 60
+# Seconds in which a load has made its accounts and runs.
+BEGUN_S = 1
 # Seconds until the files of what was brought before are merged: the load would be compared with that.
-MERGED_S = 45
+MERGED_S = 20
 LONGEST_S = 600
 
 
@@ -76,13 +78,14 @@ class Runner:
         with self.cluster() as cluster:
             cluster.hold(measure.held)
             time.sleep(MERGED_S)
+            calm = cluster.bench(*measure.flags.split(), "--duration", f"{CALM_S}s")
             load = subprocess.Popen(
                 cluster.command("bench", *measure.flags.split(), "--duration", f"{LONGEST_S}s"),
                 stdout=subprocess.PIPE,
                 text=True,
             )
             try:
-                return catch_up(cluster, load, join)
+                return catch_up(cluster, load, join, calm)
             finally:
                 load.kill()
                 load.wait()
@@ -148,10 +151,11 @@ def replaced(cluster: Cluster) -> None:
     cluster.call("cluster", "replace", node, "--wait", f"{LONGEST_S}s")
 
 
-def catch_up(cluster: Cluster, load: subprocess.Popen[str], join: Callable[[Cluster], None]) -> dict[str, Any]:
-    """Lets a node join while a load runs, and ends the load when the node votes."""
-    began = time.monotonic()
-    time.sleep(CALM_S)
+def catch_up(
+    cluster: Cluster, load: subprocess.Popen[str], join: Callable[[Cluster], None], calm: dict[str, Any]
+) -> dict[str, Any]:
+    """Lets a node join while a load runs, and ends the load when the node votes; `calm` is the same load before."""
+    time.sleep(BEGUN_S)
     begun = time.monotonic()
     join(cluster)
     voted = time.monotonic()
@@ -161,18 +165,12 @@ def catch_up(cluster: Cluster, load: subprocess.Popen[str], join: Callable[[Clus
     load.send_signal(signal.SIGINT)
     text, _ = load.communicate(timeout=LONGEST_S)
     report = json.loads(text)
-    # Seconds of the load, which began a little later than its process.
-    windows = [window["p99"] for window in report["timeline"]["windows"]]
-    first, last = (int(at - began) for at in (begun, voted))
-    before, during = windows[2 : first - 1], windows[first : last + 1]
-    if not before or not during:
-        raise Failed(f"the load has {len(windows)} seconds, too few to compare")
-    # Seconds are compared by their medians; one bad second shows in the highest.
-    calm, busy = (statistics.median(part) for part in (before, during))
+    # Of all calls: the median second would hide a phase that is short and bad.
+    before, meanwhile = (it["latency_us"]["p99"] for it in (calm, report))
+    usual = [statistics.median(window["p99"] for window in it["timeline"]["windows"]) for it in (calm, report)]
     return report | {
         "caught_up_s": round(voted - begun, 1),
-        "p99_before_us": calm,
-        "p99_meanwhile_us": busy,
-        "p99_worst_second_us": max(during),
-        "p99_times": round(busy / calm, 2),
+        "p99_before_us": before,
+        "p99_times": round(meanwhile / before, 2),
+        "median_second_p99_times": round(usual[1] / usual[0], 2),
     }

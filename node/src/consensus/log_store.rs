@@ -16,9 +16,11 @@ use super::types::{
 };
 use crate::log::{self, Log};
 
-/// Bytes of entries handed to one replication request or one round of apply. A few entries of the largest size: more
-/// would only raise memory, less would cost round trips.
+/// Bytes of entries handed to one round of apply. A few entries of the largest size: more would only raise memory.
 const READ_BYTES_MAX: u64 = 4 << 20;
+/// Bytes of entries in one replication request, unless one entry has more. Requests do not wait for each other's answers, but all
+/// else on the Raft thread waits while one for a node that is far behind is copied and encrypted.
+const SEND_BYTES_MAX: u64 = 256 << 10;
 
 /// The log as openraft wants it; a handle, cloned for every reader.
 #[derive(Clone)]
@@ -123,7 +125,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
         start: u64,
         end: u64,
     ) -> io::Result<Vec<RaftEntry>> {
-        self.read(start, end, READ_BYTES_MAX).await
+        self.read(start, end, SEND_BYTES_MAX).await
     }
 }
 

@@ -22,8 +22,8 @@ use super::types::{RaftVote, StoredMembership, TypeConfig, decode_membership, fr
 use crate::log;
 use crate::storage::{self, Manifest, SnapshotSource, Store};
 
-/// Bytes of a file in one message.
-const CHUNK_BYTES: usize = 1 << 20;
+/// Bytes of a file in one message. It is summed and encrypted on the Raft thread, and payments wait meanwhile.
+const CHUNK_BYTES: usize = 256 << 10;
 /// Rest after a piece was read or written, in times that it took.
 const REST_TIMES: u32 = 3;
 /// Longest silence of a sender. However much there is, it is taken as long as it comes.
@@ -178,7 +178,11 @@ async fn read_files(
 async fn next(
     chunks: &mut Streaming<wire::SnapshotChunk>,
 ) -> Result<Option<wire::SnapshotChunk>, Status> {
-    let silent = |_| Err(Status::deadline_exceeded("the sender of a snapshot is silent"));
+    let silent = |_| {
+        Err(Status::deadline_exceeded(
+            "the sender of a snapshot is silent",
+        ))
+    };
     timeout(SILENCE_MAX, chunks.message())
         .await
         .unwrap_or_else(silent)

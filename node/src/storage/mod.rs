@@ -15,6 +15,7 @@
 
 mod accounts;
 mod config;
+mod courtesy;
 mod damage;
 mod database;
 mod digest;

@@ -24,6 +24,8 @@ const PAUSE: Duration = Duration::from_millis(200);
 const LOG_STEP_BYTES: u64 = 1 << 20;
 /// What errors call the log.
 const LOG: &str = "log";
+/// Shortest wait: to sleep after every row would cost more than to read it.
+const WAIT_MIN: Duration = Duration::from_millis(2);
 /// Longest wait in one piece, so that a stopping node is not held up.
 const WAIT_MAX: Duration = Duration::from_millis(200);
 
@@ -98,7 +100,7 @@ impl Pace {
             }
             let due = Duration::from_secs_f64(self.bytes as f64 / self.bytes_per_s.max(1) as f64);
             match due.checked_sub(self.began.elapsed()) {
-                Some(wait) if !wait.is_zero() => std::thread::sleep(wait.min(WAIT_MAX)),
+                Some(wait) if wait >= WAIT_MIN => std::thread::sleep(wait.min(WAIT_MAX)),
                 _ => return Ok(()),
             }
         }

@@ -11,7 +11,7 @@ use crate::storage::error::Error;
 use crate::storage::files;
 
 /// Bytes of a file after which they are synced: one burst at its end would make every log on the same disk wait.
-const SYNC_BYTES: u64 = 1 << 20;
+const SYNC_BYTES: u64 = 256 << 10;
 /// Snapshots that this process began to receive. The same one may come again while the first is still being installed: none takes the
 /// directory of another.
 static BEGUN: AtomicU64 = AtomicU64::new(0);

@@ -6,12 +6,12 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Instant;
 
 use super::checkpoint;
 use super::incoming::Incoming;
 use super::manifest::Manifest;
 use crate::storage::config::Config;
+use crate::storage::courtesy::Courtesy;
 use crate::storage::database::Database;
 use crate::storage::digest::Digest;
 use crate::storage::error::{Error, step};
@@ -96,9 +96,9 @@ fn recomputed(config: &Config, published: Published) -> Result<Digest, Error> {
         let thread = std::thread::Builder::new().name("install-check".into());
         let thread = thread.spawn_scoped(scope, || {
             let _ = rustix::process::nice(10);
-            let mut rest = Rest::begin();
+            let mut courtesy = Courtesy::new();
             verify::digest(&reader, &mut |bytes| {
-                rest.after(bytes);
+                courtesy.after(bytes);
                 Ok(())
             })
         });
@@ -107,49 +107,6 @@ fn recomputed(config: &Config, published: Published) -> Result<Digest, Error> {
             .join()
             .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
-}
-
-/// Rests of a thread that others on the machine compete with for processors.
-struct Rest {
-    read: u64,
-    began: Instant,
-    waited: u64,
-}
-
-impl Rest {
-    /// Bytes read between two looks: a few milliseconds of work.
-    const LOOK_BYTES: u64 = 256 << 10;
-
-    fn begin() -> Self {
-        Self {
-            read: 0,
-            began: Instant::now(),
-            waited: waited_ns(),
-        }
-    }
-
-    /// Rests as long as it has worked if it had to wait for a processor more than now and then: somebody else wanted it too.
-    fn after(&mut self, bytes: u64) {
-        self.read += bytes;
-        if self.read < Self::LOOK_BYTES {
-            return;
-        }
-        let (worked, waited_ns) = (
-            self.began.elapsed(),
-            waited_ns().saturating_sub(self.waited),
-        );
-        if u128::from(waited_ns) * 32 > worked.as_nanos() {
-            std::thread::sleep(worked);
-        }
-        *self = Self::begin();
-    }
-}
-
-/// How long this thread could run and had no processor, in ns, as Linux counts it; 0 where it does not.
-fn waited_ns() -> u64 {
-    let times = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
-    let waited = times.split_ascii_whitespace().nth(1);
-    waited.and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
 /// Makes a checked directory the generation in use and returns its number.
