@@ -23,10 +23,15 @@ pub struct Switch {
 impl Switch {
     /// Power on, nothing armed.
     pub fn on(&self) {
+        self.disarm();
+        self.sync_failed.store(false, Ordering::Relaxed);
+    }
+
+    /// Nothing more goes wrong. A sync that has failed is remembered: its node may not have ended yet.
+    pub fn disarm(&self) {
         self.until_off.store(u64::MAX, Ordering::Relaxed);
         self.off.store(false, Ordering::Relaxed);
         self.fail_sync.store(false, Ordering::Relaxed);
-        self.sync_failed.store(false, Ordering::Relaxed);
     }
 
     /// Whether a sync has failed since the power came on.

@@ -203,7 +203,7 @@ impl Troublemaker {
         }
         for id in cluster.ids() {
             if let Some(machine) = cluster.machine(id).filter(|_| cluster.up().contains(&id)) {
-                machine.disk.switch().on();
+                machine.disk.switch().disarm();
             }
         }
         cluster.restart_all();
