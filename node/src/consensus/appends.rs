@@ -1,14 +1,11 @@
 //! Appends on their way in: what the leader says with them, and what this node adds to Raft's own answers.
 
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
 use farthing_proto::peer::v1 as wire;
 use futures::Stream;
 use openraft::entry::RaftEntry as _;
 use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
-use tokio::sync::watch;
-use tokio::time::{Instant, timeout};
 use tonic::{Status, Streaming};
 
 use super::clocks::Clock;
@@ -17,9 +14,6 @@ use super::rest::Rest;
 use super::types::TypeConfig;
 use super::{Suspicion, convert};
 use crate::vitals::{self, Level};
-
-/// Longest wait for the answers to earlier appends before a rest.
-const ANSWER_MAX: Duration = Duration::from_secs(1);
 
 /// What the leader said with an append: its term, and up to where it has committed.
 pub(super) type FromLeader = (u64, Option<u64>);
@@ -77,11 +71,7 @@ pub(super) struct Requests {
     pub(super) messages: Streaming<wire::AppendRequest>,
     pub(super) vitals: vitals::Handle,
     pub(super) heard: Heard,
-    /// How many were answered.
-    pub(super) answered: watch::Receiver<u64>,
     pub(super) rest: Rest,
-    pub(super) handed: u64,
-    pub(super) handed_at: Instant,
 }
 
 impl Requests {
@@ -92,7 +82,10 @@ impl Requests {
     ) -> impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + 'static {
         futures::stream::unfold(self, |mut requests| async move {
             let request = requests.next().await?;
-            requests.rest_before(&request).await;
+            if let (Some(last), Some(committed)) = (request.entries.last(), &request.leader_commit)
+            {
+                requests.rest.before(last.index(), committed.index).await;
+            }
             Some((request, requests))
         })
     }
@@ -121,20 +114,5 @@ impl Requests {
         }
         *lock(&self.heard) = leader_of(&request);
         Some(request)
-    }
-
-    /// Where rests are due, appends are taken one after another: how long one takes is known when it is answered.
-    async fn rest_before(&mut self, request: &AppendEntriesRequest<TypeConfig>) {
-        let committed = request.leader_commit.as_ref().map_or(0, |id| id.index);
-        let last = request.entries.last().map(|entry| entry.log_id().index);
-        let behind = last.map_or(0, |last| committed.saturating_sub(last));
-        if self.rest.is_due(behind) {
-            let handed = self.handed;
-            let all = self.answered.wait_for(|answered| *answered >= handed);
-            let _ = timeout(ANSWER_MAX, all).await;
-            Rest::after(self.handed_at.elapsed(), 3).await;
-        }
-        self.handed += 1;
-        self.handed_at = Instant::now();
     }
 }

@@ -57,7 +57,6 @@ pub(super) async fn begin(mut it: Beginning) -> anyhow::Result<()> {
             it.parts.state.clone(),
             it.parts.storage.clone(),
             it.parts.log.clone(),
-            node_id,
         ),
     )
     .await?;
@@ -96,6 +95,7 @@ pub(super) async fn begin(mut it: Beginning) -> anyhow::Result<()> {
     ));
     let keep_bytes = it.config.log_keep_bytes;
     let holds = it.network.holds.clone();
+    let staleness = it.network.staleness.clone();
     if !it.initialized {
         tokio::spawn(founding::found(raft.clone(), it.network, it.config));
     }
@@ -106,6 +106,7 @@ pub(super) async fn begin(mut it: Beginning) -> anyhow::Result<()> {
         it.parts.storage,
         it.parts.vitals,
         holds,
+        staleness,
         keep_bytes,
     ));
     Ok(())

@@ -10,10 +10,8 @@ use futures::{Stream, StreamExt};
 use openraft::entry::RaftEntry as _;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use tokio::sync::oneshot;
-use tokio::time::Instant;
 
 use super::blocking;
-use super::rest::Rest;
 use super::snapshot::{RaftSnapshot, SnapshotFiles, describe};
 use super::types::{
     RaftLogId, Response, StoredMembership, TypeConfig, decode_membership, encode_membership,
@@ -26,56 +24,21 @@ use crate::storage::{self, Store};
 /// Entries in one job of the apply thread: small ones travel together, and no more bytes than one read returns.
 const ENTRIES_PER_JOB: usize = 256;
 
-/// Bytes of entries between two rests: about a millisecond of work.
-const RESTED_BYTES: usize = 48 << 10;
-
 /// The state machine as openraft wants it.
 #[derive(Clone)]
 pub(crate) struct Machine {
     state: state::Handle,
     storage: Arc<dyn Store>,
     log: log::Log,
-    rest: Rest,
 }
 
 impl Machine {
-    pub(crate) fn new(
-        state: state::Handle,
-        storage: Arc<dyn Store>,
-        log: log::Log,
-        node_id: u64,
-    ) -> Self {
+    pub(crate) fn new(state: state::Handle, storage: Arc<dyn Store>, log: log::Log) -> Self {
         Self {
-            rest: Rest::new(Arc::clone(&storage), node_id),
             state,
             storage,
             log,
         }
-    }
-
-    /// Entries in the log after this one.
-    fn behind(&self, index: u64) -> u64 {
-        let last = self.log.state().last;
-        last.map_or(0, |last| last.index.saturating_sub(index))
-    }
-
-    /// Applies a few entries at a time, so that nobody beside this node waits long for a processor.
-    async fn apply_with_rests(&self, items: Vec<Item>) -> io::Result<()> {
-        let mut items = items.into_iter().peekable();
-        while items.peek().is_some() {
-            let (mut some, mut bytes) = (vec![], 0);
-            while let Some(item) = items.next_if(|_| bytes < RESTED_BYTES) {
-                if let Input::Command(command) = &item.input {
-                    bytes += command.len();
-                }
-                some.push(item);
-            }
-            let began = Instant::now();
-            let applied = self.state.apply(some).await;
-            applied.map_err(|error| stopped(&error))?;
-            Rest::after(began.elapsed(), 1).await;
-        }
-        Ok(())
     }
 
     /// Whether entries lie between the newest snapshot and the log. It comes of a log that was cut before what the
@@ -164,13 +127,8 @@ impl RaftStateMachine<TypeConfig> for Machine {
                 .into_iter()
                 .map(|entry| entry.and_then(item))
                 .collect::<io::Result<Vec<_>>>()?;
-            let last = items.last().map_or(u64::MAX, |item| item.log_id.index);
             if let Some(before) = running.take() {
                 finished(before).await?;
-            }
-            if self.rest.is_due(self.behind(last)) {
-                self.apply_with_rests(items).await?;
-                continue;
             }
             let state = self.state.clone();
             let (tx, rx) = oneshot::channel();

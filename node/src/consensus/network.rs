@@ -15,7 +15,7 @@ use super::claims::Claims;
 use super::clocks::{Clock, Clocks};
 use super::connection::Connection;
 use super::identity::Identity;
-use super::retention::Holds;
+use super::retention::{Holds, Staleness};
 use super::types::{Member, Raft, TypeConfig};
 
 /// Flow control of the peer connections: a few entries of the largest size under way without a pause.
@@ -43,6 +43,7 @@ pub(crate) struct Network {
     pub(super) raft: Arc<OnceLock<Raft>>,
     /// The log that receivers of snapshots will need.
     pub(super) holds: Holds,
+    pub(super) staleness: Staleness,
     channels: Arc<Mutex<HashMap<(String, Purpose), Channel>>>,
     dial: Arc<dyn Dial>,
 }
@@ -62,6 +63,7 @@ impl Network {
             claims,
             raft: Arc::default(),
             holds: Holds::default(),
+            staleness: Staleness::default(),
             channels: Arc::default(),
             dial,
         }

@@ -1,5 +1,8 @@
 //! Rests of a node that has no vote yet and is far behind: nobody waits for it, but nodes and clients beside it do, and what it
 //! writes delays the syncs of their logs.
+//!
+//! It takes an append when it has applied the one before and rested. That one brake holds back all that follows from an append: the
+//! leader's reading and sending, this node's log, its applying and its runs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,87 +13,136 @@ use super::types::decode_membership;
 use crate::storage::Store;
 
 /// With fewer entries to come it goes at full speed: it is about to be counted on.
-const BEHIND_MIN: u64 = 1_000;
-/// Longest rest, should the disk have stood still.
+const BEHIND_MIN: u64 = 100;
+/// Longest rest, and longest wait for an append to be applied, should the disk have stood still.
 const REST_MAX: Duration = Duration::from_millis(250);
+/// How often it looks whether an append is applied.
+const APPLIED_LOOK: Duration = Duration::from_millis(1);
 /// Time after which it is looked at again whether the node catches up in spite of its rests.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// When to rest, and how long.
-#[derive(Clone)]
-pub(super) struct Rest {
-    storage: Arc<dyn Store>,
+/// What rests depend on.
+pub(super) trait Progress {
+    /// Index of the last entry that was applied.
+    fn applied_index(&self) -> u64;
+    /// Whether a node votes, by the last membership that was applied.
+    fn has_vote(&self, node_id: u64) -> bool;
+}
+
+impl Progress for Arc<dyn Store> {
+    fn applied_index(&self) -> u64 {
+        self.applied().log_id.map_or(0, |id| id.index)
+    }
+
+    fn has_vote(&self, node_id: u64) -> bool {
+        let Some((_, bytes)) = self.applied().membership else {
+            return false;
+        };
+        decode_membership(&bytes).is_ok_and(|it| it.voter_ids().any(|id| id == node_id))
+    }
+}
+
+/// The rests between the appends of one stream.
+pub(super) struct Rest<P = Arc<dyn Store>> {
+    progress: P,
     node_id: u64,
-    look: Look,
-}
-
-impl Rest {
-    pub(super) fn new(storage: Arc<dyn Store>, node_id: u64) -> Self {
-        Self {
-            storage,
-            node_id,
-            look: Look::default(),
-        }
-    }
-
-    /// Whether to rest with so many entries to come. Whoever loses ground does not.
-    pub(super) fn is_due(&mut self, behind: u64) -> bool {
-        let (storage, node_id) = (&self.storage, self.node_id);
-        self.look
-            .is_due(behind, || has_vote(storage.as_ref(), node_id))
-    }
-
-    /// Rests so many times as long as the work before it took.
-    pub(super) async fn after(worked: Duration, times: u32) {
-        sleep((times * worked).min(REST_MAX)).await;
-    }
-}
-
-/// By the last membership that was applied. One that cannot be read gives none.
-fn has_vote(storage: &dyn Store, node_id: u64) -> bool {
-    let Some((_, bytes)) = storage.applied().membership else {
-        return false;
-    };
-    decode_membership(&bytes).is_ok_and(|membership| membership.voter_ids().any(|id| id == node_id))
-}
-
-/// What was seen when it was looked at last.
-#[derive(Clone, Copy, Default)]
-struct Look {
-    /// When, and how many entries were to come.
-    last: Option<(Instant, u64)>,
+    /// When the last append was let in, and what could be applied with it.
+    taken: Option<(Instant, u64)>,
+    /// When it was last decided whether to rest, and how many entries were to come.
+    looked: Option<(Instant, u64)>,
     is_due: bool,
 }
 
-impl Look {
-    fn is_due(&mut self, behind: u64, has_vote: impl FnOnce() -> bool) -> bool {
+impl<P: Progress> Rest<P> {
+    pub(super) fn new(progress: P, node_id: u64) -> Self {
+        Self {
+            progress,
+            node_id,
+            taken: None,
+            looked: None,
+            is_due: false,
+        }
+    }
+
+    /// Returns when an append that ends with entry `last` may be taken; the leader has committed up to `committed`.
+    pub(super) async fn before(&mut self, last: u64, committed: u64) {
+        if self.is_due(committed.saturating_sub(last))
+            && let Some((at, index)) = self.taken
+        {
+            while self.progress.applied_index() < index && at.elapsed() < REST_MAX {
+                sleep(APPLIED_LOOK).await;
+            }
+            after(at.elapsed()).await;
+        }
+        self.taken = Some((Instant::now(), last.min(committed)));
+    }
+
+    /// Whether to rest with so many entries to come. Whoever loses ground does not.
+    fn is_due(&mut self, behind: u64) -> bool {
         if behind < BEHIND_MIN {
             return false;
         }
-        if self.last.is_none_or(|(at, _)| at.elapsed() >= LOOK) {
-            let gains = self.last.is_none_or(|(_, before)| behind < before);
-            self.is_due = gains && !has_vote();
-            self.last = Some((Instant::now(), behind));
+        if self.looked.is_none_or(|(at, _)| at.elapsed() >= LOOK) {
+            let gains = self.looked.is_none_or(|(_, before)| behind < before);
+            self.is_due = gains && !self.progress.has_vote(self.node_id);
+            self.looked = Some((Instant::now(), behind));
         }
         self.is_due
     }
 }
 
+/// Rests as long as the work before it took.
+pub(super) async fn after(worked: Duration) {
+    sleep(worked.min(REST_MAX)).await;
+}
+
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
+
     use super::*;
 
+    const WORK: Duration = Duration::from_millis(10);
+
+    /// A node that has applied everything from some moment on.
+    struct Node {
+        done_at: Cell<Instant>,
+        votes: Cell<bool>,
+    }
+
+    impl Progress for Node {
+        fn applied_index(&self) -> u64 {
+            u64::from(Instant::now() >= self.done_at.get())
+        }
+
+        fn has_vote(&self, _: u64) -> bool {
+            self.votes.get()
+        }
+    }
+
+    /// How long an append waits behind one that takes `work`, a while after the last.
+    async fn waits(rest: &mut Rest<Node>, behind: u64, work: Duration) -> Duration {
+        sleep(LOOK).await;
+        rest.before(1, 1 + behind).await;
+        let began = Instant::now();
+        rest.progress.done_at.set(began + work);
+        rest.before(1, 1 + behind).await;
+        began.elapsed()
+    }
+
     #[tokio::test(start_paused = true)]
-    async fn who_is_far_behind_without_a_vote_rests_as_long_as_it_gains() {
-        let mut look = Look::default();
-        assert!(!look.is_due(BEHIND_MIN - 1, || false), "it is close");
-        assert!(look.is_due(9_000, || false));
-        tokio::time::advance(LOOK).await;
-        assert!(!look.is_due(9_500, || false), "it loses ground");
-        assert!(!look.is_due(8_000, || false), "not looked at again yet");
-        tokio::time::advance(LOOK).await;
-        assert!(look.is_due(8_000, || false));
-        tokio::time::advance(LOOK).await;
-        assert!(!look.is_due(7_000, || true), "others count on it now");
+    async fn who_is_far_behind_without_a_vote_works_half_of_the_time_as_long_as_it_gains() {
+        let node = Node {
+            done_at: Cell::new(Instant::now()),
+            votes: Cell::new(false),
+        };
+        let rest = &mut Rest::new(node, 4);
+        assert!(waits(rest, BEHIND_MIN - 1, WORK).await.is_zero(), "close");
+        assert_eq!(waits(rest, 9_000, WORK).await, 2 * WORK);
+        assert!(waits(rest, 9_500, WORK).await.is_zero(), "it loses ground");
+        assert_eq!(waits(rest, 8_000, WORK).await, 2 * WORK);
+        assert_eq!(waits(rest, 7_000, LOOK).await, 2 * REST_MAX, "a stall");
+        rest.progress.votes.set(true);
+        assert!(waits(rest, 6_000, WORK).await.is_zero(), "it is counted on");
     }
 }

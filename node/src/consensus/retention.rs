@@ -3,6 +3,7 @@
 //! Under a steady stream of writes the wanted purge is always a little ahead of the newest snapshot, so each round
 //! purges what the snapshot allows and asks for the next one only when the last has arrived.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -17,6 +18,11 @@ use crate::vitals;
 const PAUSE: Duration = Duration::from_millis(500);
 /// A snapshot that has not arrived by then was refused or lost: ask again.
 const SNAPSHOT_MAX: Duration = Duration::from_secs(60);
+
+/// A learner gets the stale snapshot when the new one takes longer.
+const RENEW_MAX: Duration = Duration::from_secs(30);
+/// A snapshot is stale with more than this part of the log's size behind it.
+const STALE_PART: u64 = 8;
 
 /// Indexes that decide; `None` before the first.
 #[derive(Debug, Clone, Copy)]
@@ -88,6 +94,36 @@ impl Drop for Hold {
     }
 }
 
+/// The index before which a snapshot is stale. One is built only when the log needs room, so the newest may have the whole log behind
+/// it, and replaying a transfer costs several times as much as receiving it in a file.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Staleness(Arc<AtomicU64>);
+
+impl Staleness {
+    /// Has another snapshot built when the one up to `index` is stale and `target` is a learner; a voter is missed, and gets what is
+    /// there. True when there is a newer one now.
+    pub(super) async fn renew(&self, raft: &Raft, target: u64, index: u64) -> bool {
+        let members = raft.metrics().borrow_watched().membership_config.clone();
+        if index >= self.0.load(Ordering::Relaxed) || members.voter_ids().any(|id| id == target) {
+            return false;
+        }
+        tracing::info!(
+            node = target,
+            index,
+            "the snapshot is stale: building one for a learner"
+        );
+        if raft.trigger().snapshot().await.is_err() {
+            return false;
+        }
+        let wait = raft.wait(Some(RENEW_MAX));
+        let newer = wait.metrics(
+            |now| now.snapshot.is_some_and(|id| id.index > index),
+            "a snapshot",
+        );
+        newer.await.is_ok()
+    }
+}
+
 /// The first entry to keep: as the size allows, and all behind `held`.
 fn first_kept(within: Option<u64>, held: Option<u64>) -> Option<u64> {
     within.map(|first| held.map_or(first, |held| first.min(held.saturating_add(1))))
@@ -100,6 +136,7 @@ pub(super) async fn run(
     storage: Arc<dyn storage::Store>,
     vitals: vitals::Handle,
     holds: Holds,
+    staleness: Staleness,
     keep_bytes: u64,
 ) {
     let mut held_before = None;
@@ -121,6 +158,11 @@ pub(super) async fn run(
         if ended {
             return;
         }
+        let recent = log
+            .first_index_within(keep_bytes / STALE_PART)
+            .min(progress.applied);
+        let recent = recent.filter(|_| vitals.has_ample_room());
+        staleness.0.store(recent.unwrap_or(0), Ordering::Relaxed);
         let building = asked
             .is_some_and(|(before, at)| before == progress.snapshot && at.elapsed() < SNAPSHOT_MAX);
         // One round longer than the snapshot takes: by then Raft sends the log, and keeps what it sends.

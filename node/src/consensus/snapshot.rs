@@ -17,15 +17,13 @@ use tonic::{Status, Streaming};
 use super::blocking;
 use super::convert;
 use super::identity::speaks_for_itself;
-use super::rest::Rest;
+use super::rest;
 use super::types::{RaftVote, StoredMembership, TypeConfig, decode_membership, from_log_id};
 use crate::log;
 use crate::storage::{self, Manifest, SnapshotSource, Store};
 
 /// Bytes of a file in one message. It is summed and encrypted on the Raft thread, and payments wait meanwhile.
 const CHUNK_BYTES: usize = 256 << 10;
-/// Rest after a piece was read or written, in times that it took.
-const REST_TIMES: u32 = 3;
 /// Longest silence of a sender. However much there is, it is taken as long as it comes.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 /// Messages read ahead of the network.
@@ -86,7 +84,7 @@ fn raft_log_id(id: &storage::LogId) -> super::types::RaftLogId {
     })
 }
 
-/// The messages of a snapshot, read off the Raft thread a quarter of the time. The second value resolves
+/// The messages of a snapshot, read off the Raft thread half of the time. The second value resolves
 /// with a reason if reading fails.
 pub(crate) fn send(
     vote: Option<RaftVote>,
@@ -159,8 +157,8 @@ async fn read_files(
             }))
             .await?;
             offset += wanted as u64;
-            // Most of the disk is left to payments; so does the receiver on its side.
-            Rest::after(worked, REST_TIMES).await;
+            // Leaves the disk to payments, as the receiver does on its side.
+            rest::after(worked).await;
         }
         if crc != file.crc32c {
             tracing::error!(
@@ -220,7 +218,7 @@ impl Receiver {
             .map_err(|error| Status::invalid_argument(error.to_string()))?;
         // Before its files are taken: a stranger must not fill the disk.
         speaks_for_itself(self.from, &vote)?;
-        let files = self.take(&header.manifest, chunks, 0, REST_TIMES).await?;
+        let files = self.take(&header.manifest, chunks, 0, true).await?;
         let snapshot = describe(files).map_err(|error| Status::internal(error.to_string()))?;
         Ok((vote, snapshot))
     }
@@ -233,7 +231,9 @@ impl Receiver {
         index_min: u64,
     ) -> Result<SnapshotFiles, Status> {
         match next(&mut chunks).await?.and_then(|chunk| chunk.part) {
-            Some(Part::Header(header)) => self.take(&header.manifest, chunks, index_min, 0).await,
+            Some(Part::Header(header)) => {
+                self.take(&header.manifest, chunks, index_min, false).await
+            }
             _ => Err(Status::invalid_argument(
                 "a checkpoint begins with its header",
             )),
@@ -245,7 +245,7 @@ impl Receiver {
         manifest: &[u8],
         mut chunks: Streaming<wire::SnapshotChunk>,
         index_min: u64,
-        rest_times: u32,
+        rests: bool,
     ) -> Result<SnapshotFiles, Status> {
         let manifest = Manifest::from_bytes(manifest)
             .map_err(|error| Status::invalid_argument(format!("manifest: {error}")))?;
@@ -264,7 +264,9 @@ impl Receiver {
                 Ok(incoming)
             })
             .await?;
-            Rest::after(began.elapsed(), rest_times).await;
+            if rests {
+                rest::after(began.elapsed()).await;
+            }
         }
         let (dir, manifest) = blocking(move || incoming.finish()).await?;
         Ok(SnapshotFiles::Received { dir, manifest })

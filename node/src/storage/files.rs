@@ -6,6 +6,7 @@ use std::io::{self, Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use super::courtesy::Courtesy;
 use super::error::Error;
 
 /// Makes a directory and all above it.
@@ -98,7 +99,8 @@ pub(crate) fn list(path: &Path) -> Result<Vec<(String, PathBuf)>, Error> {
 /// Length in bytes and crc32c of a file.
 pub(crate) fn checksum(path: &Path) -> Result<(u64, u32), Error> {
     let mut file = File::open(path).map_err(|error| Error::io("open", path, error))?;
-    let mut buffer = vec![0; 1 << 20];
+    let mut buffer = vec![0; 128 << 10];
+    let mut courtesy = Courtesy::new();
     let (mut length, mut crc) = (0, 0);
     loop {
         let count = file
@@ -109,6 +111,7 @@ pub(crate) fn checksum(path: &Path) -> Result<(u64, u32), Error> {
         }
         length += count as u64;
         crc = crc32c::crc32c_append(crc, &buffer[..count]);
+        courtesy.after(count as u64);
     }
 }
 

@@ -1,13 +1,14 @@
-//! Changes of members that meet.
+//! Changes of members.
 
 use std::time::Duration;
 
+use farthing_proto::packed::transfers_section;
 use farthing_proto::v1;
 use farthing_proto::v1::admin_client::AdminClient;
 
-use crate::support::{Client, Cluster, eventually};
+use crate::support::{Client, Cluster, eventually, free_address, packed_transfer};
 
-/// A learner that nobody runs: it need not be there to be counted.
+/// A learner that nobody runs yet: it need not be there to be counted.
 async fn learner(client: &Client) -> u64 {
     let mut admin = AdminClient::new(client.channel());
     let allotted = admin.allot_node_id(client.request(v1::AllotNodeIdRequest {}));
@@ -15,7 +16,7 @@ async fn learner(client: &Client) -> u64 {
     let request = v1::AddLearnerRequest {
         node_id,
         client_address: "127.0.0.1:1".into(),
-        peer_address: format!("127.0.0.1:{}", 1 + node_id),
+        peer_address: free_address(),
     };
     admin.add_learner(client.request(request)).await.unwrap();
     node_id
@@ -67,4 +68,41 @@ async fn the_last_voters_stay() {
     let refused = refused.unwrap_err();
     assert_eq!(refused.code(), tonic::Code::InvalidArgument, "{refused}");
     assert_eq!(client.status().await.unwrap().members.len(), 3);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_learner_gets_a_new_snapshot_instead_of_one_with_much_log_behind_it() {
+    let mut cluster = Cluster::start_with(1, &[("--log-keep-bytes", "33554432")]);
+    let client = cluster.leader_client().await;
+    let (ledger, debit, credit) = client.two_accounts().await;
+    let write_megabytes = async |count| {
+        for _ in 0..count {
+            let transfers = (0..8_000).map(|_| packed_transfer(debit, credit, 1, ledger));
+            let section = transfers_section(&transfers.collect::<Vec<_>>());
+            client.submit(vec![section]).await.unwrap();
+        }
+    };
+    write_megabytes(28).await;
+    let stale = client.snapshot().await.unwrap();
+    write_megabytes(18).await;
+    let before = eventually("the log is purged", || async {
+        client.status().await.ok().filter(|it| it.purged_index > 0)
+    })
+    .await;
+    assert!(before.snapshot_index < stale + 18, "{before:?}");
+
+    let id = learner(&client).await;
+    let members = client.status().await.unwrap().members;
+    let member = members.iter().find(|it| it.id == id).unwrap();
+    let joined = cluster.join(id, &member.peer_address).client();
+    cluster.converge().await;
+    let received = eventually("it tells of its snapshot", || async {
+        joined
+            .status()
+            .await
+            .ok()
+            .filter(|it| it.snapshot_index > 0)
+    })
+    .await;
+    assert!(received.snapshot_index >= stale + 18, "{received:?}");
 }

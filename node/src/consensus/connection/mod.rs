@@ -35,6 +35,8 @@ pub(crate) struct Connection {
     target: u64,
     purpose: Purpose,
     client: Result<PeerClient<Channel>, String>,
+    /// Only the first try of a snapshot may build one: a learner that is away is tried for ever.
+    has_tried_snapshot: bool,
 }
 
 impl Connection {
@@ -50,6 +52,7 @@ impl Connection {
             target,
             purpose,
             client,
+            has_tried_snapshot: false,
         }
     }
 
@@ -240,6 +243,13 @@ impl RaftNetworkV2<TypeConfig> for Connection {
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let mut client = self.client().map_err(StreamingError::from)?;
         let last = snapshot.meta.last_log_id.as_ref().map_or(0, |id| id.index);
+        if !std::mem::replace(&mut self.has_tried_snapshot, true)
+            && let Some(raft) = self.network.raft.get()
+            && self.network.staleness.renew(raft, self.target, last).await
+        {
+            // Raft tries again at once, with the snapshot that is the newest then.
+            return Err(NetworkError::from_string("there is a newer snapshot").into());
+        }
         let (chunks, failed) = snapshot::send(Some(vote), snapshot.snapshot);
         // From its first piece on: a node that is away must not make the log grow.
         let held = Arc::new(OnceLock::new());

@@ -7,8 +7,6 @@ use farthing_proto::peer::v1::peer_server::Peer;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use openraft::raft::TransferLeaderRequest;
-use tokio::sync::watch;
-use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::{PeerService, fatal, malformed};
@@ -35,24 +33,17 @@ impl Peer for PeerService {
         let raft = self.raft()?.clone();
         let voice = self.voice();
         let heard = Heard::default();
-        let (answered, answers) = watch::channel(0);
         let requests = Requests {
             from,
             messages: request.into_inner(),
             vitals: self.vitals.clone(),
             heard: Arc::clone(&heard),
-            answered: answers,
             rest: Rest::new(Arc::clone(&self.storage), self.identity.node_id),
-            handed: 0,
-            handed_at: Instant::now(),
         };
         let replies = raft
             .stream_append(requests.accepted())
             .map(move |result| match result {
-                Ok(result) => {
-                    answered.send_modify(|count| *count += 1);
-                    Ok(voice.reply(&result, *lock(&heard)))
-                }
+                Ok(result) => Ok(voice.reply(&result, *lock(&heard))),
                 Err(error) => Err(fatal(&error)),
             });
         Ok(Response::new(replies.boxed()))

@@ -67,7 +67,7 @@ pub(crate) fn assert_equal(reader: &Reader, state: &MemoryState) {
     );
     let mut refused = vec![];
     reader
-        .each_refused(|id| refused.push(TransferId(id)))
+        .each_refused(&mut |_| Ok(()), |id| refused.push(TransferId(id)))
         .unwrap();
     refused.sort_unstable();
     let mut expected = state.refused().to_vec();

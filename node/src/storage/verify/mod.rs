@@ -90,7 +90,7 @@ pub(crate) fn digest(reader: &Reader, pace: Pace<'_>) -> Result<Digest, Error> {
         return Err(Error::damaged("state", finding));
     }
     small_rows(reader, &mut digest)?;
-    reader.each_refused(|id| digest.add(digest::refused(id)))?;
+    reader.each_refused(pace, |id| digest.add(digest::refused(id)))?;
     Ok(digest)
 }
 
@@ -230,7 +230,7 @@ pub(crate) fn verify_holding(
             }
         }
     }
-    reader.each_refused(|id| {
+    reader.each_refused(pace, |id| {
         digest.add(digest::refused(id));
         report.refused += 1;
         if complete {
@@ -257,7 +257,7 @@ pub(crate) fn verify_holding(
     report.expect(digest == reader.applied().digest, || {
         "the rows do not have the digest of the state".into()
     });
-    sets::check_ids(reader, &mut report, &ids)?;
+    sets::check_ids(reader, pace, &mut report, &ids)?;
     sets::check_history(reader, &mut report, touches)?;
     sets::check_values(reader, &mut report, &values)?;
     places::check_queue(reader, &mut report)?;

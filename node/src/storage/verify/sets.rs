@@ -10,6 +10,7 @@ use crate::storage::rows::history::EXPIRY;
 use crate::storage::rows::postings::Posting;
 use crate::storage::rows::transfers::packed_id;
 use crate::storage::rows::user_data::{Field, Of};
+use crate::storage::scrub::Pace;
 
 /// An order-independent sum over rows, to compare two ways of finding the same set.
 #[derive(Default, PartialEq, Eq)]
@@ -104,13 +105,14 @@ fn posting(sequence: u64, side: u8, offset: u8) -> Posting {
 /// The id index is exactly the transfers and the refused ids.
 pub(super) fn check_ids(
     reader: &Reader,
+    pace: Pace<'_>,
     report: &mut Report,
     transfers: &SetSum,
 ) -> Result<(), Error> {
     let mut indexed = SetSum::default();
     let mut refused_count = 0_u64;
     let mut outside = 0_u64;
-    reader.each_id_on_disk(|id, place| {
+    reader.each_id_on_disk(pace, |id, place| {
         outside += u64::from(!reader.lookup().id_ranges.may_contain(id));
         match place.refused() {
             true => refused_count += 1,

@@ -89,6 +89,32 @@ impl Cluster {
         }
     }
 
+    /// Starts a learner that the leader knows of.
+    pub(crate) fn join(&mut self, id: u64, peer_address: &str) -> &Node {
+        let dir = self.nodes[0].dir.with_file_name(format!("n{id}"));
+        let client_address = port::free_address();
+        let node = Node {
+            id,
+            arguments: vec![
+                format!("--dir={}", dir.display()),
+                format!("--node-id={id}"),
+                format!("--cluster-id={}", uuid(self.cluster_id)),
+                format!("--client-address={client_address}"),
+                format!("--peer-address={peer_address}"),
+                "--insecure".to_owned(),
+                "--join".to_owned(),
+            ],
+            client_address,
+            peer_address: peer_address.to_owned(),
+            log: dir.with_extension("log"),
+            dir,
+            process: Mutex::default(),
+        };
+        node.start();
+        self.nodes.push(node);
+        self.node(id)
+    }
+
     pub(crate) fn nodes(&self) -> &[Node] {
         &self.nodes
     }

@@ -23,6 +23,7 @@ pub(crate) use items::{
     pending, post, record, transfer, uuid, void,
 };
 pub(crate) use node::Node;
+pub(crate) use port::free_address;
 pub(crate) use process::{Exit, binary, run_to_exit};
 pub(crate) use raw::{RawAnswer, RawCall, frame};
 pub(crate) use refusal::Refusal;

@@ -18,15 +18,16 @@ use crate::storage::rows::ids::Place;
 use crate::storage::rows::postings::{self, Posting};
 use crate::storage::rows::user_data::{Field, Of};
 use crate::storage::rows::{family, log_index, u128_key};
+use crate::storage::scrub::Pace;
 use crate::storage::window::chunk::Chunk;
 
 impl Reader {
-    /// Calls `each` with every refused id, in no order that means anything.
+    /// Calls `each` with every refused id, in no order that means anything; `pace` is told of what is read, which is every id.
     ///
     /// # Errors
     /// As [`Reader::all_accounts`].
-    pub fn each_refused(&self, mut each: impl FnMut(u128)) -> Result<(), Error> {
-        self.each_id_on_disk(|id, place| {
+    pub fn each_refused(&self, pace: Pace<'_>, mut each: impl FnMut(u128)) -> Result<(), Error> {
+        self.each_id_on_disk(pace, |id, place| {
             if place.refused() {
                 each(id);
             }
@@ -47,7 +48,11 @@ impl Reader {
         chunks.filter(|chunk| chunk.log_index > self.committed())
     }
 
-    pub(crate) fn each_id_on_disk(&self, mut each: impl FnMut(u128, Place)) -> Result<(), Error> {
+    pub(crate) fn each_id_on_disk(
+        &self,
+        pace: Pace<'_>,
+        mut each: impl FnMut(u128, Place),
+    ) -> Result<(), Error> {
         let malformed = || Error::damaged("ids", "malformed row");
         let mut ids = self.iterator(family::IDS, false)?;
         ids.seek_to_first();
@@ -57,6 +62,7 @@ impl Reader {
             if place.log_index <= self.committed() {
                 each(id, place);
             }
+            pace((key.len() + value.len()) as u64)?;
             ids.next();
         }
         ids.status().map_err(Error::database("scan ids"))
