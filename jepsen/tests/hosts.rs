@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use farthing_jepsen::hosts::Namespaces;
 
@@ -34,11 +34,16 @@ fn each_node_has_a_network_of_its_own() {
     let dir = tempfile::tempdir().unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
     run.args(["run", "--hosts", "netns", "--nemesis", "partition"]);
+    if farthing_jepsen::disk::available().is_ok() {
+        run.arg("--disks");
+    }
     run.args(["--time", "10", "--seed", "5", "--node-bin"]);
     run.arg(program).arg("--dir").arg(dir.path().join("run"));
     let mut run = run.stdout(Stdio::null()).spawn().unwrap();
     let mut seen = BTreeSet::new();
+    let began = Instant::now();
     let status = loop {
+        assert!(began.elapsed().as_secs() < 180, "the run does not end");
         seen.extend(networks(&dir.path().to_string_lossy()));
         if let Some(status) = run.try_wait().unwrap() {
             break status;

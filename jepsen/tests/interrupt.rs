@@ -89,3 +89,39 @@ fn an_interrupted_run_stops_its_nodes_and_knows_nothing() {
     // What it had seen can be judged again.
     assert!(verdict["counts"]["ok"].as_u64().unwrap() > 0);
 }
+
+#[test]
+fn a_matrix_that_is_interrupted_between_two_cells_ends() {
+    let Some(program) = node_program() else {
+        return;
+    };
+    let dir = tempfile::tempdir().unwrap();
+    // A pipe in the place of the first cell's report holds the harness there, behind that cell's run.
+    let first = dir.path().join("bank-none-7");
+    fs::create_dir(&first).unwrap();
+    let report = first.join("report.html");
+    assert!(
+        Command::new("mkfifo")
+            .arg(&report)
+            .status()
+            .unwrap()
+            .success()
+    );
+    let mut command = Command::new(env!("CARGO_BIN_EXE_jepsen"));
+    command
+        .args(
+            "matrix -w bank,append -n none -t 5 -s 7 -d . --results results --node-bin".split(' '),
+        )
+        .arg(program.canonicalize().unwrap())
+        .current_dir(&dir)
+        .stdout(Stdio::null());
+    let mut jepsen = Running(command.spawn().unwrap());
+    wait_for("no verdict", Duration::from_secs(120), || {
+        first.join("verdict.json").exists()
+    });
+    kill_process(Pid::from_child(&jepsen.0), Signal::TERM).unwrap();
+    fs::read(report).unwrap();
+    assert_eq!(jepsen.0.wait().unwrap().code(), Some(3));
+    let results = fs::read_to_string(dir.path().join("results")).unwrap();
+    assert_eq!(results.lines().count(), 1, "the cell that was whole counts");
+}

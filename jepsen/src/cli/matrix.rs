@@ -10,7 +10,7 @@ use super::run::{Shape, carry_out, say};
 use crate::check::Verdict;
 use crate::matrix::{Cell, Results};
 use crate::nemesis::Name as Nemesis;
-use crate::run::{Summary, accompanied};
+use crate::run::{Summary, accompanied, is_interrupted};
 use crate::workload::Name as Workload;
 
 /// Run every workload under every nemesis, each in a cluster of its own.
@@ -86,6 +86,9 @@ impl Matrix {
                 None => left.pop(),
             };
             let Some(cell) = next else { break };
+            if is_interrupted() {
+                return Ok(ExitCode::from(3));
+            }
             match self.one(cell, seed) {
                 Ok(summary) => {
                     say(&summary, &mut out)?;

@@ -108,16 +108,14 @@ impl Shape {
             .build()?;
         let status = runtime.block_on(async {
             let mut child = command.spawn()?;
-            loop {
-                tokio::select! {
-                    status = child.wait() => return status,
-                    // The namespaces must outlive it. A polite kill reaches only us; to hear of Ctrl-C twice does no harm.
-                    () = interrupted() => {
-                        let pid = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
-                        let _ = pid.map(|pid| kill_process(pid, Signal::TERM));
-                    }
-                }
+            tokio::select! {
+                status = child.wait() => return status,
+                () = interrupted() => {}
             }
+            // The namespaces must outlive it. A polite kill reaches only us; to hear of Ctrl-C twice does no harm.
+            let pid = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
+            let _ = pid.map(|pid| kill_process(pid, Signal::TERM));
+            child.wait().await
         })?;
         let code = status.code().and_then(|code| u8::try_from(code).ok());
         Ok(Some(ExitCode::from(code.unwrap_or(2))))

@@ -67,9 +67,10 @@ impl Disk {
 
 impl Drop for Disk {
     fn drop(&mut self) {
-        if let Some(session) = self.session.take()
-            && let Err(error) = session.umount_and_join()
-        {
+        // Every namespace that was made meanwhile, by whomever, has a copy of the mount, and the session lasts as long as they do.
+        // Removing the directory takes the copies away.
+        drop(self.session.take());
+        if let Err(error) = std::fs::remove_dir(&self.at) {
             eprintln!("jepsen: {} stays mounted: {error}", self.at.display());
             return;
         }
@@ -78,9 +79,6 @@ impl Drop for Disk {
             let at = self.lay_out.display();
             eprintln!("jepsen: the files of a disk cannot be put into {at}: {error}");
         }
-        drop(store);
-        // Only a place to mount at; empty now.
-        let _ = std::fs::remove_dir(&self.at);
     }
 }
 

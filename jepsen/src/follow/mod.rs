@@ -88,8 +88,13 @@ impl Followers {
     }
 
     /// Waits until everybody has followed to the end, which the nodes say by themselves, and writes down what they saw.
-    /// Nothing must happen on the cluster any more.
-    pub async fn finish(mut self, nodes: &[SocketAddr], recorder: &Recorder) -> u64 {
+    /// Nothing must happen on the cluster any more. Transfers of `other_ledgers` are in the hashes only.
+    pub async fn finish(
+        mut self,
+        nodes: &[SocketAddr],
+        other_ledgers: &[u32],
+        recorder: &Recorder,
+    ) -> u64 {
         let until = Instant::now() + END;
         let mut last = 0;
         for node in nodes {
@@ -102,7 +107,7 @@ impl Followers {
             match timeout(rest, self.tasks.join_next()).await {
                 Ok(Some(Ok(seen))) => {
                     events += seen.stream.last();
-                    write_down(seen, last, recorder);
+                    write_down(seen, last, other_ledgers, recorder);
                 }
                 Ok(Some(Err(_))) => {}
                 Ok(None) => return events,
@@ -111,7 +116,7 @@ impl Followers {
             }
             if self.ending.given_up.load(Ordering::Relaxed) {
                 while let Some(Ok(seen)) = self.tasks.join_next().await {
-                    write_down(seen, last, recorder);
+                    write_down(seen, last, other_ledgers, recorder);
                 }
                 return events;
             }
@@ -120,7 +125,7 @@ impl Followers {
 }
 
 /// Everything that was seen, a part of the transfers a line.
-fn write_down(mut seen: Seen, last: u64, recorder: &Recorder) {
+fn write_down(mut seen: Seen, last: u64, other_ledgers: &[u32], recorder: &Recorder) {
     let mut followed = Followed {
         follower: seen.name,
         last: seen.stream.last(),
@@ -130,7 +135,8 @@ fn write_down(mut seen: Seen, last: u64, recorder: &Recorder) {
         roams: seen.roams,
         transfers: vec![],
     };
-    let rows = seen.stream.transfers();
+    let mut rows = seen.stream.transfers().to_vec();
+    rows.retain(|row| !other_ledgers.contains(&row.ledger));
     let mut parts = rows.chunks(ROWS);
     loop {
         // Streams are compared by their hashes; one of them is enough to compare with what clients were told.

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use rustix::process::Signal;
+
 use super::edge::Edge;
 use super::layout::{Addresses, Layout};
 use super::links::Links;
@@ -143,6 +145,16 @@ impl Cluster {
         state.process = Some(process);
         state.excuse = None;
         Ok(())
+    }
+
+    /// `kill -9` of several nodes at one moment: none lives on while another is waited for.
+    pub fn kill(&self, ids: &[u64]) {
+        let taken = ids
+            .iter()
+            .filter_map(|id| self.node(*id).state().process.take());
+        let processes: Vec<NodeProcess> = taken.collect();
+        processes.iter().for_each(|it| it.signal(Signal::KILL));
+        processes.into_iter().for_each(NodeProcess::kill);
     }
 
     /// Ends every process, whoever would start it again.

@@ -1,33 +1,43 @@
 //! Whose connection it is: on one machine every connection comes from 127.0.0.1, but the kernel knows which process
 //! holds it. It tells by `/proc`, without any right beyond reading one's own children.
 
+use std::collections::HashMap;
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::sync::{Mutex, PoisonError};
+use std::time::Instant;
 
 /// The process among `pids` that opened the connection from `source`.
 pub(super) fn owner(source: SocketAddr, pids: &[(u64, u32)]) -> Option<u64> {
     let SocketAddr::V4(source) = source else {
         return None;
     };
-    let table = fs::read_to_string("/proc/net/tcp").ok()?;
-    let link = format!("socket:[{}]", inode(&table, source)?);
+    let link = format!("socket:[{}]", inode(source)?);
     pids.iter()
         .find(|(_, pid)| holds(*pid, &link))
         .map(|(node, _)| *node)
 }
 
+/// Reading the kernel's table takes milliseconds, and clients may connect hundreds of times a second: all who wait for one reading
+/// share the next.
+fn inode(source: SocketAddrV4) -> Option<u64> {
+    static TABLE: Mutex<Option<(Instant, HashMap<String, u64>)>> = Mutex::new(None);
+    let asked = Instant::now();
+    let mut table = TABLE.lock().unwrap_or_else(PoisonError::into_inner);
+    if table.as_ref().is_none_or(|(begun, _)| *begun <= asked) {
+        let begun = Instant::now();
+        let text = fs::read_to_string("/proc/net/tcp").ok()?;
+        *table = Some((begun, text.lines().filter_map(socket).collect()));
+    }
+    let (_, inodes) = table.as_ref()?;
+    inodes.get(&column(*source.ip(), source.port())).copied()
+}
+
 /// Local address and inode are the second and the tenth column (proc(5)); addresses are hexadecimal, host order.
-fn inode(table: &str, source: SocketAddrV4) -> Option<u64> {
-    let wanted = column(*source.ip(), source.port());
-    table.lines().skip(1).find_map(|line| {
-        let mut columns = line.split_whitespace();
-        (columns.nth(1)? == wanted).then_some(())?;
-        columns
-            .nth(7)?
-            .parse()
-            .ok()
-            .filter(|inode: &u64| *inode != 0)
-    })
+fn socket(line: &str) -> Option<(String, u64)> {
+    let mut columns = line.split_whitespace();
+    let (address, inode) = (columns.nth(1)?, columns.nth(7)?.parse().ok()?);
+    (inode != 0).then(|| (address.to_owned(), inode))
 }
 
 fn column(ip: Ipv4Addr, port: u16) -> String {

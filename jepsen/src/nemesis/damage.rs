@@ -89,7 +89,9 @@ async fn take_one<'a>(
     step: &Step,
     random: &mut StdRng,
 ) -> Option<(Taken, &'a Node, MutexGuard<'a, ()>)> {
-    let taken = field.take(field.nodes(step.target, random))?;
+    let taken = field
+        .wait_and_take(field.nodes(step.target, random))
+        .await?;
     let node = field.cluster.node(taken.nodes[0]);
     let turn = turn_to_damage(field, node.id).await?;
     Some((taken, node, turn))
@@ -196,7 +198,7 @@ fn remove(dir: &std::path::Path) -> io::Result<()> {
 /// pause, the one forgets, and must now not decide anything with the other that the paused ones contradict.
 pub(super) async fn amnesia(field: &Arc<Field>, step: &Step, random: &mut StdRng) {
     let all = field.cluster.ids();
-    let Some(taken) = field.take(all.clone()) else {
+    let Some(taken) = field.wait_and_take(all.clone()).await else {
         return;
     };
     let at = random.random_range(0..all.len());

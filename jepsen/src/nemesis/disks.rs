@@ -49,11 +49,8 @@ fn lose(field: &Field, taken: &Taken, keeps_some: bool, random: &mut StdRng) {
             disk.store().cut_power();
         }
     }
-    // To wait for processes and files must not keep clients from hearing their answers.
-    tokio::task::block_in_place(|| {
-        nodes().for_each(crate::hosts::Node::kill);
-        restore(field, nodes(), keeps_some, random);
-    });
+    field.cluster.kill(&taken.nodes);
+    restore(field, nodes(), keeps_some, random);
 }
 
 fn restore<'a>(

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -32,6 +33,8 @@ pub struct Field {
     /// Held from the look at what others hold until a node's data is gone: two that look at the same time would both be
     /// told that the other's node holds it.
     pub(super) turn: tokio::sync::Mutex<()>,
+    /// Faults that wait for their nodes, first come first served.
+    queue: tokio::sync::Mutex<()>,
     busy: Mutex<BTreeSet<u64>>,
     damaged: Mutex<BTreeSet<u64>>,
     /// Damaged nodes that have had their plain restart.
@@ -75,6 +78,7 @@ impl Field {
             next_program: None,
             gate: None,
             turn: tokio::sync::Mutex::default(),
+            queue: tokio::sync::Mutex::default(),
             busy: Mutex::default(),
             damaged: Mutex::default(),
             restarted: Mutex::default(),
@@ -124,6 +128,18 @@ impl Field {
             field: Arc::clone(self),
             nodes,
         })
+    }
+
+    /// The same for faults that are long and few, which would seldom happen if they gave up; `None` when the run is over first.
+    pub(super) async fn wait_and_take(self: &Arc<Self>, nodes: Vec<u64>) -> Option<Taken> {
+        let _first = self.queue.lock().await;
+        while !self.over.load(Ordering::Relaxed) {
+            if let Some(taken) = self.take(nodes.clone()) {
+                return Some(taken);
+            }
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        None
     }
 
     /// Writes a fault down.

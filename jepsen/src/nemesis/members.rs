@@ -94,7 +94,7 @@ pub(super) async fn change(field: &Arc<Field>, step: &Step, random: &mut StdRng)
         return;
     };
     let host = field.nodes(step.target, random)[0];
-    let Some(_taken) = field.take(vec![host, spare]) else {
+    let Some(_taken) = field.wait_and_take(vec![host, spare]).await else {
         return;
     };
     let mut kind = [Kind::Add, Kind::Replace, Kind::ReplaceLost][random.random_range(0..3)];

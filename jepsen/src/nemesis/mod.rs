@@ -30,4 +30,4 @@ pub use field::Field;
 pub use names::{Name, Target};
 pub use plan::{Step, plan};
 pub use replace::replace;
-pub use run::run;
+pub use run::{run, spawn};

@@ -24,9 +24,7 @@ pub(super) async fn kill(field: &Arc<Field>, step: &Step, random: &mut StdRng) {
         &taken.nodes,
         format!("{:?}", step.target),
     );
-    for node in &taken.nodes {
-        field.cluster.node(*node).kill();
-    }
+    field.cluster.kill(&taken.nodes);
     if random.random_range(0..4) != 0 {
         sleep(step.hold).await;
     }

@@ -1,10 +1,12 @@
 //! Carries a plan out, step by step.
 
+use std::future::poll_fn;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use rand::SeedableRng;
 use rand::rngs::StdRng;
+use tokio::task::{JoinHandle, block_in_place};
 use tokio::time::{Instant, sleep_until};
 
 use super::field::Field;
@@ -13,6 +15,15 @@ use super::plan::Step;
 use super::{
     clock, damage, disks, edges, failpoints, members, network, operator, processes, secure, upgrade,
 };
+
+/// Starts a task that waits for processes and files. On a worker of the runtime that could stop its timers and sockets, and with
+/// them every client, which would then be blamed for missing its deadline.
+pub fn spawn(task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
+    let mut task = Box::pin(task);
+    tokio::spawn(poll_fn(move |context| {
+        block_in_place(|| task.as_mut().poll(context))
+    }))
+}
 
 /// Carries out the steps of one nemesis. Each ends what it began, whatever comes.
 pub async fn run(field: Arc<Field>, name: Name, steps: Vec<Step>, began: Instant) {
@@ -50,5 +61,24 @@ pub async fn run(field: Arc<Field>, name: Name, steps: Vec<Step>, began: Instant
             Name::Snapshot => operator::snapshots(&field, &step, &mut random).await,
             Name::Failpoint => failpoints::hit(&field, &step, &mut random).await,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+    use std::time::Duration;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn clients_go_on_while_a_fault_waits() {
+        let (answer, answered) = mpsc::channel();
+        let fault = super::spawn(async move {
+            assert!(answered.recv_timeout(Duration::from_secs(10)).is_ok());
+        });
+        tokio::spawn(async move {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            answer.send(())
+        });
+        assert!(fault.await.is_ok());
     }
 }

@@ -22,7 +22,7 @@ use tokio::time::sleep;
 use crate::hosts::{client, until};
 use crate::nemesis::Field;
 
-const LEDGER: u32 = 77;
+pub(crate) const LEDGER: u32 = 77;
 const BANK: u128 = 7_000;
 const PAYERS: std::ops::Range<u128> = 7_001..7_025;
 const SHOPS: std::ops::Range<u128> = 7_100..7_105;

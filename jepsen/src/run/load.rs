@@ -28,7 +28,9 @@ pub(super) struct Load {
 impl Load {
     /// Creates the accounts and lets the workers begin.
     pub(super) async fn start(options: &Options, field: &Arc<Field>) -> anyhow::Result<Self> {
-        let shared = Arc::new(Shared::default());
+        let mut shared = Shared::default();
+        shared.has_neighbours = !options.other_ledgers().is_empty();
+        let shared = Arc::new(shared);
         let remotes = field.cluster.nodes.iter().map(|node| {
             let connections = 0..CONNECTIONS;
             // Half of them as the client whose rights come and go, if there is one.

@@ -6,6 +6,7 @@
 //! Start at [`Options`] and [`run`].
 
 mod folder;
+mod interrupt;
 mod last;
 mod load;
 mod options;
@@ -21,6 +22,7 @@ use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep, sleep_until};
 
 pub use folder::{Summary, summary_of};
+pub(crate) use interrupt::{interrupted, is_interrupted};
 pub use options::{HostsMode, Options, accompanied};
 
 use crate::check::{Checker, Report, Verdict, Violation, check};
@@ -47,6 +49,9 @@ const READY_MS: u64 = 45_000;
 /// # Errors
 /// When the harness could not do its work at all.
 pub async fn run(options: &Options) -> anyhow::Result<Summary> {
+    if is_interrupted() {
+        bail!("interrupted");
+    }
     let began = std::time::Instant::now();
     std::fs::create_dir_all(&options.dir).with_context(|| options.dir.display().to_string())?;
     if options.dir.join(folder::HISTORY).exists() {
@@ -114,19 +119,6 @@ fn interrupted_report(report: &mut Report) {
             report.reason =
                 "interrupted: its nodes are stopped, nothing was read at the end".into();
         }
-    }
-}
-
-/// Ctrl-C, or a polite kill.
-pub(crate) async fn interrupted() {
-    use tokio::signal::unix::{SignalKind, signal};
-    let Ok(mut terminate) = signal(SignalKind::terminate()) else {
-        let _ = tokio::signal::ctrl_c().await;
-        return;
-    };
-    tokio::select! {
-        _ = terminate.recv() => {}
-        _ = tokio::signal::ctrl_c() => {}
     }
 }
 
@@ -238,7 +230,7 @@ async fn carry_out(options: &Options, recorder: &Recorder, stage: &Stage) -> any
                 options.faults_every,
                 options.seed,
             );
-            tokio::spawn(nemesis::run(Arc::clone(&field), *name, steps, start))
+            nemesis::spawn(nemesis::run(Arc::clone(&field), *name, steps, start))
         })
         .collect();
     sleep_until(start + time).await;
@@ -271,7 +263,9 @@ async fn carry_out(options: &Options, recorder: &Recorder, stage: &Stage) -> any
     let _ = watcher.await;
     last::read_everything(&field, &shared, ready).await;
     if let Some(followers) = followers {
-        let events = followers.finish(&addresses(false), recorder).await;
+        let events = followers
+            .finish(&addresses(false), &options.other_ledgers(), recorder)
+            .await;
         field.reached_times("events.followed", events);
     }
     harness(Function::Coverage, Value::Coverage(field.counts()));

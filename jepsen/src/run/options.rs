@@ -184,6 +184,14 @@ impl Options {
         self.workloads.contains(&Workload::Settlements)
     }
 
+    /// Ledgers whose transfers are not in the history: they have judges of their own.
+    #[must_use]
+    pub fn other_ledgers(&self) -> Vec<u32> {
+        let edges = self.has_edges().then_some(crate::payers::LEDGER);
+        let rails = self.settles().then_some(crate::settlements::LEDGER);
+        edges.into_iter().chain(rails).collect()
+    }
+
     /// True when consumers save cursors.
     #[must_use]
     pub fn consumes(&self) -> bool {

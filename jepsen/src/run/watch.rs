@@ -104,7 +104,7 @@ pub(super) fn ended(field: &Arc<Field>) {
                 field.reached("damage.restarted");
                 field.start(node.id);
             } else {
-                tokio::spawn(nemesis::replace(Arc::clone(field), node.id, text));
+                nemesis::spawn(nemesis::replace(Arc::clone(field), node.id, text));
             }
         } else {
             let facts = Facts {

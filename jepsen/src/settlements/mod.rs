@@ -28,7 +28,7 @@ use self::rails::{RAILS, Rails};
 use crate::hosts::{client, until};
 use crate::nemesis::Field;
 
-const LEDGER: u32 = 978;
+pub(crate) const LEDGER: u32 = 978;
 /// Four decimals: a cent is a hundred units.
 const SCALE: u8 = 4;
 const UNIT: u128 = 100;

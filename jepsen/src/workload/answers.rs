@@ -43,7 +43,7 @@ impl Remote {
         match query.about {
             About::Transfers => {
                 let request = QueryTransfersRequest {
-                    filter: Some(transfers_to_wire(&transfer_filter(filter))),
+                    filter: Some(transfers_to_wire(&transfer_filter(filter, listing.ledger))),
                     page,
                     consistency,
                 };
@@ -59,7 +59,7 @@ impl Remote {
             }
             About::Accounts => {
                 let request = QueryAccountsRequest {
-                    filter: Some(accounts_to_wire(&account_filter(filter))),
+                    filter: Some(accounts_to_wire(&account_filter(filter, listing.ledger))),
                     page,
                     consistency,
                 };
@@ -85,7 +85,7 @@ impl Remote {
             }
             About::Sums => {
                 let request = SumTransfersRequest {
-                    filter: Some(transfers_to_wire(&transfer_filter(filter))),
+                    filter: Some(transfers_to_wire(&transfer_filter(filter, listing.ledger))),
                     by_code: true,
                     period_s: 1,
                     page,
@@ -149,26 +149,26 @@ fn answered<T>(page: queries::Page<T>, rows: impl FnOnce(Vec<T>) -> Rows) -> Ans
     (seen, page.next.unwrap_or_default())
 }
 
-fn transfer_filter(filter: &Filter) -> TransferFilter {
+fn transfer_filter(filter: &Filter, ledger: Option<u32>) -> TransferFilter {
     TransferFilter {
         account_id: filter.account.map(|id| AccountId(id.0)),
         sides: filter.sides(),
         user_data_128: filter.user_data_128.map(|it| it.0),
         user_data_64: filter.user_data_64,
         user_data_32: filter.user_data_32,
-        ledger: None,
+        ledger,
         code: filter.code,
         timestamp_min: filter.from,
         timestamp_max: Some(filter.to).filter(|to| *to != 0),
     }
 }
 
-fn account_filter(filter: &Filter) -> AccountFilter {
+fn account_filter(filter: &Filter, ledger: Option<u32>) -> AccountFilter {
     AccountFilter {
         user_data_128: filter.user_data_128.map(|it| it.0),
         user_data_64: filter.user_data_64,
         user_data_32: filter.user_data_32,
-        ledger: None,
+        ledger,
         code: filter.code,
         timestamp_min: filter.from,
         timestamp_max: Some(filter.to).filter(|to| *to != 0),

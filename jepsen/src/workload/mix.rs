@@ -88,7 +88,10 @@ impl Mix {
             Name::Indefinite => self.indefinite(),
         };
         let deadline = match name {
-            Name::Indefinite => Duration::from_millis(self.random.random_range(3..60)),
+            // 2 to 512 ms, every doubling as likely as the next: some end in mid-flight and some do not, on any machine.
+            Name::Indefinite => {
+                Duration::from_millis(self.random.random_range(1.0..9.0_f64).exp2() as u64)
+            }
             _ => self.deadline,
         };
         (ask, deadline)

@@ -14,6 +14,8 @@ pub struct Listing {
     pub query: Query,
     /// Of the page before; empty = first page.
     pub token: String,
+    /// The history's ledger, when the cluster has others.
+    pub ledger: Option<u32>,
 }
 
 impl Listing {
@@ -32,6 +34,7 @@ impl Listing {
                 ..self.query.clone()
             },
             token,
+            ledger: self.ledger,
         })
     }
 }
@@ -47,6 +50,7 @@ impl Mix {
             0..45 => Ask::Query(Box::new(Listing {
                 query: self.question(),
                 token: String::new(),
+                ledger: self.shared.has_neighbours.then_some(LEDGER),
             })),
             45..55 => self.two_phase(),
             55..60 => Ask::Accounts((0..3).map(|_| self.told_account()).collect()),

@@ -28,6 +28,8 @@ pub struct Shared {
     pub newest: AtomicU64,
     /// ns; newest timestamp that a write was answered with.
     pub newest_ns: AtomicU64,
+    /// There are other ledgers, which questions must leave out.
+    pub has_neighbours: bool,
     sent: Mutex<Vec<Transfer>>,
     pendings: Mutex<Vec<Transfer>>,
     used: Mutex<Used>,
@@ -48,6 +50,7 @@ impl Default for Shared {
             leader: AtomicU64::new(0),
             newest: AtomicU64::new(0),
             newest_ns: AtomicU64::new(0),
+            has_neighbours: false,
             sent: Mutex::default(),
             pendings: Mutex::default(),
             used: Mutex::default(),

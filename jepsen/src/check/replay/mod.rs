@@ -148,18 +148,19 @@ impl Replay<'_> {
     }
 
     fn place(&mut self, op: &Op) {
-        self.real_time.place(
-            Interval {
-                invoke_ns: op.invoke_ns,
-                complete_ns: if op.end == End::Ok {
-                    op.complete_ns
-                } else {
-                    NEVER
-                },
-                invoke_event: op.invoke_event,
-                complete_event: op.complete_event,
+        let call = Interval {
+            invoke_ns: op.invoke_ns,
+            complete_ns: if op.end == End::Ok {
+                op.complete_ns
+            } else {
+                NEVER
             },
-            self.findings,
-        );
+            invoke_event: op.invoke_event,
+            complete_event: op.complete_event,
+        };
+        match has_known_entry(op) {
+            true => self.real_time.place(call, self.findings),
+            false => self.real_time.place_inferred(call, self.findings),
+        }
     }
 }
