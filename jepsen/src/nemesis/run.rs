@@ -71,7 +71,7 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
     async fn clients_go_on_while_a_fault_waits() {
-        let (answer, answered) = mpsc::channel();
+        let (answer, answered) = mpsc::sync_channel(1);
         let fault = super::spawn(async move {
             assert!(answered.recv_timeout(Duration::from_secs(10)).is_ok());
         });
