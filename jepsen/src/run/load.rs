@@ -29,7 +29,7 @@ impl Load {
     /// Creates the accounts and lets the workers begin.
     pub(super) async fn start(options: &Options, field: &Arc<Field>) -> anyhow::Result<Self> {
         let mut shared = Shared::default();
-        shared.has_neighbours = !options.other_ledgers().is_empty();
+        shared.has_other_ledgers = !options.other_ledgers().is_empty();
         let shared = Arc::new(shared);
         let remotes = field.cluster.nodes.iter().map(|node| {
             let connections = 0..CONNECTIONS;

@@ -50,7 +50,7 @@ impl Mix {
             0..45 => Ask::Query(Box::new(Listing {
                 query: self.question(),
                 token: String::new(),
-                ledger: self.shared.has_neighbours.then_some(LEDGER),
+                ledger: self.shared.has_other_ledgers.then_some(LEDGER),
             })),
             45..55 => self.two_phase(),
             55..60 => Ask::Accounts((0..3).map(|_| self.told_account()).collect()),

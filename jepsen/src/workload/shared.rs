@@ -29,7 +29,7 @@ pub struct Shared {
     /// ns; newest timestamp that a write was answered with.
     pub newest_ns: AtomicU64,
     /// There are other ledgers, which questions must leave out.
-    pub has_neighbours: bool,
+    pub has_other_ledgers: bool,
     sent: Mutex<Vec<Transfer>>,
     pendings: Mutex<Vec<Transfer>>,
     used: Mutex<Used>,
@@ -50,7 +50,7 @@ impl Default for Shared {
             leader: AtomicU64::new(0),
             newest: AtomicU64::new(0),
             newest_ns: AtomicU64::new(0),
-            has_neighbours: false,
+            has_other_ledgers: false,
             sent: Mutex::default(),
             pendings: Mutex::default(),
             used: Mutex::default(),
