@@ -148,6 +148,8 @@ fn a_cut_that_the_disk_has_overtaken_is_not_used() {
     // Its windows hold all that was committed: the cut is as good as it was.
     let reader = Reader::try_of(Arc::clone(&early), hash).unwrap().unwrap();
     assert_equal(&reader, &reference(&log, 30));
+    let report = verify::verify(&reader, &mut |_| Ok(())).unwrap();
+    assert_eq!(report.findings, Vec::<String>::new());
     replay(&mut writer, &log).unwrap();
     let reader = Reader::try_of(Arc::clone(&early), hash).unwrap().unwrap();
     assert_equal(&reader, &reference(&log, 30));

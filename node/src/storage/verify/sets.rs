@@ -112,8 +112,11 @@ pub(super) fn check_ids(
     let mut indexed = SetSum::default();
     let mut refused_count = 0_u64;
     let mut outside = 0_u64;
+    let lookup = reader.lookup();
     reader.each_id_on_disk(pace, |id, place| {
-        outside += u64::from(!reader.lookup().id_ranges.may_contain(id));
+        // A run that was committed a moment ago is still among the cut's windows, and not yet in its ranges.
+        let is_found = lookup.id_ranges.may_contain(id) || lookup.window_id(id).is_some();
+        outside += u64::from(!is_found);
         match place.refused() {
             true => refused_count += 1,
             false => indexed.add_id(id, place.sequence, place.offset),
