@@ -215,7 +215,6 @@ pub async fn run(
         node_id: config.node_id,
         client_address: address_of(&client_listener, &config.client_address),
         peer_address: config.peer_address.clone(),
-        data_dir: config.dir.clone(),
         term_at_start,
     };
     let layers = Layers {

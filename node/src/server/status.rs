@@ -56,7 +56,7 @@ pub(super) fn of(context: &Context) -> Result<v1::StatusReply, crate::storage::E
         feature_level_max: u32::from(farthing_ledger::FEATURE_LEVEL_MAX),
         uptime_s: context.uptime().as_secs(),
         rss_bytes: rss_bytes().unwrap_or(0),
-        disk_bytes: crate::storage::used_bytes(&identity.data_dir),
+        disk_bytes: context.storage().used_bytes(),
         disk_free_bytes: gauges.free_bytes,
         election_count: status.term.saturating_sub(identity.term_at_start),
         account_count: applied.clock.account_count,

@@ -5,6 +5,8 @@ use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::courtesy::Courtesy;
 use super::error::Error;
@@ -142,10 +144,48 @@ pub fn used_bytes(dir: &Path) -> u64 {
     bytes
 }
 
+/// A figure that takes long to find, and is looked for by one thread at a time.
+///
+/// A walk of a directory goes on when its caller has given up. On a slow disk each new question would add one, until
+/// none ends in time any more.
+pub(crate) struct Measured {
+    measuring: Mutex<()>,
+    last: AtomicU64,
+}
+
+impl Measured {
+    pub(crate) fn new(first: u64) -> Self {
+        Self {
+            measuring: Mutex::new(()),
+            last: AtomicU64::new(first),
+        }
+    }
+
+    /// What `measure` finds; while another thread measures, what was found last.
+    pub(crate) fn get(&self, measure: impl FnOnce() -> u64) -> u64 {
+        if let Ok(_alone) = self.measuring.try_lock() {
+            self.last.store(measure(), Ordering::Relaxed);
+        }
+        self.last.load(Ordering::Relaxed)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+
+    #[test]
+    fn who_asks_during_a_measurement_neither_waits_nor_begins_another() {
+        let figure = Measured::new(1);
+        let slowly = || {
+            let meanwhile = std::thread::scope(|scope| scope.spawn(|| figure.get(|| 9)).join());
+            assert_eq!(meanwhile.unwrap(), 1);
+            2
+        };
+        assert_eq!(figure.get(slowly), 2);
+        assert_eq!(figure.get(|| 3), 3);
+    }
 
     #[test]
     fn a_shared_file_counts_once() {

@@ -168,6 +168,11 @@ impl Handle {
             .sum())
     }
 
+    /// Bytes that the node's directory takes: log, state and snapshots. While another thread counts them, the last count.
+    pub fn used_bytes(&self) -> u64 {
+        self.shared.used_bytes()
+    }
+
     /// Bytes that may still be written to the disk of the node's directory, within its quota.
     ///
     /// # Errors

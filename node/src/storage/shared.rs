@@ -99,6 +99,7 @@ pub(crate) struct Shared {
     pub(crate) counters: Counters,
     pub(crate) damage: Met,
     pub(crate) tree: Tree,
+    used: files::Measured,
 }
 
 /// Plain numbers for gauges.
@@ -131,6 +132,7 @@ impl Shared {
             failure: None,
         };
         Self {
+            used: files::Measured::new(files::used_bytes(&config.dir)),
             config,
             layout,
             resources,
@@ -150,11 +152,16 @@ impl Shared {
         }
     }
 
+    /// Bytes that the node's directory takes.
+    pub(crate) fn used_bytes(&self) -> u64 {
+        self.used.get(|| files::used_bytes(&self.config.dir))
+    }
+
     /// Bytes that this node may still write: what the file system has free, and within the quota.
     pub(crate) fn free_bytes(&self) -> Result<u64, Error> {
         let free = files::free_bytes(&self.layout.state())?;
         Ok(match self.config.disk_quota_bytes {
-            Some(quota) => free.min(quota.saturating_sub(files::used_bytes(&self.config.dir))),
+            Some(quota) => free.min(quota.saturating_sub(self.used_bytes())),
             None => free,
         })
     }

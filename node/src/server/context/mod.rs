@@ -3,7 +3,6 @@
 mod deadlines;
 mod refusals;
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -51,8 +50,6 @@ pub struct Identity {
     pub client_address: String,
     /// Address told to peers.
     pub peer_address: String,
-    /// The node's directory.
-    pub data_dir: PathBuf,
     /// Raft term of the last start, before this one's elections.
     pub term_at_start: u64,
 }
