@@ -190,7 +190,6 @@ fuzz: ## fuzz one target: TARGET=peer MINUTES=10 (needs a nightly toolchain and 
 	@$(if $(filter command,$(firstword $(origin TARGET))),fuzz/run $(TARGET) $(MINUTES),\
 	  echo "TARGET=NAME is missing; the names: $(notdir $(basename $(wildcard fuzz/fuzz_targets/*.rs)))"; exit 1)
 
-JOBS ?= 1
 fuzz-all: ## fuzz all targets in MINUTES=60, JOBS=2 at once, the least tried first; adds to fuzz/results.jsonl
 	@fuzz/run all $(MINUTES) $(JOBS)
 
