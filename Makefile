@@ -4,7 +4,7 @@
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help deps build up down status mixed otlp test test-sim test-python verify arrows deny check-deploy fix bench pgo soak chaos porcupine planted sim sim-planted fuzz fuzz-all fuzz-corpus clean-data
+.PHONY: help deps build up down status mixed otlp test test-sim test-python verify arrows deny check-deploy fix bench pgo soak chaos porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
 
 # ccache keeps the C++ objects over `cargo clean` and between checkouts. The exact words matter: cargo rebuilds
 # RocksDB when they change, so every way into the build (this file, .ci/run) uses the same ones.
@@ -192,6 +192,9 @@ fuzz: ## fuzz one target: TARGET=peer MINUTES=10 (needs a nightly toolchain and 
 
 fuzz-all: ## fuzz all targets in MINUTES=60, JOBS=2 at once, the least tried first; adds to fuzz/results.jsonl
 	@fuzz/run all $(MINUTES) $(JOBS)
+
+fuzz-until: ## fuzz until each target has had MINUTES=60 of a processor since it last crashed; says what each has had
+	@fuzz/run until $(MINUTES) $(JOBS)
 
 fuzz-corpus: ## write the inputs that fuzzing begins with
 	$(CARGO) run --release --locked -p farthing-hostile -- corpus fuzz
