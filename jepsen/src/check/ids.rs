@@ -26,10 +26,14 @@ impl IdTable {
         slot
     }
 
-    pub(super) fn find(&self, id: u128) -> Option<u32> {
-        self.slots
-            .find(hash(id), |slot| self.ids[*slot as usize] == id)
-            .copied()
+    /// The slots of many ids. Among millions each takes three loads that no cache holds; with nothing else between them a
+    /// processor waits for those of several ids at once.
+    pub(super) fn find_all(&self, ids: impl Iterator<Item = u128>) -> Vec<Option<u32>> {
+        let find = |id| {
+            let is_it = |slot: &u32| self.ids[*slot as usize] == id;
+            self.slots.find(hash(id), is_it).copied()
+        };
+        ids.map(find).collect()
     }
 
     pub(super) fn id(&self, slot: u32) -> u128 {

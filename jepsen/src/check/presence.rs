@@ -22,8 +22,8 @@ pub(super) fn check(trace: &Trace, model: &Model, findings: &mut Findings) {
         }
         // Exists, and neither an acknowledged nor an unknown request can have made it.
         if evidence.timestamp != 0
-            && matches!(model.lookup(id), Lookup::Absent)
             && evidence.claim == NONE
+            && matches!(model.lookup(id), Lookup::Absent)
         {
             let (since, events) = (evidence.timestamp, vec![u64::from(evidence.source)]);
             if failed_only.get(slot).copied().unwrap_or(false) {
@@ -39,13 +39,9 @@ pub(super) fn check(trace: &Trace, model: &Model, findings: &mut Findings) {
             }
         }
     }
-    for transfer in model.transfers() {
-        let Some(facts) = trace
-            .items
-            .ids
-            .find(transfer.id.0)
-            .and_then(|slot| trace.ids.get(slot as usize))
-        else {
+    let ids = model.transfers().map(|transfer| transfer.id.0);
+    for (transfer, slot) in model.transfers().zip(trace.items.ids.find_all(ids)) {
+        let Some(facts) = slot.and_then(|slot| trace.ids.get(slot as usize)) else {
             continue;
         };
         changed(facts, &transfer, findings);

@@ -170,6 +170,11 @@ impl Model {
         true
     }
 
+    /// Makes room for so many more transfers: a table of ids that grows reads all of its rows again, in no order.
+    pub fn reserve(&mut self, transfers: usize) {
+        self.transfers.reserve(transfers);
+    }
+
     /// Uses up an id of a transfer, because an attempt whose answer nobody saw was refused.
     pub fn refuse(&mut self, id: u128) {
         if self.refused.insert(id) {

@@ -16,6 +16,12 @@ struct Row {
     detail: u32,
 }
 
+impl Row {
+    fn hash(&self) -> u64 {
+        hash_id(join(self.id))
+    }
+}
+
 /// What many transfers have in common.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Detail {
@@ -57,6 +63,12 @@ impl Store {
         self.rows.len()
     }
 
+    /// Makes room for so many more transfers.
+    pub(super) fn reserve(&mut self, count: usize) {
+        let rows = &self.rows;
+        self.by_id.reserve(count, |row| rows[*row as usize].hash());
+    }
+
     pub(super) fn find(&self, id: u128) -> Option<u32> {
         let key = split(id);
         self.by_id
@@ -86,9 +98,7 @@ impl Store {
         }
         let rows = &self.rows;
         self.by_id
-            .insert_unique(hash_id(transfer.id.0), row, |row| {
-                hash_id(join(rows[*row as usize].id))
-            });
+            .insert_unique(stored.hash(), row, |row| rows[*row as usize].hash());
         row
     }
 
@@ -97,7 +107,7 @@ impl Store {
         let Some(last) = self.rows.len().checked_sub(1) else {
             return;
         };
-        let hash = hash_id(join(self.rows[last].id));
+        let hash = self.rows[last].hash();
         if let Ok(entry) = self.by_id.find_entry(hash, |row| *row as usize == last) {
             entry.remove();
         }

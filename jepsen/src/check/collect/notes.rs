@@ -80,8 +80,10 @@ impl Collector {
 
     /// These transfers were seen to exist.
     fn exist(&mut self, transfers: &[Transfer], index: u32, event: u64) {
-        for row in transfers {
-            if self.trace.items.ids.find(row.id.0).is_none() {
+        let ids = transfers.iter().map(|row| row.id.0);
+        let slots = self.trace.items.ids.find_all(ids);
+        for (row, slot) in transfers.iter().zip(slots) {
+            if slot.is_none() {
                 let id = row.id.0;
                 let message = format!("transfer {id:x} exists and nobody ever asked for it");
                 self.findings.add(Checker::C3, vec![event], message);

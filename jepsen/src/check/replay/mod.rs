@@ -67,6 +67,7 @@ pub(super) fn replay(trace: &Trace, order: &Order, findings: &mut Findings) -> (
         transfers: Vec::new(),
         accounts: Vec::new(),
     };
+    replay.model.reserve(trace.items.ids.len());
     let looks = looks(trace, order);
     let mut next = 0;
     for attempt in &order.attempts {
