@@ -17,6 +17,10 @@ pub(super) const PART: Part = Part {
     words: &["CURRENT", "..", "\u{0}\u{0}\u{0}\u{0}"],
 };
 
+/// For each step of the receiver, whatever length is promised. Not for all of them together: a file that promises 2^63 bytes
+/// takes as many chunks as it is sent.
+const BUDGET_BYTES: usize = 64 << 10;
+
 fn run(bytes: &[u8]) {
     let _ = attempt(&mut Unstructured::new(bytes));
 }
@@ -50,7 +54,7 @@ fn attempt(source: &mut Unstructured<'_>) -> Result<()> {
     let sent = Manifest::from_bytes(&manifest.to_bytes().expect("a manifest of few files"));
     assert_eq!(sent.ok().as_ref(), Some(&manifest));
     let root = directory();
-    within(1 << 20, || fill(root.path(), &manifest, &contents, source))?;
+    fill(root.path(), &manifest, &contents, source)?;
     // Whether it was received or not: nothing is outside of its directory.
     let left = std::fs::read_dir(root.path()).expect("a directory").count();
     assert!(left <= 1);
@@ -75,7 +79,7 @@ fn fill(
     contents: &[Vec<u8>],
     source: &mut Unstructured<'_>,
 ) -> Result<()> {
-    let Ok(mut incoming) = receive(root, manifest.clone()) else {
+    let Ok(mut incoming) = within(BUDGET_BYTES, || receive(root, manifest.clone())) else {
         return Ok(());
     };
     let mut sound = true;
@@ -99,13 +103,13 @@ fn fill(
             3 => data.iter_mut().take(1).for_each(|byte| *byte ^= 1),
             _ => {}
         }
-        if incoming.write(file, at, &data).is_err() || data.is_empty() {
+        if within(BUDGET_BYTES, || incoming.write(file, at, &data)).is_err() || data.is_empty() {
             sound = false;
             break;
         }
     }
     let complete = incoming.next().is_none();
-    match incoming.finish() {
+    match within(BUDGET_BYTES, || incoming.finish()) {
         Ok((dir, manifest)) => {
             assert!(complete);
             for file in &manifest.files {
