@@ -66,6 +66,7 @@ impl Load {
 
     /// Closed loop: each caller sends its next call when it has the answer to the last one.
     async fn work_off(&self, number: usize, phase: &Phase) -> Result<(), Failure> {
+        let began = Instant::now();
         let part = self.workload.begin(phase.count, phase.time, phase.hot);
         let mut callers = JoinSet::new();
         for (caller, client) in (0..self.calls_max).zip(self.clients.iter().cycle()) {
@@ -84,6 +85,7 @@ impl Load {
         while let Some(ended) = callers.join_next().await {
             ended.map_err(|error| Failure::new(Code::Internal, "a caller died").because(error))?;
         }
+        self.tally.lasted(number, began);
         Ok(())
     }
 

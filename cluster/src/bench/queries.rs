@@ -43,7 +43,9 @@ pub(super) async fn ask(
         let room = Arc::new(Semaphore::new(UNDER_WAY_MAX));
         let begun = Instant::now();
         for number in 0_u64.. {
-            let due = begun + Duration::from_secs_f64(number as f64 / rate as f64);
+            // Anywhere in its interval: in step with batches, all questions of a run would meet the same moment of a batch's way.
+            let place = number as f64 + rng.random::<f64>();
+            let due = begun + Duration::from_secs_f64(place / rate as f64);
             std::thread::sleep(due.saturating_duration_since(Instant::now()));
             let permit = runtime.block_on(Arc::clone(&room).acquire_owned());
             // Nobody listens any more after a question that failed.

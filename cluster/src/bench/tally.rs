@@ -121,6 +121,15 @@ impl Tally {
         }
     }
 
+    /// Says that a phase of a closed loop is over. Making its first call counts as making any other does: else a run
+    /// that was given a second would now and then have taken less.
+    pub(super) fn lasted(&self, phase: usize, began: Instant) {
+        let (first, last) = (began.duration_since(self.begun), self.begun.elapsed());
+        if let Some(done) = self.lock().phases.get_mut(phase) {
+            done.widen(first, last);
+        }
+    }
+
     /// Says that nothing more need be sent. What is under way still counts.
     pub(super) fn end(&self) {
         self.is_over.store(true, Ordering::Relaxed);
@@ -198,6 +207,16 @@ mod tests {
         counted.phases.iter().for_each(|done| whole.merge(done));
         assert_eq!((whole.transfers, whole.latencies.count()), (30, 3));
         assert!(whole.elapsed() >= counted.phases[1].elapsed());
+    }
+
+    #[test]
+    fn a_phase_lasts_from_before_its_first_call_was_made() {
+        let tally = Tally::new(1);
+        let (began, making) = (Instant::now(), Duration::from_millis(20));
+        std::thread::sleep(making);
+        tally.record(0, answer(&[]));
+        tally.lasted(0, began);
+        assert!(tally.take().unwrap().phases[0].elapsed() >= making);
     }
 
     #[test]
