@@ -63,10 +63,11 @@ def measure_all(options: argparse.Namespace, samples: Samples) -> bool:
                 continue
             begun = time.monotonic()
             print(f"{measure.name}, run {number} of {options.runs}: {measure.what}", flush=True)
+            logs = options.out / "logs" / f"{time.strftime('%Y%m%d-%H%M%S')}-{measure.name}.{number}"
             try:
-                report = runner.run(measure)
+                report = runner.run(measure, logs)
             except Failed as failed:
-                print(f"  failed: {failed}", flush=True)
+                print(f"  failed: {failed}\n  the nodes' logs: {logs}", flush=True)
                 done = False
                 continue
             samples.add(measure, number, report)

@@ -67,6 +67,20 @@ def round_trips() -> dict[str, int]:
     return percentiles(times)
 
 
+def ticks(stat: Path = Path("/proc/stat")) -> list[int]:
+    """What all processors have done so far, from user mode to stolen; nothing where the system does not tell."""
+    return [int(field) for field in stat.read_text().split()[1:9]] if stat.exists() else []
+
+
+def stolen_percent(before: list[int], after: list[int]) -> float | None:
+    """Of the time between two looks, how much a hypervisor gave to others while this machine had work.
+
+    It comes in pieces of milliseconds, so that one percent of it is enough to decide a p99.
+    """
+    passed = [now - then for then, now in zip(before, after, strict=True)]
+    return round(100 * passed[-1] / sum(passed), 2) if sum(passed) else None
+
+
 def floor(dir: Path) -> dict[str, Any]:
     """Both, and what they make together, in microseconds."""
     sync, trip = syncs(dir), round_trips()

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from cluster import Failed
+from floor import stolen_percent, ticks
 from measures import MEASURES, Aim
 from report import Samples, limit, markdown, rows
 from run import state_report
@@ -49,3 +50,12 @@ def test_the_benchmark_of_the_state_is_read() -> None:
     assert (report["transfers_per_second"], report["last_of_first_percent"]) == (333, 50)
     with pytest.raises(Failed):
         state_report("nothing of the kind")
+
+
+def test_stolen_time_is_a_part_of_all_time(tmp_path: Path) -> None:
+    stat = tmp_path / "stat"
+    stat.write_text("cpu  100 0 50 800 10 0 0 40 70 0\ncpu0 1 2 3\n")
+    before = ticks(stat)
+    stat.write_text("cpu  200 0 100 845 10 0 0 45 170 0\ncpu0 1 2 3\n")
+    assert stolen_percent(before, ticks(stat)) == 2.5
+    assert stolen_percent(ticks(tmp_path / "none"), []) is None

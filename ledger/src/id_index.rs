@@ -71,6 +71,14 @@ impl IdIndex {
         }
     }
 
+    /// Brings the slots at which the searches for these ids begin into the processor's cache. A search waits for its
+    /// slot before the next one can begin; loads on which nothing depends are under way together.
+    #[inline]
+    pub fn warm(&self, ids: impl Iterator<Item = u128>) {
+        let slots = ids.map(|id| self.slots[self.home(self.tag(id))]);
+        std::hint::black_box(slots.fold(0, |all, slot| all | slot));
+    }
+
     /// Adds an id that [`IdIndex::get`] does not find.
     ///
     /// # Panics

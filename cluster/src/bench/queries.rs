@@ -11,7 +11,8 @@ use rand::{Rng, SeedableRng};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, mpsc, watch};
 
-use crate::connect::failure;
+use super::call::PATIENCE;
+use crate::connect::patiently;
 use crate::failure::{Code, Failure};
 use crate::latency::Latencies;
 
@@ -87,7 +88,8 @@ async fn one(
         page_size: ROWS,
         ..QueryOptions::default()
     };
-    let page = client.query_transfers_page(&filter, &options, "").await;
-    let page = page.map_err(failure)?;
+    // As patient as transfers are: a time without a leader belongs into the figures, and a run that fails has none.
+    let ask = || client.query_transfers_page(&filter, &options, "");
+    let page = patiently(PATIENCE, |_| {}, ask).await?;
     Ok((due.elapsed(), page.rows.len() as u64))
 }

@@ -18,6 +18,7 @@ pub(crate) struct Memo {
     pub(crate) row: KnownRow,
 }
 
+#[derive(Clone, Copy)]
 struct Slot {
     account: Account,
     memo: Memo,
@@ -65,9 +66,32 @@ impl AccountCache {
         self.entry = self.entry.wrapping_add(1);
     }
 
+    /// Those of the accounts that are not here; the others will stay for this entry.
+    ///
+    /// Between two entries others have the processor, so index, ids and records all come from memory. In one loop each
+    /// of them would be waited for alone, which was a third of applying; step by step for all, the waits overlap.
+    pub(crate) fn touch_all(&mut self, ids: &[AccountId]) -> Vec<AccountId> {
+        self.places.warm(ids.iter().map(|id| id.0));
+        let likely = ids.iter().map(|id| self.places.get(id.0, |_| true));
+        let likely: Vec<Option<u32>> = likely.collect();
+        let (mark, mut missing) = (self.mark(), vec![]);
+        for (&id, place) in ids.iter().zip(likely) {
+            match place.map(|place| place as usize) {
+                Some(place) if self.ids[place] == id => {
+                    self.marks[place] = mark;
+                    std::hint::black_box(self.slots[place]);
+                }
+                // Another account with the same tag stands before it.
+                Some(_) if self.touch(id) => {}
+                _ => missing.push(id),
+            }
+        }
+        missing
+    }
+
     /// True when the account is here; it will stay for this entry.
     #[inline]
-    pub(crate) fn touch(&mut self, id: AccountId) -> bool {
+    fn touch(&mut self, id: AccountId) -> bool {
         let Some(place) = self.place(id) else {
             return false;
         };
@@ -190,6 +214,18 @@ mod tests {
                 .count(),
             100
         );
+    }
+
+    /// So many that some have the same 32 bits of hash.
+    #[test]
+    fn all_that_are_here_are_found_and_no_others() {
+        let id = |number: u128| AccountId(xxhash_rust::xxh3::xxh3_128(&number.to_le_bytes()));
+        let mut cache = AccountCache::new(1 << 20, 1);
+        (0..300_000).for_each(|number| cache.put(account(id(number).0, 1), Memo::default()));
+        cache.begin_entry();
+        let asked: Vec<AccountId> = (0..600_000).map(id).collect();
+        assert!(cache.touch_all(&asked) == asked[300_000..]);
+        assert!(cache.marks.iter().all(|mark| mark.entry == cache.entry));
     }
 
     #[test]

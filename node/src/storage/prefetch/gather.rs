@@ -53,11 +53,7 @@ impl Gathered {
         cache: &mut AccountCache,
         ids: &[AccountId],
     ) -> Result<(), Error> {
-        let mut missing: Vec<u128> = ids
-            .iter()
-            .filter(|&&id| !cache.touch(id))
-            .map(|id| id.0)
-            .collect();
+        let mut missing: Vec<u128> = cache.touch_all(ids).iter().map(|id| id.0).collect();
         if missing.is_empty() {
             return Ok(());
         }

@@ -3,11 +3,14 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+/// A sorted array of words. Not an `Arc` of the words themselves, to make which they would be copied once more.
+pub(super) type Words = Arc<Vec<u64>>;
+
 /// A list in one window, up to where the window was when it was asked for, or further.
 pub(crate) struct Found {
     pub(super) first: u64,
     /// Stretches of arrays that are not empty, by sequence.
-    pub(super) parts: Vec<(Arc<[u64]>, Range<usize>)>,
+    pub(super) parts: Vec<(Words, Range<usize>)>,
 }
 
 impl Found {

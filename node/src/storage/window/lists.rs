@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use farthing_ledger::EventBody;
 
 use super::chunk::Chunk;
-use super::found::Found;
+use super::found::{Found, Words};
 use super::{KeyHash, Window};
 use crate::storage::error::Error;
 use crate::storage::rows::events;
@@ -47,9 +47,11 @@ impl ListKey {
 }
 
 const SPACES: usize = 4;
-/// Words that are sorted, or merged, at a time: whoever else asks waits for no more than that, a few milliseconds.
+/// Words that are sorted, or merged, at a time: whoever asks waits for no more than that, a millisecond or less.
 /// Windows of tests are small, and shall have several arrays too.
-const WORDS_TOGETHER: usize = if cfg!(test) { 1 << 8 } else { 1 << 17 };
+const WORDS_TOGETHER: usize = if cfg!(test) { 1 << 8 } else { 1 << 16 };
+/// Most lists have fewer words than this in an array: their end is looked for there first, and not all over it.
+const WORDS_NEAR: usize = if cfg!(test) { 2 } else { 32 };
 
 /// See the module.
 pub(super) struct Lists {
@@ -62,7 +64,7 @@ pub(super) struct Lists {
 struct Space {
     /// Chunks that are in.
     chunk_count: usize,
-    arrays: Vec<Arc<[u64]>>,
+    arrays: Vec<Words>,
 }
 
 /// Where chunks end; they may be empty.
@@ -172,7 +174,12 @@ impl Lists {
         let hash = u64::from(key.hash(window.hash)) << 32;
         let parts = space.arrays.iter().filter_map(|array| {
             let begin = array.partition_point(|&word| word < hash);
-            let length = array[begin..].partition_point(|&word| word >> 32 == hash >> 32);
+            let is_own = |word: &u64| word >> 32 == hash >> 32;
+            let rest = match array.get(begin + WORDS_NEAR) {
+                Some(word) if !is_own(word) => &array[begin..begin + WORDS_NEAR],
+                _ => &array[begin..],
+            };
+            let length = rest.partition_point(is_own);
             (length > 0).then(|| (Arc::clone(array), begin..begin + length))
         });
         Ok(Found {
@@ -196,33 +203,29 @@ impl Space {
             return;
         }
         let mut newest = words;
-        let is_due = |older: &&Arc<[u64]>, newest: &[u64]| {
+        let is_due = |older: &&Words, newest: &[u64]| {
             older.len() <= 2 * newest.len() && older.len() + newest.len() <= WORDS_TOGETHER
         };
         while let Some(older) = self.arrays.last().filter(|older| is_due(older, &newest)) {
             newest = merged(older, &newest);
             self.arrays.pop();
         }
-        self.arrays.push(newest.into());
+        newest.shrink_to_fit();
+        self.arrays.push(Arc::new(newest));
     }
 }
 
 fn merged(older: &[u64], newer: &[u64]) -> Vec<u64> {
     let mut all = Vec::with_capacity(older.len() + newer.len());
-    let (mut left, mut right) = (older, newer);
-    while let (Some((a, left_rest)), Some((b, right_rest))) =
-        (left.split_first(), right.split_first())
-    {
-        if a < b {
-            all.push(*a);
-            left = left_rest;
-        } else {
-            all.push(*b);
-            right = right_rest;
-        }
+    let (mut left, mut right) = (0, 0);
+    while let (Some(&a), Some(&b)) = (older.get(left), newer.get(right)) {
+        // Without a branch: which hash is the lower one cannot be foreseen.
+        all.push(a.min(b));
+        left += usize::from(a < b);
+        right += usize::from(a >= b);
     }
-    all.extend_from_slice(left);
-    all.extend_from_slice(right);
+    all.extend_from_slice(&older[left..]);
+    all.extend_from_slice(&newer[right..]);
     all
 }
 

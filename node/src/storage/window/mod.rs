@@ -98,6 +98,8 @@ impl Window {
         }
         let row_count = self.row_count.load(Ordering::Relaxed);
         let rows = self.rows.with_room(row_count + chunk.row_count());
+        let known = memos.iter().map(|memo| memo.row.place_in(self.number));
+        rows.warm(known.flatten());
         let mut found = Vec::with_capacity(chunk.row_count());
         let mut added = 0;
         for position in 0..chunk.row_count() {
@@ -145,8 +147,10 @@ impl Window {
                 };
             }
         }
-        for (position, id) in new_ids.enumerate() {
-            ids.add(self.hash.id(id), Locator::new(number, position));
+        let hashes: Vec<u64> = new_ids.map(|id| self.hash.id(id)).collect();
+        ids.warm(hashes.iter().map(|&hash| ids.home(hash)));
+        for (position, hash) in hashes.into_iter().enumerate() {
+            ids.add_from(ids.home(hash), hash, Locator::new(number, position));
         }
         Ok(())
     }

@@ -142,15 +142,21 @@ impl Tables {
         place
     }
 
-    /// Adds a key that is not there.
+    /// Where the search for an empty slot begins for a key that is not there.
     #[inline]
-    pub(crate) fn add(&self, hash: u64, locator: Locator) {
+    pub(crate) fn home(&self, hash: u64) -> Place {
         let last = self.tables.len() - 1;
-        let place = Place {
+        Place {
             table: last as u32,
             slot: self.tables[last].home(hash) as u32,
-        };
-        self.add_from(place, hash, locator);
+        }
+    }
+
+    /// Brings slots into the processor's cache, all at a time instead of each when its turn has come.
+    #[inline]
+    pub(crate) fn warm(&self, places: impl Iterator<Item = Place>) {
+        let words = places.map(|place| self.slot(place).load(Ordering::Relaxed));
+        std::hint::black_box(words.fold(0, |all, word| all | word));
     }
 
     /// Every key's locator, in no order.
