@@ -55,7 +55,6 @@ def same_build(out: Path, farthing: Path) -> None:
 
 def measure_all(options: argparse.Namespace, samples: Samples) -> bool:
     """Runs what is missing, every measure once before any is run again, so that a machine whose speed drifts is fair."""
-    runner = Runner(options.farthing.resolve(), options.out.resolve() / "running", options.cargo)
     done = True
     for number in range(1, options.runs + 1):
         for measure in chosen(options.measures):
@@ -64,8 +63,9 @@ def measure_all(options: argparse.Namespace, samples: Samples) -> bool:
             begun = time.monotonic()
             print(f"{measure.name}, run {number} of {options.runs}: {measure.what}", flush=True)
             logs = options.out / "logs" / f"{time.strftime('%Y%m%d-%H%M%S')}-{measure.name}.{number}"
+            runner = Runner(options.farthing.resolve(), options.out.resolve() / "running", logs, options.cargo)
             try:
-                report = runner.run(measure, logs)
+                report = runner.run(measure)
             except Failed as failed:
                 print(f"  failed: {failed}\n  the nodes' logs: {logs}", flush=True)
                 done = False

@@ -17,7 +17,7 @@ class Failed(Exception):
 class Cluster:
     """Nodes made for one measurement, gone with their data when it ends; their logs stay in `logs`."""
 
-    def __init__(self, farthing: Path, dir: Path, nodes: int = 3, logs: Path | None = None) -> None:
+    def __init__(self, farthing: Path, dir: Path, logs: Path, nodes: int = 3) -> None:
         self.farthing, self.dir, self.logs = farthing, dir, logs
         self.nodes = nodes
 
@@ -28,10 +28,9 @@ class Cluster:
         return self
 
     def __exit__(self, *_: object) -> None:
-        if self.logs:
-            self.logs.mkdir(parents=True, exist_ok=True)
-            for log in self.dir.glob("node-*/node.log"):
-                shutil.copy(log, self.logs / f"{log.parent.name}.log")
+        self.logs.mkdir(parents=True, exist_ok=True)
+        for log in self.dir.glob("node-*/node.log"):
+            shutil.copy(log, self.logs / f"{log.parent.name}.log")
         self._remove()
 
     def _remove(self) -> None:

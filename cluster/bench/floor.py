@@ -72,7 +72,7 @@ def ticks(stat: Path = Path("/proc/stat")) -> list[int]:
     return [int(field) for field in stat.read_text().split()[1:9]] if stat.exists() else []
 
 
-def stolen_percent(before: list[int], after: list[int]) -> float | None:
+def steal_percent(before: list[int], after: list[int]) -> float | None:
     """Of the time between two looks, how much a hypervisor gave to others while this machine had work.
 
     It comes in pieces of milliseconds, so that one percent of it is enough to decide a p99.

@@ -61,7 +61,7 @@ class Samples:
 
     def line(self, measure: Measure, report: dict[str, Any]) -> str:
         """One run in a line."""
-        paths = dict.fromkeys([*USUAL, *(aim.figure for aim in measure.aims), measure.main, "stolen_percent"])
+        paths = dict.fromkeys([*USUAL, *(aim.figure for aim in measure.aims), measure.main, "steal_percent"])
         found = ((path, figure(report, path)) for path in paths)
         return ", ".join(f"{path} {text(path, value)}" for path, value in found if value is not None)
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster import Cluster, Failed
-from floor import floor, stolen_percent, ticks
+from floor import floor, steal_percent, ticks
 from measures import Measure
 
 # Seconds of the load without a new node: every node writes a run in them, as it does while one joins.
@@ -27,19 +27,17 @@ LONGEST_S = 600
 
 
 class Runner:
-    """Runs measures on fresh clusters in a directory, one at a time."""
+    """Runs a measure on a fresh cluster in a directory. What its nodes log is kept in `logs`, also when it fails."""
 
-    def __init__(self, farthing: Path, dir: Path, cargo: str) -> None:
-        self.farthing, self.dir, self.cargo = farthing, dir, cargo
-        self.logs: Path | None = None
+    def __init__(self, farthing: Path, dir: Path, logs: Path, cargo: str) -> None:
+        self.farthing, self.dir, self.logs, self.cargo = farthing, dir, logs, cargo
 
-    def run(self, measure: Measure, logs: Path) -> dict[str, Any]:
-        """One run of a measure. What its nodes have logged is kept in `logs`, also when it fails."""
-        self.logs = logs
+    def run(self, measure: Measure) -> dict[str, Any]:
+        """One run of a measure."""
         machine = floor(self.dir)
         before = ticks()
         report = getattr(self, measure.kind)(measure)
-        report["stolen_percent"] = stolen_percent(before, ticks())
+        report["steal_percent"] = steal_percent(before, ticks())
         report["floor"] = machine
         latency = report.get("latency_us")
         if latency:
@@ -49,7 +47,7 @@ class Runner:
 
     def cluster(self) -> Cluster:
         """Three nodes without anything in them."""
-        return Cluster(self.farthing, self.dir / "cluster", logs=self.logs)
+        return Cluster(self.farthing, self.dir / "cluster", self.logs)
 
     def bench(self, measure: Measure) -> dict[str, Any]:
         """A run of `farthing bench`."""

@@ -1,14 +1,15 @@
 """What the table says of samples: `python3 -m pytest cluster/bench`."""
 
+import os
 from pathlib import Path
 
 import pytest
 
 from cluster import Failed
-from floor import stolen_percent, ticks
-from measures import MEASURES, Aim
+from floor import steal_percent, ticks
+from measures import MEASURES, Aim, Measure
 from report import Samples, limit, markdown, rows
-from run import state_report
+from run import Runner, state_report
 
 BY_NAME = {measure.name: measure for measure in MEASURES}
 
@@ -52,10 +53,22 @@ def test_the_benchmark_of_the_state_is_read() -> None:
         state_report("nothing of the kind")
 
 
-def test_stolen_time_is_a_part_of_all_time(tmp_path: Path) -> None:
+def test_steal_time_is_a_part_of_all_time(tmp_path: Path) -> None:
     stat = tmp_path / "stat"
     stat.write_text("cpu  100 0 50 800 10 0 0 40 70 0\ncpu0 1 2 3\n")
     before = ticks(stat)
     stat.write_text("cpu  200 0 100 845 10 0 0 45 170 0\ncpu0 1 2 3\n")
-    assert stolen_percent(before, ticks(stat)) == 2.5
-    assert stolen_percent(ticks(tmp_path / "none"), []) is None
+    assert steal_percent(before, ticks(stat)) == 2.5
+    assert steal_percent(ticks(tmp_path / "none"), []) is None
+
+
+@pytest.mark.skipif("FARTHING_BIN" not in os.environ, reason="FARTHING_BIN names the program `farthing`")
+def test_a_run_that_fails_leaves_the_logs_of_its_nodes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("FARTHING_NODE_LOG_SEGMENT_BYTES", "8388608")
+    monkeypatch.setenv("FARTHING_NODE_DISK_BALLAST_BYTES", "0")
+    runner = Runner(Path(os.environ["FARTHING_BIN"]), tmp_path / "running", tmp_path / "logs", "cargo")
+    with pytest.raises(Failed, match="no-such-flag"):
+        runner.run(Measure("fails", "a load that is refused", "--no-such-flag"))
+    assert not (tmp_path / "running" / "cluster").exists()
+    for node in (1, 2, 3):
+        assert f"node_id={node}" in (tmp_path / "logs" / f"node-{node}.log").read_text()

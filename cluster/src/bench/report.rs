@@ -49,7 +49,7 @@ pub struct PhaseReport {
     pub transfers: u64,
     /// Latency of its calls.
     pub latency_us: LatencyUs,
-    /// From its first call to its last answer, in microseconds.
+    /// From making its first call to its last answer, in microseconds.
     pub elapsed_us: u64,
     /// What it cost each node.
     pub nodes: Vec<NodeCost>,
@@ -67,7 +67,7 @@ pub struct BenchReport {
     pub transfers: u64,
     /// Calls measured.
     pub calls: u64,
-    /// From the first call to the last answer, in microseconds.
+    /// From making the first call to the last answer, in microseconds.
     pub elapsed_us: u64,
     /// The phases, when there was more than one.
     pub phases: Vec<PhaseReport>,

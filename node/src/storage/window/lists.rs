@@ -47,7 +47,7 @@ impl ListKey {
 }
 
 const SPACES: usize = 4;
-/// Words that are sorted, or merged, at a time: whoever asks waits for no more than that, a millisecond or less.
+/// Words that are sorted, or merged, at a time: whoever asks waits for no more than that.
 /// Windows of tests are small, and shall have several arrays too.
 const WORDS_TOGETHER: usize = if cfg!(test) { 1 << 8 } else { 1 << 16 };
 /// Most lists have fewer words than this in an array: their end is looked for there first, and not all over it.
