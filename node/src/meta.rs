@@ -62,10 +62,28 @@ pub enum Error {
     },
 }
 
+/// The locked file of a directory, until it is dropped.
+#[derive(Debug)]
+pub(crate) struct DirLock(std::fs::File);
+
+impl DirLock {
+    pub(crate) fn take(file: std::fs::File) -> Result<Self, std::fs::TryLockError> {
+        file.try_lock().map(|()| Self(file))
+    }
+}
+
+impl Drop for DirLock {
+    fn drop(&mut self) {
+        // Closing is not enough: a child that another thread is starting shares the open file, and with it the lock,
+        // until it runs its program.
+        let _ = self.0.unlock();
+    }
+}
+
 /// Holds the directory for this process until it is dropped.
 #[derive(Debug)]
 pub struct Claim {
-    _lock: std::fs::File,
+    _lock: DirLock,
     /// What the directory says of itself.
     pub meta: NodeMeta,
 }
@@ -87,8 +105,8 @@ pub fn claim(dir: &Path, cluster_id: u128, node_id: u64) -> Result<Claim, Error>
         .write(true)
         .open(&lock_path)
         .map_err(io(&lock_path))?;
-    match lock.try_lock() {
-        Ok(()) => {}
+    let lock = match DirLock::take(lock) {
+        Ok(lock) => lock,
         Err(std::fs::TryLockError::WouldBlock) => return Err(Error::InUse(dir.to_owned())),
         Err(std::fs::TryLockError::Error(source)) => {
             return Err(Error::Io {
@@ -96,7 +114,7 @@ pub fn claim(dir: &Path, cluster_id: u128, node_id: u64) -> Result<Claim, Error>
                 source,
             });
         }
-    }
+    };
     let found = match (read(dir, FILE), read(dir, COPY)) {
         (Ok(first), Ok(copy)) => first.max_by_starts(copy),
         (Ok(found), Err(error)) | (Err(error), Ok(found)) if found.0.is_some() => {
@@ -215,6 +233,16 @@ mod tests {
         let held = claim(dir.path(), 7, 1).unwrap();
         assert_eq!(held.meta.incarnation, 3);
         assert!(matches!(claim(dir.path(), 7, 1), Err(Error::InUse(_))));
+    }
+
+    #[test]
+    fn a_child_being_started_does_not_keep_the_lock() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let held = DirLock::take(file.reopen().unwrap()).unwrap();
+        let _of_the_child = held.0.try_clone().unwrap();
+        assert!(DirLock::take(file.reopen().unwrap()).is_err());
+        drop(held);
+        assert!(DirLock::take(file.reopen().unwrap()).is_ok());
     }
 
     fn flip(path: &Path) -> Vec<u8> {

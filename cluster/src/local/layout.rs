@@ -6,7 +6,6 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use farthing_tls::Principal;
-use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
 use super::process::Identity;
@@ -76,7 +75,15 @@ impl Description {
 /// Holds the directory's lock; dropping it releases the lock.
 #[derive(Debug)]
 pub struct LayoutLock {
-    _file: fs::File,
+    file: fs::File,
+}
+
+impl Drop for LayoutLock {
+    fn drop(&mut self) {
+        // Closing is not enough: a child that another thread is starting shares the open file, and with it the lock,
+        // until it runs its program.
+        let _ = self.file.unlock();
+    }
 }
 
 impl Layout {
@@ -275,14 +282,14 @@ impl Layout {
             .write(true)
             .open(&path)
             .map_err(|error| Failure::io("open", &path, &error))?;
-        match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-            Ok(()) => Ok(LayoutLock { _file: file }),
-            Err(rustix::io::Errno::WOULDBLOCK) => Err(Failure::new(
+        match file.try_lock() {
+            Ok(()) => Ok(LayoutLock { file }),
+            Err(fs::TryLockError::WouldBlock) => Err(Failure::new(
                 Code::Busy,
                 format!("another command is working on {}", self.dir.display()),
             )
             .advise("wait until it has ended, then run this again")),
-            Err(error) => Err(Failure::io("lock", &path, &error.into())),
+            Err(fs::TryLockError::Error(error)) => Err(Failure::io("lock", &path, &error)),
         }
     }
 }
@@ -351,6 +358,7 @@ mod tests {
         let layout = Layout::new(dir.path().join("new"));
         let held = layout.lock().unwrap();
         assert_eq!(layout.lock().unwrap_err().code, Code::Busy);
+        let _of_a_child_being_started = held.file.try_clone().unwrap();
         drop(held);
         assert!(layout.lock().is_ok());
     }

@@ -19,7 +19,7 @@ pub use report::{
 
 use crate::consensus::inspect as promises;
 use crate::log::inspect as records;
-use crate::meta;
+use crate::meta::{self, DirLock};
 use crate::repair::Finding;
 use crate::storage::inspect as rows;
 
@@ -79,7 +79,7 @@ pub fn inspect(dir: &Path, everything: bool) -> Result<Report, Error> {
 }
 
 /// The lock of the directory, if there is one to hold; it is not made.
-fn lock(dir: &Path) -> Result<Option<std::fs::File>, Error> {
+fn lock(dir: &Path) -> Result<Option<DirLock>, Error> {
     let path = dir.join("LOCK");
     let io = |source| Error::Io {
         path: path.clone(),
@@ -95,8 +95,8 @@ fn lock(dir: &Path) -> Result<Option<std::fs::File>, Error> {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(io(error)),
     };
-    match file.try_lock() {
-        Ok(()) => Ok(Some(file)),
+    match DirLock::take(file) {
+        Ok(lock) => Ok(Some(lock)),
         Err(TryLockError::WouldBlock) => Err(Error::InUse(dir.to_owned())),
         Err(TryLockError::Error(source)) => Err(io(source)),
     }

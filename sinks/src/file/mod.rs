@@ -10,8 +10,6 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{FlockOperation, flock};
-
 use self::append::Segment;
 use crate::cloud_event::{CloudEvent, Origin};
 use crate::delivery::Delivery;
@@ -37,7 +35,7 @@ pub struct Files {
     config: Config,
     origin: Origin,
     /// Held as long as the sink lives.
-    _lock: File,
+    _lock: DirLock,
     /// The file that is being written; `None` before the place was read, and after an error.
     segment: Option<Segment>,
     last: u64,
@@ -115,8 +113,20 @@ impl Sink for Files {
     }
 }
 
+/// Holds a directory until it is dropped.
+#[derive(Debug)]
+pub(crate) struct DirLock(File);
+
+impl Drop for DirLock {
+    fn drop(&mut self) {
+        // Closing is not enough: a child that another thread is starting shares the open file, and with it the lock,
+        // until it runs its program.
+        let _ = self.0.unlock();
+    }
+}
+
 /// Makes the directory and takes its lock, which the system lets go when the process ends, however it ends.
-pub(crate) fn lock(dir: &Path) -> Result<File, Error> {
+pub(crate) fn lock(dir: &Path) -> Result<DirLock, Error> {
     fs::create_dir_all(dir).map_err(|error| io_error("make the directory", dir, &error))?;
     let path = dir.join("lock");
     let file = fs::OpenOptions::new()
@@ -125,12 +135,12 @@ pub(crate) fn lock(dir: &Path) -> Result<File, Error> {
         .write(true)
         .open(&path)
         .map_err(|error| io_error("open", &path, &error))?;
-    match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-        Ok(()) => Ok(file),
-        Err(rustix::io::Errno::WOULDBLOCK) => Err(Error::Fenced {
+    match file.try_lock() {
+        Ok(()) => Ok(DirLock(file)),
+        Err(fs::TryLockError::WouldBlock) => Err(Error::Fenced {
             message: format!("another sink writes in {}", dir.display()),
         }),
-        Err(error) => Err(io_error("lock", &path, &error.into())),
+        Err(fs::TryLockError::Error(error)) => Err(io_error("lock", &path, &error)),
     }
 }
 

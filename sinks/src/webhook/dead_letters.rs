@@ -1,6 +1,5 @@
 //! Events that a receiver does not take, kept for a person.
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -10,13 +9,13 @@ use serde_json::Value;
 use crate::cloud_event::{CloudEvent, Origin};
 use crate::delivery::Delivery;
 use crate::error::Error;
-use crate::file::{Lines, lock};
+use crate::file::{DirLock, Lines, lock};
 
 /// A directory of NDJSON files, one begun by each run of the sink that needs one.
 #[derive(Debug)]
 pub(super) struct DeadLetters {
     dir: PathBuf,
-    _lock: File,
+    _lock: DirLock,
     lines: Option<Lines>,
     count: u64,
 }
