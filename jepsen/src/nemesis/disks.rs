@@ -21,6 +21,9 @@ const OPEN: Duration = Duration::from_millis(700);
 const FELT: Duration = Duration::from_secs(15);
 /// Room that a disk still has when it is about to be full, at most.
 const LEFT_BYTES: u64 = 2 << 20;
+/// How long syncs hang before half of the cuts of power. A sync takes a millisecond, so a cut at any moment seldom falls
+/// between an answer that came too early and its sync. Below an election timeout: the leader is to go on answering.
+const STALL: Duration = Duration::from_millis(150);
 
 /// N6. All disks of the target lose their power at one moment, then the nodes die, and what was not synced is gone.
 pub(super) async fn cut_power(field: &Arc<Field>, step: &Step, random: &mut StdRng) {
@@ -29,9 +32,23 @@ pub(super) async fn cut_power(field: &Arc<Field>, step: &Step, random: &mut StdR
     };
     let keeps_some = random.random_range(0..3) != 0;
     let what = if keeps_some { "some" } else { "nothing" };
-    let detail = format!("{:?}, {what} of what was not synced stays", step.target);
+    let stalls = random.random_bool(0.5);
+    let when = if stalls { " while syncs hang" } else { "" };
+    let detail = format!(
+        "{:?}{when}, {what} of what was not synced stays",
+        step.target
+    );
     field.note(Name::PowerLoss.text(), Phase::Begin, &taken.nodes, detail);
+    if stalls {
+        let hanging = Faults {
+            sync_takes: Some((Zone::ALL.into(), STALL * 2)),
+            ..Faults::default()
+        };
+        set_faults(field, &taken, &hanging);
+        sleep(STALL).await;
+    }
     lose(field, &taken, keeps_some, random);
+    set_faults(field, &taken, &Faults::default());
     if random.random_range(0..4) != 0 {
         sleep(step.hold).await;
     }
@@ -39,6 +56,14 @@ pub(super) async fn cut_power(field: &Arc<Field>, step: &Step, random: &mut StdR
     field.note(Name::PowerLoss.text(), Phase::End, &taken.nodes, "");
     field.reached(&format!("power-loss.{:?}", step.target).to_lowercase());
     sleep(OPEN.mul_f64(random.random_range(0.0..2.0)).min(step.hold)).await;
+}
+
+fn set_faults(field: &Field, taken: &Taken, faults: &Faults) {
+    for node in &taken.nodes {
+        if let Some(disk) = &field.cluster.node(*node).disk {
+            disk.store().set_faults(faults.clone());
+        }
+    }
 }
 
 fn lose(field: &Field, taken: &Taken, keeps_some: bool, random: &mut StdRng) {
