@@ -92,7 +92,16 @@ impl Handle {
     /// # Errors
     /// When no leader is known or no majority answers.
     pub async fn read_index(&self) -> Result<u64, Error> {
-        self.begun()?.reads.get().await
+        self.begun()?.reads.get(None).await
+    }
+
+    /// The same. A leader tells `unconfirmed` the index that it is about to ask the voters for; nothing may be answered
+    /// by it, since another node may lead by now, and the result may be another index.
+    pub(crate) async fn read_index_telling(
+        &self,
+        unconfirmed: tokio::sync::oneshot::Sender<u64>,
+    ) -> Result<u64, Error> {
+        self.begun()?.reads.get(Some(unconfirmed)).await
     }
 
     /// The same, answered only while this node leads.

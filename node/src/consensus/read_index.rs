@@ -35,11 +35,13 @@ const ROUND_MAX: Duration = Duration::from_secs(2);
 const CONFIRM_MAX: Duration = Duration::from_millis(200);
 
 type Answer = Result<u64, Error>;
+/// Who wants to hear the index of this node's round before the voters have confirmed it.
+type Eager = oneshot::Sender<u64>;
 
 /// Who waits for a round.
 enum Waiting {
     /// A read on this node, for a round of whoever leads.
-    Read(oneshot::Sender<Answer>),
+    Read(oneshot::Sender<Answer>, Option<Eager>),
     /// A read on another node, for a round of this one as leader.
     Peer(oneshot::Sender<Answer>),
 }
@@ -62,14 +64,14 @@ impl ReadIndexes {
         self.wait(Waiting::Peer).await
     }
 
-    pub(super) async fn get(&self) -> Answer {
+    pub(super) async fn get(&self, eager: Option<Eager>) -> Answer {
         if crate::planted::is("read-index-skipped") {
             return Ok(0);
         }
-        self.wait(Waiting::Read).await
+        self.wait(|answer| Waiting::Read(answer, eager)).await
     }
 
-    async fn wait(&self, who: fn(oneshot::Sender<Answer>) -> Waiting) -> Answer {
+    async fn wait(&self, who: impl FnOnce(oneshot::Sender<Answer>) -> Waiting) -> Answer {
         let stopped = || Error::Stopped("no read rounds any more".into());
         let (answer, index) = oneshot::channel();
         self.waiting
@@ -92,12 +94,17 @@ async fn gather(mut waiting: mpsc::Receiver<Waiting>, rounds: Rounds) {
         }
         let rounds = rounds.clone();
         tokio::spawn(async move {
-            let own = in_time(rounds.own()).await;
+            let eager = sharing.iter_mut().filter_map(|who| match who {
+                Waiting::Read(_, eager) => eager.take(),
+                Waiting::Peer(_) => None,
+            });
+            let eager = eager.collect();
+            let own = in_time(rounds.own(eager)).await;
             let mut reads = vec![];
             for who in sharing {
                 match who {
                     Waiting::Peer(peer) => drop(peer.send(own.clone())),
-                    Waiting::Read(read) => reads.push(read),
+                    Waiting::Read(read, _) => reads.push(read),
                 }
             }
             if !reads.is_empty() {
@@ -159,19 +166,19 @@ impl Rounds {
     }
 
     /// A round of this node as leader: a majority confirms that it still leads after the round began.
-    async fn own(&self) -> Answer {
+    async fn own(&self, eager: Vec<Eager>) -> Answer {
         if crate::planted::is("stale-read") && self.raft.is_leader() {
             let applied = self.raft.metrics().borrow_watched().last_applied;
             return Ok(applied.map_or(0, |id| id.index));
         }
-        match self.by_votes().await {
+        match self.by_votes(eager).await {
             Some(index) => Ok(index),
             None => by_heartbeats(&self.raft).await,
         }
     }
 
     /// The short way; nothing when it has no answer.
-    async fn by_votes(&self) -> Option<u64> {
+    async fn by_votes(&self, eager: Vec<Eager>) -> Option<u64> {
         let own = |vote: &Vote| vote.committed && vote.node == self.node_id;
         let vote = self.log.vote().filter(own)?;
         // Of what Raft says here only the index counts: that it has led lately proves nothing, the voters do.
@@ -180,6 +187,9 @@ impl Rounds {
             .get_read_log_id(ReadPolicy::LeaseRead)
             .await
             .ok()?;
+        for reader in eager {
+            let _ = reader.send(read.index());
+        }
         let confirmed = tokio::time::timeout(CONFIRM_MAX, self.is_confirmed(vote)).await;
         (confirmed == Ok(true)).then(|| read.index())
     }

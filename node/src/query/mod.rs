@@ -3,7 +3,10 @@
 //! A linearizable read waits until this node has applied everything that was acknowledged before the read began; it works
 //! on any node. Every answer says at which applied index it is exact. Nothing here changes anything.
 
-use std::time::Instant;
+use std::pin::pin;
+use std::time::{Duration, Instant};
+
+use tokio::sync::oneshot;
 
 use crate::consensus;
 use crate::storage;
@@ -70,32 +73,80 @@ impl Handle {
     ) -> Result<storage::Reader, Error> {
         let begun = tokio::time::Instant::now();
         let index = match consistency {
-            Consistency::Stale => None,
-            Consistency::AtLeast(_) if crate::planted::is("min-index-ignored") => None,
-            Consistency::AtLeast(index) => Some(index),
-            Consistency::Linearizable => {
-                let read_index =
-                    tokio::time::timeout_at(deadline.into(), self.consensus.read_index());
-                match read_index.await {
-                    Ok(index) => Some(index?),
-                    Err(_) => return Err(Error::Late),
+            Consistency::Stale => return Ok(self.storage.reader()?),
+            Consistency::AtLeast(_) if crate::planted::is("min-index-ignored") => {
+                return Ok(self.storage.reader()?);
+            }
+            Consistency::AtLeast(index) => index,
+            Consistency::Linearizable => in_time(deadline, self.consensus.read_index()).await?,
+        };
+        let reader = self.cut(index, deadline).await?;
+        times::took(Stage::Cut, begun.elapsed());
+        Ok(reader)
+    }
+
+    /// Such a cut and what `ask` finds in it, for a question that takes as long as a round of votes: a leader reads while
+    /// the voters are asked. What it found counts only once they have confirmed an index that the cut holds; else `ask` is
+    /// called again.
+    ///
+    /// # Errors
+    /// As [`Handle::reader`].
+    pub async fn read<T>(
+        &self,
+        consistency: Consistency,
+        deadline: Instant,
+        ask: impl Fn(&storage::Reader) -> T,
+    ) -> Result<(storage::Reader, T), Error> {
+        let asked = |reader| {
+            let found = ask(&reader);
+            (reader, found)
+        };
+        if consistency != Consistency::Linearizable {
+            return self.reader(consistency, deadline).await.map(asked);
+        }
+        let begun = tokio::time::Instant::now();
+        let (tell, unconfirmed) = oneshot::channel();
+        let mut round = pin!(in_time(deadline, self.consensus.read_index_telling(tell)));
+        let ahead = async { self.cut(unconfirmed.await.ok()?, deadline).await.ok() };
+        let mut reading = Duration::ZERO;
+        let index = tokio::select! {
+            biased;
+            index = &mut round => index?,
+            Some(reader) = ahead => {
+                let opened = tokio::time::Instant::now();
+                let (reader, found) = asked(reader);
+                reading = opened.elapsed();
+                let index = round.await?;
+                if reader.applied_index() >= index {
+                    times::took(Stage::Cut, begun.elapsed().saturating_sub(reading));
+                    return Ok((reader, found));
                 }
+                index
             }
         };
-        if let Some(index) = index {
-            let state = self.consensus.state();
-            match tokio::time::timeout_at(deadline.into(), state.wait_applied(index)).await {
-                Ok(Ok(())) => {}
-                Ok(Err(_)) => return Err(Error::Stopping),
-                Err(_) => {
-                    return Err(Error::Deadline {
-                        index,
-                        applied: state.applied_index(),
-                    });
-                }
-            }
-            times::took(Stage::Cut, begun.elapsed());
-        }
-        Ok(self.storage.reader()?)
+        let reader = self.cut(index, deadline).await?;
+        times::took(Stage::Cut, begun.elapsed().saturating_sub(reading));
+        Ok(asked(reader))
     }
+
+    /// A cut that holds the entry at `index`.
+    async fn cut(&self, index: u64, deadline: Instant) -> Result<storage::Reader, Error> {
+        let state = self.consensus.state();
+        match tokio::time::timeout_at(deadline.into(), state.wait_applied(index)).await {
+            Ok(Ok(())) => Ok(self.storage.reader()?),
+            Ok(Err(_)) => Err(Error::Stopping),
+            Err(_) => Err(Error::Deadline {
+                index,
+                applied: state.applied_index(),
+            }),
+        }
+    }
+}
+
+async fn in_time(
+    deadline: Instant,
+    round: impl Future<Output = Result<u64, consensus::Error>>,
+) -> Result<u64, Error> {
+    let index = tokio::time::timeout_at(deadline.into(), round).await;
+    Ok(index.map_err(|_| Error::Late)??)
 }

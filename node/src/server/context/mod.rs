@@ -1,6 +1,7 @@
 //! What every service needs: the layers below, who this node is, deadlines, and refusals in the words of the wire.
 
 mod deadlines;
+mod reads;
 mod refusals;
 
 use std::sync::Arc;
@@ -10,7 +11,6 @@ use farthing_ledger::{RequestBuilder, SectionKind};
 use farthing_proofs::KEY_NAMESPACE;
 use farthing_proto::access::NAMESPACE as ROLES;
 use farthing_proto::audit::NAMESPACE as DECISIONS;
-use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::metadata;
 use farthing_tls::Acceptor;
@@ -332,31 +332,5 @@ impl Context {
             tracing::warn!(target: "slow", who = principal, bytes, took_ms, "a slow write that was not answered");
         }
         answer.map_err(|refusal| self.refused(refusal))
-    }
-
-    /// A consistent cut as new as asked.
-    pub(super) async fn reader(
-        &self,
-        consistency: Consistency,
-        deadline: Instant,
-    ) -> Result<storage::Reader, Refused> {
-        if !self.consensus().verdict().serves() {
-            let message = "this node's state is damaged or differs from the majority's, so it serves no reads; ask another node";
-            return Err(Refused::new(Reason::NodeSuspect, message));
-        }
-        if self.consensus().is_rebuilding() {
-            let message = "this node's state was damaged and is being made again, so it serves no reads yet; ask another node";
-            return Err(Refused::new(Reason::NodeSuspect, message));
-        }
-        let consistency = match consistency {
-            Consistency::Linearizable => query::Consistency::Linearizable,
-            Consistency::MinLogIndex(index) => query::Consistency::AtLeast(index),
-            Consistency::Stale => query::Consistency::Stale,
-        };
-        self.inner
-            .query
-            .reader(consistency, deadline)
-            .await
-            .map_err(|error| self.unread(error))
     }
 }

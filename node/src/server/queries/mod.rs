@@ -66,10 +66,10 @@ impl Service {
         &self,
         consistency: Option<v1::Consistency>,
         until: Instant,
-        ask: impl FnOnce(&Reader) -> Result<T, Error>,
+        ask: impl Fn(&Reader) -> Result<T, Error>,
     ) -> Result<(Reader, T), Refused> {
-        let reader = self.0.reader(consistency.into(), until).await?;
-        let found = tokio::task::block_in_place(|| ask(&reader));
+        let ask = |reader: &Reader| tokio::task::block_in_place(|| ask(reader));
+        let (reader, found) = self.0.read(consistency.into(), until, ask).await?;
         match found {
             Ok(found) => Ok((reader, found)),
             Err(error) => Err(self.failed(&error)),

@@ -1,7 +1,10 @@
 //! What a linearizable read waits for, and what a voter says when it is asked before one.
 
+use std::time::Duration;
+
 use farthing_proto::peer::v1::peer_client::PeerClient;
 use farthing_proto::peer::v1::{ConfirmRequest, Vote};
+use farthing_proto::v1::QueryTransfersRequest;
 use tonic::Request;
 
 use crate::bank::Bank;
@@ -64,6 +67,31 @@ async fn a_voter_confirms_its_last_vote_only() {
     assert!(!confirms(&cluster, voter, leader.id, Some(vote)).await);
 }
 
+/// A leader reads while it asks the voters. Their silence begins well within Raft's lease, so it has its rows by then.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_was_read_ahead_is_not_answered_without_the_voters() {
+    let cluster = Cluster::start(3);
+    let mut bank = Bank::open(&cluster).await;
+    bank.pay(&cluster, 3).await;
+    let leader = cluster.leader().await;
+    let client = leader.client().with_deadline(Duration::from_secs(1));
+    let count = async || {
+        let request = client.request(QueryTransfersRequest::default());
+        let reply = client.queries().query_transfers(request).await;
+        reply.map(|reply| reply.into_inner().transfers.len())
+    };
+    let rows = eventually("an answer", || async { count().await.ok() }).await;
+    assert!(rows >= 3, "{rows}");
+    cluster.others(leader.id).for_each(Node::pause);
+    // A signal takes a moment to stop every thread.
+    tokio::time::sleep(Duration::from_millis(100)).await;
+    let answer = count().await;
+    assert!(answer.is_err(), "{answer:?}");
+    cluster.others(leader.id).for_each(Node::resume);
+    let again = eventually("an answer", || async { count().await.ok() }).await;
+    assert_eq!(again, rows);
+}
+
 /// Each write takes as long as the followers' disks; a read that comes after it is answered before it.
 #[cfg(feature = "failpoints")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -87,7 +115,7 @@ async fn a_read_does_not_wait_for_the_disks_of_the_voters() {
     for _ in 0..5 {
         let reads = async {
             // The write is on its way by then, and the followers' disks at work.
-            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+            tokio::time::sleep(Duration::from_millis(50)).await;
             let client = cluster.node(1).client();
             for _ in 0..3 {
                 client.balances(account).await;
