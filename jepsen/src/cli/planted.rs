@@ -97,9 +97,14 @@ impl Planted {
             command: String::new(),
         };
         let runs = if planted.is_empty() { 1 } else { self.runs };
+        let target = if bug.at_leader {
+            " --target leader"
+        } else {
+            ""
+        };
         for seed in (self.seed..).take(usize::try_from(runs)?) {
             let flags = format!(
-                "run --workload {} --nemesis {} --time {} --seed {seed}",
+                "run --workload {} --nemesis {}{target} --time {} --seed {seed}",
                 bug.workload, bug.nemesis, self.time
             );
             line.command = format!("{VARIABLE}={planted} jepsen {flags}");

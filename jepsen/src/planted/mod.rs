@@ -24,6 +24,15 @@ pub struct Bug {
     pub workload: &'static str,
     /// Nemeses, as `jepsen run` takes them.
     pub nemesis: &'static str,
+    /// Whether the faults are to hit the leader and nobody else: a short run has only a few.
+    pub at_leader: bool,
+}
+
+impl Bug {
+    const fn of_the_leader(mut self) -> Self {
+        self.at_leader = true;
+        self
+    }
 }
 
 const fn bug(
@@ -37,6 +46,7 @@ const fn bug(
         what,
         workload,
         nemesis,
+        at_leader: false,
     }
 }
 
@@ -60,7 +70,7 @@ pub const BUGS: &[Bug] = &[
     bug("nodes-differ,digest-not-compared", "transfer", "none", "and nobody compares"),
     bug("read-index-skipped", "append", "none", "reads do not wait for what was acknowledged before"),
     bug("rights-kept", "transfer", "roles", "a client keeps the rights that a node has once heard of"),
-    bug("stale-read", "append", "pause,partition", "a leader answers reads without asking whether it still leads"),
+    bug("stale-read", "append", "pause,partition", "a leader answers reads without asking whether it still leads").of_the_leader(),
     bug("min-index-ignored", "append", "pause,partition", "a read may be older than the index it asked for"),
     bug("newest-not-read", "append", "none", "reads leave out the newest entry"),
     bug("ack-before-quorum", "transfer", "kill,partition", "an entry counts as replicated when it was sent"),

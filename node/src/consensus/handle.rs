@@ -136,7 +136,7 @@ impl Handle {
                     return Ok(time_ns);
                 }
                 // A heartbeat to everybody, whose replies carry the clocks.
-                read_index::by_heartbeats(&self.begun()?.raft).await?;
+                read_index::heartbeat(&self.begun()?.raft).await?;
                 tokio::time::sleep(CLOCKS_PAUSE).await;
             }
         };

@@ -2,9 +2,10 @@
 //!
 //! A leader takes the index it has committed and asks the voters whether they have voted for anybody since. A majority
 //! that has not means that nobody else led, and acknowledged anything, before the round began. Raft's own way, a
-//! heartbeat to everybody, says the same, but a follower answers a heartbeat when all that it was sent before is on its
-//! disk: a read would wait for a sync under every load, and for a slow one under some. It is used where the short way
-//! has no answer.
+//! heartbeat to everybody, is meant to say the same, but a follower answers a heartbeat when all that it was sent before is on its
+//! disk: a read would wait for a sync under every load, and for a slow one under some. Nor does openraft's say it for
+//! certain: it takes the answer to one append for that to all with the same last entry, also to those sent later, so that an
+//! answer which was long on its way vouches for the present. Only votes confirm.
 //!
 //! A round that begins after a read arrived is fresh for it, so all reads that arrive while rounds are under way share
 //! the next one. An index is never reused for a read that arrived after its round began.
@@ -31,7 +32,7 @@ const WAITING_MAX: usize = 4_096;
 const ROUNDS_MAX: usize = 4;
 /// A round that takes longer has no majority.
 const ROUND_MAX: Duration = Duration::from_secs(2);
-/// Voters that say nothing for so long are asked by heartbeat.
+/// When voters say nothing for so long, Raft is asked whether this node still leads.
 const CONFIRM_MAX: Duration = Duration::from_millis(200);
 
 type Answer = Result<u64, Error>;
@@ -171,14 +172,17 @@ impl Rounds {
             let applied = self.raft.metrics().borrow_watched().last_applied;
             return Ok(applied.map_or(0, |id| id.index));
         }
-        match self.by_votes(eager).await {
-            Some(index) => Ok(index),
-            None => by_heartbeats(&self.raft).await,
+        if let Some(index) = self.by_votes(eager, CONFIRM_MAX).await {
+            return Ok(index);
         }
+        // Finds out who leads, or tells the voters of a new leader and renews its lease. It confirms nothing.
+        heartbeat(&self.raft).await?;
+        let index = self.by_votes(vec![], ROUND_MAX).await;
+        index.ok_or_else(|| Error::NoQuorum("no majority confirms this leader's vote".into()))
     }
 
-    /// The short way; nothing when it has no answer.
-    async fn by_votes(&self, eager: Vec<Eager>) -> Option<u64> {
+    /// An index that the voters have confirmed within `patience`, if there is one.
+    async fn by_votes(&self, eager: Vec<Eager>, patience: Duration) -> Option<u64> {
         let own = |vote: &Vote| vote.committed && vote.node == self.node_id;
         let vote = self.log.vote().filter(own)?;
         // Of what Raft says here only the index counts: that it has led lately proves nothing, the voters do.
@@ -190,7 +194,7 @@ impl Rounds {
         for reader in eager {
             let _ = reader.send(read.index());
         }
-        let confirmed = tokio::time::timeout(CONFIRM_MAX, self.is_confirmed(vote)).await;
+        let confirmed = tokio::time::timeout(patience, self.is_confirmed(vote)).await;
         (confirmed == Ok(true)).then(|| read.index())
     }
 
@@ -248,10 +252,10 @@ fn known_leader(raft: &Raft) -> Option<(u64, Member)> {
     Some((id, member))
 }
 
-/// Raft's own way: a heartbeat to everybody. Its replies carry the voters' clocks as well.
-pub(super) async fn by_heartbeats(raft: &Raft) -> Answer {
+/// A heartbeat to everybody, until Raft believes that a majority has answered. The replies carry the voters' clocks.
+pub(super) async fn heartbeat(raft: &Raft) -> Result<(), Error> {
     match raft.get_read_log_id(ReadPolicy::ReadIndex).await {
-        Ok((read, _)) => Ok(read.index()),
+        Ok(_) => Ok(()),
         Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
             Err(Error::NotLeader {
                 leader: forward.leader_id.zip(forward.leader_node),

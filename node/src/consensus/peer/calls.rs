@@ -189,6 +189,9 @@ impl Peer for PeerService {
         let from = self.identity.check(request.metadata())?;
         // Before Raft runs, this node does not know whether it remembers all its votes; suspect, it knows it does not.
         self.raft()?;
+        fail::fail_point!("confirm.refuse", |_| Ok(Response::new(
+            wire::ConfirmReply { confirmed: false }
+        )));
         let asked = convert::log_vote_from_wire(request.into_inner().vote);
         // The log says a vote from the moment it is asked to write it: before anybody hears of it.
         let last = self.log.vote();

@@ -92,6 +92,25 @@ async fn what_was_read_ahead_is_not_answered_without_the_voters() {
     assert_eq!(again, rows);
 }
 
+/// What a deposed leader meets when old answers to its appends arrive at last: Raft takes them for new ones, and the voters
+/// say no. It once answered then, from a state that lacked what the next leader had acknowledged.
+#[cfg(feature = "failpoints")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn answered_appends_do_not_stand_in_for_votes() {
+    let cluster = Cluster::prepare(3, &[]);
+    for node in cluster.nodes() {
+        node.spawn_with(&[("--failpoint", "confirm.refuse=return")]);
+    }
+    let client = cluster.leader_client().await;
+    let (_, account, _) = client.two_accounts().await;
+    for node in cluster.nodes() {
+        let answer = node.client().lookup_accounts(&[account]).await;
+        assert!(answer.is_err(), "node {}: {answer:?}", node.id);
+    }
+    let stale = client.stale().lookup_accounts(&[account]).await;
+    assert!(stale.is_ok(), "{stale:?}");
+}
+
 /// Each write takes as long as the followers' disks; a read that comes after it is answered before it.
 #[cfg(feature = "failpoints")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
