@@ -120,19 +120,22 @@ impl Client {
     pub(crate) async fn wait_for_leader(&self) -> Result<(), Error> {
         let deadline = self.ends_at();
         let mut backoff = Backoff::new(&self.inner.router.config);
+        let mut before = None;
         loop {
             let found = tokio::time::timeout_at(deadline, self.inner.router.leader()).await;
             let failure = match found {
                 Ok(Ok(_)) => return Ok(()),
                 Ok(Err(failure)) => failure,
-                Err(_) => Failure::NotSent {
+                // An attempt that the deadline cuts short knows less than the one before it.
+                Err(_) => before.unwrap_or_else(|| Failure::NotSent {
                     message: format!("no leader within {:?}", self.deadline),
-                },
+                }),
             };
             let wait = backoff.next(failure.retry_after());
             if !failure.is_retryable() || Instant::now() + wait >= deadline {
                 return Err(failure.into_error());
             }
+            before = Some(failure);
             sleep(wait).await;
         }
     }

@@ -101,14 +101,18 @@ async fn answered_appends_do_not_stand_in_for_votes() {
     for node in cluster.nodes() {
         node.spawn_with(&[("--failpoint", "confirm.refuse=return")]);
     }
-    let client = cluster.leader_client().await;
-    let (_, account, _) = client.two_accounts().await;
+    let records = [crate::support::record(1, b"key", b"")];
+    let write = async |client: Client| client.write_records(&records).await;
+    cluster.until_answered(write).await;
     for node in cluster.nodes() {
-        let answer = node.client().lookup_accounts(&[account]).await;
+        let client = node.client();
+        eventually("a stale read", || async {
+            client.clone().stale().lookup_accounts(&[1]).await.ok()
+        })
+        .await;
+        let answer = client.lookup_accounts(&[1]).await;
         assert!(answer.is_err(), "node {}: {answer:?}", node.id);
     }
-    let stale = client.stale().lookup_accounts(&[account]).await;
-    assert!(stale.is_ok(), "{stale:?}");
 }
 
 /// Each write takes as long as the followers' disks; a read that comes after it is answered before it.
