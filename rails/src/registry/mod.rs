@@ -79,6 +79,9 @@ pub struct Rail {
     /// The most orders without an outcome at a time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_flight_max: Option<u32>,
+    /// Whether it takes only payments that name it, as the treasury's moves do: it is never chosen, whatever fails elsewhere.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_if_named: bool,
     /// What the adapter wants to know; it checks it itself.
     #[serde(default, skip_serializing_if = "toml::Table::is_empty")]
     pub settings: toml::Table,

@@ -114,14 +114,16 @@ impl Routed {
         let reaches = |rail: &Rail| rail.adapter.reaches(&payment.creditor);
         let takes = |rail: &Rail| rail.currencies.contains_key(&payment.currency);
         // Where none reaches the payee, or one rail was asked for, that rail says so itself.
-        let mut rails = self.registry.rails.iter();
+        let mut rails = self.registry.rails.iter().filter(|it| !it.only_if_named);
         let has_way = limits.stay.is_none() && rails.any(|rail| takes(rail) && reaches(rail));
         let tried = self.registry.rails.iter().filter(|rail| {
             let is_avoided = limits
                 .avoid
                 .iter()
                 .any(|(name, until)| *name == rail.name && *until > now);
-            let is_another = limits.stay.is_some_and(|stay| stay != rail.name);
+            let is_another = limits
+                .stay
+                .map_or(rail.only_if_named, |stay| stay != rail.name);
             is_avoided || is_another || (has_way && !reaches(rail))
         });
         let tried = tried.filter_map(|rail| router.rail(&rail.name));

@@ -161,8 +161,9 @@ impl Story {
             }
             samples.push(self.sample(at).await?);
         }
-        say("The day is over. What is still on its way has two hours.".to_owned());
-        let end = self.begin + 26 * HOUR_NS;
+        say("The day is over. What is still on its way is waited for.".to_owned());
+        // As long as a payout may take, from now: on a busy machine the story has fallen behind its clock.
+        let end = self.clock.now() + DAY_NS;
         while self.clock.now() < end && close::is_open(&desk).await? {
             sleep(Duration::from_millis(200)).await;
         }

@@ -63,6 +63,32 @@ fn orders_of_which_nothing_is_heard_do_not_block_a_rail_for_ever() {
 }
 
 #[test]
+fn a_rail_that_is_kept_for_those_who_name_it_is_no_way_out_for_others() {
+    let chooser = chooser(&[("bank", 1, "only_if_named = true"), ("open", 25, "")]);
+    let choose = |limits| chooser.choose(&payment(), limits, NOW);
+    assert_eq!(choose(limits(0)).unwrap().rail, "open");
+    let around = chooser.around(&payment(), "open", limits(0), NOW);
+    assert!(!around.has_other_rail);
+
+    let down = Failure::new(Class::RailDown, "", "");
+    for _ in 0..6 {
+        chooser.learn(&payment(), "open", Err(&down), 1, NOW);
+    }
+    let waits = choose(limits(3_000)).unwrap_err();
+    assert_eq!(waits.class, Class::RailDown);
+    assert_eq!(
+        waits.retry_after_ms,
+        Some(30_000),
+        "until the other is tried"
+    );
+    let named = Limits {
+        stay: Some("bank"),
+        ..limits(0)
+    };
+    assert_eq!(choose(named).unwrap().rail, "bank");
+}
+
+#[test]
 fn who_stays_with_a_rail_hears_what_that_one_says() {
     let chooser = chooser(&[("one", 5, ""), ("other", 5, "")]);
     let stays = Limits {
