@@ -11,7 +11,7 @@ use super::edge::Edge;
 use super::layout::{Addresses, Layout};
 use super::links::Links;
 use super::netns;
-use super::node::Node;
+use super::node::{Excuse, Node};
 use super::process::{NodeProcess, Output};
 use super::proxy::{Pids, Proxy, Sources};
 use super::secure::{self, Certificates};
@@ -143,7 +143,7 @@ impl Cluster {
         pids.push((id, process.pid()));
         drop(pids);
         state.process = Some(process);
-        state.excuse = None;
+        state.excuse = Excuse::default();
         Ok(())
     }
 

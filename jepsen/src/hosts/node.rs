@@ -44,16 +44,28 @@ pub(super) struct State {
     /// Flags for the next start, beside its own.
     more: Vec<String>,
     /// The nemesis has ended it or let it end: that it is not there says nothing.
-    pub(super) excuse: Option<Excuse>,
+    pub(super) excuse: Excuse,
 }
 
-/// How long a node may end by itself.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Excuse {
-    /// Until the nemesis says otherwise.
-    UntilTold,
-    /// Until then.
-    Until(Instant),
+/// Why a node's process may end by itself; a new process has no excuse.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Excuse {
+    /// A fault is at work.
+    is_wanted: bool,
+    /// One that is over may be felt until then, whatever later ones do.
+    felt_until: Option<Instant>,
+}
+
+impl Excuse {
+    fn expected(self, now: Instant) -> Expected {
+        if self.is_wanted {
+            Expected::ToEnd
+        } else if self.felt_until.is_some_and(|end| now < end) {
+            Expected::MayEnd
+        } else {
+            Expected::ToRun
+        }
+    }
 }
 
 /// What was expected of a node that ended by itself.
@@ -132,17 +144,20 @@ impl Node {
 
     /// That it ends by itself is what the nemesis wants.
     pub fn excuse(&self) {
-        self.state().excuse = Some(Excuse::UntilTold);
+        self.state().excuse.is_wanted = true;
     }
 
-    /// From now on it must not end by itself.
+    /// The fault is over and has not touched it: it must not end by itself, unless of an earlier one.
     pub fn expect(&self) {
-        self.state().excuse = None;
+        self.state().excuse.is_wanted = false;
     }
 
     /// From then on it must not end by itself: what the nemesis did may take that long to be felt.
     pub fn expect_after(&self, time: Duration) {
-        self.state().excuse = Some(Excuse::Until(Instant::now() + time));
+        self.state().excuse = Excuse {
+            is_wanted: false,
+            felt_until: Some(Instant::now() + time),
+        };
     }
 
     /// Sends a signal, if it runs.
@@ -163,12 +178,7 @@ impl Node {
         let mut state = self.state();
         let exit = state.process.as_mut()?.ended()?;
         state.process = None;
-        let expected = match state.excuse {
-            Some(Excuse::UntilTold) => Expected::ToEnd,
-            Some(Excuse::Until(end)) if Instant::now() < end => Expected::MayEnd,
-            None | Some(Excuse::Until(_)) => Expected::ToRun,
-        };
-        Some((exit, expected))
+        Some((exit, state.excuse.expected(Instant::now())))
     }
 
     /// Its directory of data.
@@ -201,6 +211,35 @@ fn joining(founder: &[String], member: u64) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_fault_that_is_not_felt_leaves_the_excuse_of_one_that_was() {
+        let nowhere = SocketAddr::from(([127, 0, 0, 1], 0));
+        let node = Node {
+            id: 1,
+            direct: nowhere,
+            through: nowhere,
+            peer_through: nowhere,
+            dir: PathBuf::new(),
+            log: PathBuf::new(),
+            clock: None,
+            arguments: Vec::new(),
+            state: Mutex::default(),
+            disk: None,
+        };
+        let hour = Duration::from_secs(3_600);
+        let expected = |after| node.state().excuse.expected(Instant::now() + after);
+        node.excuse();
+        node.expect();
+        assert_eq!(expected(Duration::ZERO), Expected::ToRun);
+
+        node.expect_after(hour);
+        node.excuse();
+        assert_eq!(expected(hour), Expected::ToEnd);
+        node.expect();
+        assert_eq!(expected(Duration::ZERO), Expected::MayEnd);
+        assert_eq!(expected(hour), Expected::ToRun);
+    }
 
     #[test]
     fn whoever_takes_a_place_joins_under_its_own_id() {

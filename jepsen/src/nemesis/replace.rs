@@ -66,8 +66,12 @@ pub(super) async fn join(field: &Field, place: u64, until: Instant) -> Result<u6
         async move { admin.add_learner(learner).await }
     })
     .await?;
-    // A fault may have started it again meanwhile.
+    // A fault may have started it again meanwhile, and the directory is the old id's then.
     node.kill();
+    if std::fs::read_dir(node.dir()).is_ok_and(|mut files| files.next().is_some()) {
+        let emptied = field.cluster.set_aside(place);
+        emptied.map_err(|error| Status::internal(format!("its directory: {error}")))?;
+    }
     node.joins_as(id);
     field.start(place);
     Ok(id)
