@@ -36,6 +36,25 @@ fn every_event_comes_back_as_it_was_written() {
 }
 
 #[test]
+fn fields_may_stand_in_any_order() {
+    let config = Config {
+        operations: 2_000,
+        ..Config::default()
+    };
+    for event in Synthetic::new(config) {
+        let line = serde_json::to_value(&event).unwrap();
+        let mut fields: Vec<String> = (line.as_object().unwrap().iter())
+            .map(|(name, value)| format!("{name:?}:{value}"))
+            .collect();
+        // The value comes before none, some or all of the fields that say what it is.
+        let by = event.index as usize % fields.len();
+        fields.rotate_left(by);
+        let line = format!("{{{}}}", fields.join(","));
+        assert_eq!(Event::parse(&line).unwrap(), event, "{line}");
+    }
+}
+
+#[test]
 fn a_line_cut_by_a_crash_is_left_out() {
     let config = Config {
         operations: 100,
@@ -70,6 +89,18 @@ fn what_is_no_history_is_refused_with_its_line() {
         (
             r#"{"index":1,"type":"ok","process":1,"f":"transfers","value":[[0]],"time":0}"#,
             "value",
+        ),
+        (
+            r#"{"value":[[0]],"index":1,"type":"ok","process":1,"f":"transfers","time":0}"#,
+            "a value that comes first",
+        ),
+        (
+            r#"{"index":1,"type":"ok","process":1,"f":"heal","value":null,"time":0,"type":"fail"}"#,
+            "a field twice",
+        ),
+        (
+            r#"{"index":1,"type":"ok","process":1,"f":"heal","value":null,"time":0}{}"#,
+            "more behind the event",
         ),
     ];
     for (bad, what) in cases {

@@ -1,13 +1,14 @@
 //! What each node held at the end (C3, C9): parts become whole dumps, and a whole dump must keep the ledger's
 //! invariants by itself.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
 use farthing_client::{Account, AccountFlags, PendingStatus, TransferFlags};
 
 use super::reads::ReadKind;
 use super::report::{Checker, Findings};
 use super::trace::Trace;
+use crate::hash::FastMap;
 use crate::history::{FinalRead, Lookup};
 
 /// Nodes whose final reads can be told apart: one bit each.
@@ -30,8 +31,8 @@ pub(super) struct Dump {
     transfer_count: Option<u64>,
     transfers_seen: u64,
     /// Pending transfers: debit account, credit account, amount.
-    pendings: HashMap<u128, (u128, u128, u128)>,
-    statuses: HashMap<u128, PendingStatus>,
+    pendings: FastMap<u128, (u128, u128, u128)>,
+    statuses: FastMap<u128, PendingStatus>,
     /// Everything is there, not older than what was acknowledged.
     pub(super) complete: bool,
 }
@@ -54,12 +55,13 @@ impl Dumps {
     }
 }
 
-/// Takes one part in.
+/// Takes one part in; `slots` are those of its transfers.
 pub(super) fn part(
     trace: &mut Trace,
     node: u64,
     event: u32,
     read: &FinalRead,
+    slots: &[u32],
     findings: &mut Findings,
 ) {
     let dumps = &mut trace.dumps.by_node;
@@ -126,28 +128,20 @@ pub(super) fn part(
         .iter()
         .for_each(|id| reads.account(*id, None));
     reads.begin_final(ReadKind::Pendings, read.applied_index, event);
-    for row in &read.pendings {
-        let slot = trace.items.ids.slot(row.id);
+    let ids = &mut trace.items.ids;
+    let found = ids.find_all(read.pendings.iter().map(|row| row.id));
+    for (row, slot) in read.pendings.iter().zip(found) {
+        let slot = slot.unwrap_or_else(|| ids.slot(row.id));
         trace.reads.pending(slot, Some(row.status));
     }
     let found = read.accounts.iter().map(|row| row.id.0);
     for id in found.chain(read.accounts_absent.iter().copied()) {
         trace.account_ids.entry(id).or_default().covered |= bit;
     }
-    let rows = read.transfers.iter().map(|row| (row.id.0, true));
-    let rows = rows.chain(
-        read.refused
-            .iter()
-            .chain(&read.absent)
-            .map(|id| (*id, false)),
-    );
-    for (id, present) in rows {
-        let slot = trace.items.ids.slot(id);
-        let facts = trace.id_mut(slot);
+    for slot in slots {
+        let facts = trace.id_mut(*slot);
         facts.covered |= bit;
-        if present {
-            facts.present |= bit;
-        }
+        facts.present |= bit;
     }
     // Absent ids are compared with the log as well: one that was used up and is forgotten could be used again.
     trace
@@ -156,6 +150,7 @@ pub(super) fn part(
     let refused = read.refused.iter().map(|id| (id, Lookup::Refused));
     for (id, row) in refused.chain(read.absent.iter().map(|id| (id, Lookup::Absent))) {
         let slot = trace.items.ids.slot(*id);
+        trace.id_mut(slot).covered |= bit;
         trace.reads.transfer(slot, &row);
     }
 }
@@ -191,8 +186,8 @@ pub(super) fn finish(trace: &mut Trace, findings: &mut Findings) {
         }
         invariants(*node, dump, findings);
         dump.accounts = Vec::new();
-        dump.pendings = HashMap::new();
-        dump.statuses = HashMap::new();
+        dump.pendings = FastMap::default();
+        dump.statuses = FastMap::default();
     }
     trace.dumps = dumps;
 }
@@ -251,7 +246,7 @@ fn invariants(node: u64, dump: &Dump, findings: &mut Findings) {
 
 /// The open pending transfers are what the accounts have reserved.
 fn pendings_add_up(dump: &Dump, wrong: &mut impl FnMut(String)) {
-    let mut reserved: HashMap<u128, [u128; 2]> = HashMap::new();
+    let mut reserved: FastMap<u128, [u128; 2]> = FastMap::default();
     for (id, (debit, credit, amount)) in &dump.pendings {
         match dump.statuses.get(id) {
             Some(PendingStatus::Pending) => {

@@ -39,8 +39,8 @@ pub(super) fn check(trace: &Trace, model: &Model, findings: &mut Findings) {
             }
         }
     }
-    let ids = model.transfers().map(|transfer| transfer.id.0);
-    for (transfer, slot) in model.transfers().zip(trace.items.ids.find_all(ids)) {
+    let slots = trace.items.ids.find_all(model.transfer_ids());
+    for (transfer, slot) in model.transfers().zip(slots) {
         let Some(facts) = slot.and_then(|slot| trace.ids.get(slot as usize)) else {
             continue;
         };

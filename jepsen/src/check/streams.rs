@@ -1,9 +1,8 @@
 //! What subscribers followed (C3, C8): in itself right, the same for everybody, and all that was carried out.
 
-use std::collections::HashSet;
-
 use super::report::{Checker, Findings};
 use super::trace::Trace;
+use crate::hash::FastSet;
 use crate::history::Followed;
 use crate::model::Model;
 
@@ -13,7 +12,7 @@ pub(super) struct Streams {
     /// Each with the event that said so first.
     followed: Vec<(Followed, u64)>,
     /// Transfers in the stream of the one that roams.
-    transfers: HashSet<u128>,
+    transfers: FastSet<u128>,
     /// Of them, those that came twice.
     repeated: Vec<u128>,
 }

@@ -1,14 +1,11 @@
 //! One event: who, what, when, and what came of it.
 
-use std::borrow::Cow;
 use std::fmt;
 
 use serde::de::{self, Deserializer, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
-use serde_json::value::RawValue;
 
 use super::function::Function;
-use super::lines;
 use super::number::{Hex, is_default};
 use super::values::Value;
 
@@ -106,70 +103,6 @@ struct Out<'a> {
     retried: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<&'a str>,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct In<'a> {
-    index: u64,
-    #[serde(rename = "type")]
-    kind: Kind,
-    process: Process,
-    #[serde(borrow)]
-    f: Cow<'a, str>,
-    #[serde(borrow, default)]
-    value: Option<&'a RawValue>,
-    time: u64,
-    #[serde(default)]
-    node: Option<u64>,
-    #[serde(default)]
-    term: Option<u64>,
-    #[serde(default)]
-    log_index: Option<u64>,
-    #[serde(default)]
-    position: Option<u64>,
-    #[serde(default)]
-    timestamp: Option<u64>,
-    #[serde(default)]
-    digest: Option<Hex>,
-    #[serde(default)]
-    deadline_ms: Option<u64>,
-    #[serde(default)]
-    retried: bool,
-    #[serde(borrow, default)]
-    error: Option<Cow<'a, str>>,
-}
-
-impl Event {
-    /// Reads one line.
-    ///
-    /// # Errors
-    /// When the line is not an event of this format.
-    pub fn parse(line: &str) -> serde_json::Result<Self> {
-        let line: In<'_> = serde_json::from_str(line)?;
-        let function = Function::of(line.process, &line.f)
-            .ok_or_else(|| de::Error::custom(format_args!("unknown f {:?}", line.f)))?;
-        let value = lines::parse(&function, line.kind, line.value)?;
-        Ok(Self {
-            index: line.index,
-            kind: line.kind,
-            process: line.process,
-            function,
-            value,
-            time: line.time,
-            facts: Facts {
-                node: line.node,
-                term: line.term,
-                log_index: line.log_index,
-                position: line.position,
-                timestamp: line.timestamp,
-                digest: line.digest.map(|digest| digest.0),
-                deadline_ms: line.deadline_ms,
-                retried: line.retried,
-                error: line.error.map(Cow::into_owned),
-            },
-        })
-    }
 }
 
 impl Serialize for Event {

@@ -1,8 +1,10 @@
 //! The JSON shapes of the values whose Rust types differ from them.
 
+use std::fmt;
+
 use farthing_client::{Account, Transfer};
+use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
-use serde_json::value::RawValue;
 
 use super::accounts::AccountState;
 use super::event::Kind;
@@ -130,39 +132,67 @@ impl Serialize for Value {
 }
 
 /// Reads the value of an event whose `f` and type are known.
-pub(super) fn parse(
+pub(super) struct ValueOf<'a>(pub(super) &'a Function, pub(super) Kind);
+
+impl<'de> DeserializeSeed<'de> for ValueOf<'_> {
+    type Value = Value;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
+        deserializer.deserialize_option(self)
+    }
+}
+
+impl<'de> Visitor<'de> for ValueOf<'_> {
+    type Value = Value;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the value of {}", self.0.name())
+    }
+
+    fn visit_none<E>(self) -> Result<Value, E> {
+        Ok(Value::None)
+    }
+
+    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
+        value(self.0, self.1, deserializer)
+    }
+}
+
+/// Skips a value that says nothing.
+fn nothing<'de, D: Deserializer<'de>>(json: D) -> Result<Value, D::Error> {
+    IgnoredAny::deserialize(json).map(|_| Value::None)
+}
+
+fn value<'de, D: Deserializer<'de>>(
     function: &Function,
     kind: Kind,
-    raw: Option<&RawValue>,
-) -> serde_json::Result<Value> {
-    let Some(raw) = raw.map(RawValue::get).filter(|text| *text != "null") else {
-        return Ok(Value::None);
-    };
+    json: D,
+) -> Result<Value, D::Error> {
     let invoked = kind == Kind::Invoke;
     Ok(match function {
         Function::Transfers | Function::Accounts if kind == Kind::Ok => {
-            Value::Outcomes(serde_json::from_str(raw)?)
+            Value::Outcomes(Deserialize::deserialize(json)?)
         }
         // What failed or is unknown may repeat what was invoked; the invocation has it already.
-        Function::Transfers | Function::Accounts if !invoked => Value::None,
+        Function::Transfers | Function::Accounts if !invoked => nothing(json)?,
         Function::Transfers => {
-            let rows: Vec<TransferRow> = serde_json::from_str(raw)?;
+            let rows: Vec<TransferRow> = Deserialize::deserialize(json)?;
             Value::Transfers(rows.into_iter().map(|row| row.0).collect())
         }
         Function::Accounts => {
-            let rows: Vec<AccountState> = serde_json::from_str(raw)?;
+            let rows: Vec<AccountState> = Deserialize::deserialize(json)?;
             Value::Accounts(rows.into_iter().map(|row| row.0).collect())
         }
         Function::ReadAccounts | Function::ReadTransfers | Function::ReadPendings if invoked => {
-            Value::ReadIds(serde_json::from_str(raw)?)
+            Value::ReadIds(Deserialize::deserialize(json)?)
         }
         Function::ReadAccounts | Function::ReadTransfers | Function::ReadPendings
             if kind != Kind::Ok =>
         {
-            Value::None
+            nothing(json)?
         }
         Function::ReadAccounts => {
-            let reply: ReplyIn<Option<AccountState>> = serde_json::from_str(raw)?;
+            let reply: ReplyIn<Option<AccountState>> = Deserialize::deserialize(json)?;
             Value::AccountsRead(ReadReply {
                 applied_index: reply.applied_index,
                 rows: reply
@@ -173,24 +203,24 @@ pub(super) fn parse(
             })
         }
         Function::ReadTransfers => {
-            let reply: ReplyIn<Lookup> = serde_json::from_str(raw)?;
+            let reply: ReplyIn<Lookup> = Deserialize::deserialize(json)?;
             Value::TransfersRead(ReadReply {
                 applied_index: reply.applied_index,
                 rows: reply.rows,
             })
         }
         Function::ReadPendings => {
-            let reply: ReplyIn<Option<Answer>> = serde_json::from_str(raw)?;
+            let reply: ReplyIn<Option<Answer>> = Deserialize::deserialize(json)?;
             Value::PendingsRead(ReadReply {
                 applied_index: reply.applied_index,
                 rows: reply.rows,
             })
         }
-        Function::Query if invoked => Value::Query(serde_json::from_str(raw)?),
-        Function::Query if kind == Kind::Ok => Value::Page(serde_json::from_str(raw)?),
-        Function::Query => Value::None,
+        Function::Query if invoked => Value::Query(Deserialize::deserialize(json)?),
+        Function::Query if kind == Kind::Ok => Value::Page(Deserialize::deserialize(json)?),
+        Function::Query => nothing(json)?,
         Function::FinalRead if !invoked => {
-            let read: FinalIn = serde_json::from_str(raw)?;
+            let read: FinalIn = Deserialize::deserialize(json)?;
             Value::FinalRead(Box::new(FinalRead {
                 applied_index: read.applied_index,
                 part: read.part,
@@ -205,10 +235,12 @@ pub(super) fn parse(
                 pendings: read.pendings,
             }))
         }
-        Function::Followed if !invoked => Value::Followed(serde_json::from_str(raw)?),
-        Function::CursorOpen if invoked => Value::CursorOpen(serde_json::from_str(raw)?),
-        Function::CursorOpen if kind == Kind::Ok => Value::Sequence(serde_json::from_str(raw)?),
-        Function::CursorSave if invoked => Value::CursorSave(serde_json::from_str(raw)?),
+        Function::Followed if !invoked => Value::Followed(Deserialize::deserialize(json)?),
+        Function::CursorOpen if invoked => Value::CursorOpen(Deserialize::deserialize(json)?),
+        Function::CursorOpen if kind == Kind::Ok => {
+            Value::Sequence(Deserialize::deserialize(json)?)
+        }
+        Function::CursorSave if invoked => Value::CursorSave(Deserialize::deserialize(json)?),
         Function::FinalRead
         | Function::Followed
         | Function::CursorOpen
@@ -216,10 +248,10 @@ pub(super) fn parse(
         | Function::Digest
         | Function::Leader
         | Function::Heal
-        | Function::Ready => Value::None,
-        Function::Fault(_) => Value::Fault(serde_json::from_str(raw)?),
-        Function::Run => Value::Run(serde_json::from_str(raw)?),
-        Function::Coverage => Value::Coverage(serde_json::from_str(raw)?),
-        Function::Panic | Function::Trouble => Value::Text(serde_json::from_str(raw)?),
+        | Function::Ready => nothing(json)?,
+        Function::Fault(_) => Value::Fault(Deserialize::deserialize(json)?),
+        Function::Run => Value::Run(Deserialize::deserialize(json)?),
+        Function::Coverage => Value::Coverage(Deserialize::deserialize(json)?),
+        Function::Panic | Function::Trouble => Value::Text(Deserialize::deserialize(json)?),
     })
 }

@@ -11,6 +11,7 @@ mod followed;
 mod function;
 mod lines;
 mod number;
+mod parse;
 mod queries;
 mod reader;
 mod recorder;

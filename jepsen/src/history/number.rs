@@ -44,22 +44,31 @@ impl Digits {
     }
 }
 
+const NO_DIGIT: u8 = u8::MAX;
+const DIGIT_VALUES: [u8; 256] = {
+    let (mut values, mut byte) = ([NO_DIGIT; 256], 0);
+    while byte < 128 {
+        if let Some(value) = (byte as u8 as char).to_digit(16) {
+            values[byte] = value as u8;
+        }
+        byte += 1;
+    }
+    values
+};
+
 /// Reads 1 to 32 hexadecimal digits.
 pub(crate) fn parse_hex(text: &str) -> Option<u128> {
     if text.is_empty() || text.len() > 32 {
         return None;
     }
-    let mut value = 0_u128;
+    // By a table: whether a digit is a letter is a branch that no processor can guess.
+    let (mut value, mut all) = (0_u128, 0);
     for byte in text.bytes() {
-        let digit = match byte {
-            b'0'..=b'9' => byte - b'0',
-            b'a'..=b'f' => byte - b'a' + 10,
-            b'A'..=b'F' => byte - b'A' + 10,
-            _ => return None,
-        };
+        let digit = DIGIT_VALUES[usize::from(byte)];
+        all |= digit;
         value = value << 4 | u128::from(digit);
     }
-    Some(value)
+    (all != NO_DIGIT).then_some(value)
 }
 
 impl Serialize for Hex {

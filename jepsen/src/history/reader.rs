@@ -188,9 +188,9 @@ fn read_blocks(
         if read == 0 {
             return Ok(());
         }
-        match block.iter().rposition(|byte| *byte == b'\n') {
+        match memchr::memrchr(b'\n', &block[block.len() - read..]) {
             Some(end) => {
-                rest = block.split_off(end + 1);
+                rest = block.split_off(block.len() - read + end + 1);
                 if !take(block) {
                     return Ok(());
                 }
@@ -211,7 +211,10 @@ fn parse_block(text: &[u8]) -> Parsed {
         (lines.count() as u64, serde::de::Error::custom(error))
     })?;
     let mut events = Vec::with_capacity(text.len() / 128);
-    for (line, text) in text.split('\n').enumerate() {
+    let mut from = 0;
+    for (line, end) in memchr::memchr_iter(b'\n', text.as_bytes()).enumerate() {
+        let text = &text[from..end];
+        from = end + 1;
         if !text.is_empty() {
             events.push(Event::parse(text).map_err(|error| (line as u64, error))?);
         }

@@ -1,6 +1,9 @@
 //! Transfers in a history: one shape for what was sent and for what was read, zero fields left out.
 
+use std::fmt;
+
 use farthing_client::{AccountId, Transfer, TransferFlags, TransferId};
+use serde::de::{self, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::number::{Hex, Number, is_default};
@@ -106,21 +109,30 @@ impl Serialize for Lookup {
 
 impl<'de> Deserialize<'de> for Lookup {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        #[derive(Deserialize)]
-        #[serde(rename_all = "lowercase")]
-        enum Word {
-            Refused,
+        struct Any;
+        impl<'de> Visitor<'de> for Any {
+            type Value = Lookup;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("a transfer, null or \"refused\"")
+            }
+
+            fn visit_unit<E>(self) -> Result<Lookup, E> {
+                Ok(Lookup::Absent)
+            }
+
+            fn visit_str<E: de::Error>(self, word: &str) -> Result<Lookup, E> {
+                match word {
+                    "refused" => Ok(Lookup::Refused),
+                    _ => Err(E::invalid_value(de::Unexpected::Str(word), &self)),
+                }
+            }
+
+            fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Lookup, A::Error> {
+                let row = TransferRow::deserialize(de::value::MapAccessDeserializer::new(map))?;
+                Ok(Lookup::Found(row.0))
+            }
         }
-        #[derive(Deserialize)]
-        #[serde(untagged)]
-        enum Any {
-            Word(Word),
-            Row(Box<TransferRow>),
-        }
-        Ok(match Option::<Any>::deserialize(deserializer)? {
-            None => Self::Absent,
-            Some(Any::Word(Word::Refused)) => Self::Refused,
-            Some(Any::Row(row)) => Self::Found(row.0),
-        })
+        deserializer.deserialize_any(Any)
     }
 }

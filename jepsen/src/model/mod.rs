@@ -94,7 +94,6 @@ pub struct Model {
     transfers: Store,
     /// Ids used up by a refusal.
     refused: FastSet<u128>,
-    pendings: FastMap<u32, PendingStatus>,
     /// Open pending transfers that will expire: (expiry, timestamp, row).
     due: BTreeSet<(u64, u64, u32)>,
     journal: Vec<Undo>,
@@ -170,7 +169,12 @@ impl Model {
         true
     }
 
-    /// Makes room for so many more transfers: a table of ids that grows reads all of its rows again, in no order.
+    /// Says which ids of transfers will be asked about soon. It changes nothing but the time that takes.
+    pub fn prefetch(&self, ids: &[u128]) {
+        self.transfers.prefetch(ids);
+    }
+
+    /// Makes room for so many more transfers.
     pub fn reserve(&mut self, transfers: usize) {
         self.transfers.reserve(transfers);
     }
@@ -208,13 +212,18 @@ impl Model {
     /// Where a pending transfer stands; `None` when there is no such pending transfer.
     #[must_use]
     pub fn pending(&self, id: u128) -> Option<PendingStatus> {
-        self.pendings.get(&self.transfers.find(id)?).copied()
+        self.transfers.status(self.transfers.find(id)?)
     }
 
     /// Number of transfers.
     #[must_use]
     pub fn transfer_count(&self) -> usize {
         self.transfers.len()
+    }
+
+    /// The ids of all transfers, in order of creation.
+    pub fn transfer_ids(&self) -> impl Iterator<Item = u128> {
+        self.transfers.ids()
     }
 
     /// All transfers, in order of creation.

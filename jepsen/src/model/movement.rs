@@ -210,7 +210,7 @@ impl Model {
     }
 
     pub(super) fn set_pending(&mut self, row: u32, status: PendingStatus) {
-        let former = self.pendings.insert(row, status);
+        let former = self.transfers.set_status(row, Some(status));
         self.journal.push(Undo::Pending(row, former));
     }
 }

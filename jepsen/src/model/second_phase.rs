@@ -65,7 +65,7 @@ impl Model {
         let Some(row) = self.transfers.find(item.pending_id.0) else {
             return Err(Status::PendingTransferNotFound.code());
         };
-        let Some(status) = self.pendings.get(&row).copied() else {
+        let Some(status) = self.transfers.status(row) else {
             return Err(Status::PendingTransferNotPending.code());
         };
         let pending = self.transfers.get(row);

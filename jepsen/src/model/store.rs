@@ -1,9 +1,9 @@
 //! Transfers of the model, in little memory: a run of ten million must fit beside its history.
 
-use farthing_client::{AccountId, Transfer, TransferFlags, TransferId};
-use hashbrown::HashTable;
+use farthing_client::{AccountId, PendingStatus, Transfer, TransferFlags, TransferId};
 
-use crate::hash::{FastMap, hash_id};
+use crate::hash::FastMap;
+use crate::id_index::IdIndex;
 
 /// A stored transfer; both halves of its numbers side by side, so that no padding is needed.
 #[derive(Clone, Copy, Debug)]
@@ -14,12 +14,8 @@ struct Row {
     debit: u32,
     credit: u32,
     detail: u32,
-}
-
-impl Row {
-    fn hash(&self) -> u64 {
-        hash_id(join(self.id))
-    }
+    /// `None` unless it is a pending transfer.
+    status: Option<PendingStatus>,
 }
 
 /// What many transfers have in common.
@@ -39,7 +35,7 @@ struct Detail {
 #[derive(Debug, Default)]
 pub(super) struct Store {
     rows: Vec<Row>,
-    by_id: HashTable<u32>,
+    by_id: IdIndex,
     details: Vec<Detail>,
     /// Details without links, which repeat.
     common: FastMap<Detail, u32>,
@@ -65,15 +61,30 @@ impl Store {
 
     /// Makes room for so many more transfers.
     pub(super) fn reserve(&mut self, count: usize) {
-        let rows = &self.rows;
-        self.by_id.reserve(count, |row| rows[*row as usize].hash());
+        self.by_id.reserve(count);
+    }
+
+    pub(super) fn prefetch(&self, ids: &[u128]) {
+        self.by_id.prefetch(ids);
     }
 
     pub(super) fn find(&self, id: u128) -> Option<u32> {
         let key = split(id);
-        self.by_id
-            .find(hash_id(id), |row| self.rows[*row as usize].id == key)
-            .copied()
+        self.by_id.find(id, |row| self.rows[row as usize].id == key)
+    }
+
+    /// Where a pending transfer stands; `None` of any other.
+    pub(super) fn status(&self, row: u32) -> Option<PendingStatus> {
+        self.rows[row as usize].status
+    }
+
+    /// Returns what it was.
+    pub(super) fn set_status(
+        &mut self,
+        row: u32,
+        status: Option<PendingStatus>,
+    ) -> Option<PendingStatus> {
+        std::mem::replace(&mut self.rows[row as usize].status, status)
     }
 
     /// Adds a transfer whose id is new; returns its row.
@@ -86,6 +97,7 @@ impl Store {
             debit: self.account_number(transfer.debit_account_id.0),
             credit: self.account_number(transfer.credit_account_id.0),
             detail: self.detail(transfer),
+            status: None,
         };
         self.rows.push(stored);
         if let Some(lists) = &mut self.of_account {
@@ -96,9 +108,7 @@ impl Store {
                 lists[account as usize].push(row);
             }
         }
-        let rows = &self.rows;
-        self.by_id
-            .insert_unique(stored.hash(), row, |row| rows[*row as usize].hash());
+        self.by_id.insert(transfer.id.0, row);
         row
     }
 
@@ -107,10 +117,7 @@ impl Store {
         let Some(last) = self.rows.len().checked_sub(1) else {
             return;
         };
-        let hash = self.rows[last].hash();
-        if let Ok(entry) = self.by_id.find_entry(hash, |row| *row as usize == last) {
-            entry.remove();
-        }
+        self.by_id.remove(join(self.rows[last].id), last as u32);
         for account in [self.rows[last].debit, self.rows[last].credit] {
             if let Some(lists) = &mut self.of_account {
                 lists[account as usize].pop();
@@ -132,6 +139,10 @@ impl Store {
             .zip(lists)
             .and_then(|(it, lists)| lists.get(*it as usize));
         list.map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn ids(&self) -> impl Iterator<Item = u128> {
+        self.rows.iter().map(|row| join(row.id))
     }
 
     /// When a row was made, ns.

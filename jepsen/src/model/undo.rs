@@ -79,11 +79,8 @@ impl Model {
             Undo::Refused(id) => {
                 self.refused.remove(&id);
             }
-            Undo::Pending(row, Some(former)) => {
-                self.pendings.insert(row, former);
-            }
-            Undo::Pending(row, None) => {
-                self.pendings.remove(&row);
+            Undo::Pending(row, former) => {
+                self.transfers.set_status(row, former);
             }
             Undo::DueAdded(due) => {
                 self.due.remove(&due);

@@ -18,14 +18,20 @@ impl Collector {
                 for row in &read.accounts {
                     self.saw_account(row.id.0, row.timestamp, index);
                 }
-                self.exist(&read.transfers, index, event.index);
+                let slots = self.exist(&read.transfers, index, event.index);
                 for id in &read.refused {
-                    self.transfer_row(*id, &Lookup::Refused, index);
+                    let slot = self.trace.items.ids.slot(*id);
+                    self.transfer_row(slot, &Lookup::Refused, index);
                 }
                 match node {
-                    Some(node) => {
-                        dumps::part(&mut self.trace, node, index, &read, &mut self.findings)
-                    }
+                    Some(node) => dumps::part(
+                        &mut self.trace,
+                        node,
+                        index,
+                        &read,
+                        &slots,
+                        &mut self.findings,
+                    ),
                     None => self.harness(event.index, "a final read without a node".into()),
                 }
             }
@@ -78,17 +84,21 @@ impl Collector {
         }
     }
 
-    /// These transfers were seen to exist.
-    fn exist(&mut self, transfers: &[Transfer], index: u32, event: u64) {
+    /// These transfers were seen to exist. Returns their slots.
+    fn exist(&mut self, transfers: &[Transfer], index: u32, event: u64) -> Vec<u32> {
         let ids = transfers.iter().map(|row| row.id.0);
-        let slots = self.trace.items.ids.find_all(ids);
-        for (row, slot) in transfers.iter().zip(slots) {
-            if slot.is_none() {
+        let found = self.trace.items.ids.find_all(ids);
+        let mut slots = Vec::with_capacity(found.len());
+        for (row, slot) in transfers.iter().zip(found) {
+            let slot = slot.unwrap_or_else(|| {
                 let id = row.id.0;
                 let message = format!("transfer {id:x} exists and nobody ever asked for it");
                 self.findings.add(Checker::C3, vec![event], message);
-            }
-            self.transfer_row(row.id.0, &Lookup::Found(*row), index);
+                self.trace.items.ids.slot(id)
+            });
+            self.transfer_row(slot, &Lookup::Found(*row), index);
+            slots.push(slot);
         }
+        slots
     }
 }

@@ -19,7 +19,8 @@ impl Collector {
             (Rows::Transfers(rows), About::Transfers) => {
                 for row in rows {
                     let found = Lookup::Found(row.0);
-                    self.transfer_row(row.0.id.0, &found, complete_event);
+                    let slot = self.trace.items.ids.slot(row.0.id.0);
+                    self.transfer_row(slot, &found, complete_event);
                 }
             }
             (Rows::Accounts(rows), About::Accounts) => {

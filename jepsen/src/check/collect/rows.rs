@@ -38,8 +38,8 @@ impl Collector {
             }
             Value::TransfersRead(reply) => {
                 for (id, row) in ids.zip(reply.rows) {
-                    self.transfer_row(id, &row, events.1);
                     let slot = self.trace.items.ids.slot(id);
+                    self.transfer_row(slot, &row, events.1);
                     self.trace.reads.transfer(slot, &row);
                 }
             }
@@ -59,8 +59,7 @@ impl Collector {
     }
 
     /// What any read says about a transfer.
-    pub(super) fn transfer_row(&mut self, id: u128, row: &Lookup, event: u32) {
-        let slot = self.trace.items.ids.slot(id);
+    pub(super) fn transfer_row(&mut self, slot: u32, row: &Lookup, event: u32) {
         match row {
             Lookup::Absent => {}
             Lookup::Refused => {
@@ -77,6 +76,7 @@ impl Collector {
                 if facts.row_hash == 0 {
                     (facts.row_hash, facts.row_event) = (hash, event);
                 } else if facts.row_hash != hash {
+                    let id = self.trace.items.ids.id(slot);
                     let message =
                         format!("transfer {id:x} was read in two versions; it must never change");
                     self.two_versions(former, event, message);
