@@ -12,7 +12,7 @@ use super::super::rows::postings::{ITEMS_MAX, Posting, write_value};
 use super::super::rows::transfers::packed_accounts;
 use super::super::rows::{events, family};
 use super::super::window::chunk::Chunk;
-use super::file::{Pace, RunFile, ingest};
+use super::file::{Pace, RunFile, ingest, warm};
 use super::leftovers::Leftovers;
 use super::write::Run;
 
@@ -96,6 +96,9 @@ pub(super) fn write(run: &mut Run<'_>, mut leftovers: Leftovers<'_>) -> Result<(
     }
     let files = file.finish()?;
     step("storage.run.history.written")?;
+    if run.sealed.window.was_listed() {
+        warm(&files, &mut run.pace)?;
+    }
     ingest(&run.database, family::HISTORY, &files)
 }
 
