@@ -248,6 +248,7 @@ pub async fn run(
         admin_address,
     });
 
+    let deference = crate::deference::start(raft.handle.clone(), storage.clone());
     let ended = raft.handle.clone();
     let result = tokio::select! {
         _ = stop.wait_for(|stop| *stop) => {
@@ -270,6 +271,7 @@ pub async fn run(
         })),
     };
     // After an error nothing that may be wrong is written any more; recovery at the next start is the only way back.
+    drop(deference);
     result.map_err(|error| match repair::left(&config.dir, &storage) {
         Some(what) if has_others() => Error::Repair(what),
         Some(what) => Error::Found(what),

@@ -8,6 +8,7 @@ use super::source::{Source, line, positions};
 const LAYERS: &[(&str, &[&str])] = &[
     ("server", &["admission", "query", "events"]),
     ("admission", &["consensus"]),
+    ("deference", &["consensus", "storage"]),
     ("query", &["consensus", "storage"]),
     ("consensus", &["log", "state", "vitals", "listener"]),
     ("events", &["storage"]),

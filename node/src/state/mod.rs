@@ -10,6 +10,7 @@ mod offline;
 mod tests;
 
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread::JoinHandle;
@@ -120,6 +121,7 @@ enum Job {
 pub struct Handle {
     jobs: Jobs,
     applied: watch::Receiver<Option<u64>>,
+    asked: Arc<AtomicU64>,
     store: Arc<dyn Store>,
     newer: Arc<OnceLock<u16>>,
 }
@@ -148,6 +150,7 @@ pub fn start(
     let handle = Handle {
         jobs: Jobs::Queued(jobs),
         applied,
+        asked: Arc::default(),
         store,
         newer,
     };
@@ -161,6 +164,7 @@ pub fn start_inline(backend: Box<dyn Backend>, store: Arc<dyn Store>) -> Handle 
         newer: Arc::clone(&worker.newer),
         jobs: Jobs::Inline(Arc::new(Mutex::new(Some(worker)))),
         applied,
+        asked: Arc::default(),
         store,
     }
 }
@@ -196,8 +200,14 @@ impl Handle {
         self.newer.get().copied()
     }
 
+    /// How often [`Handle::wait_applied`] was called: while it rises, somebody cares how soon entries are applied here.
+    pub fn asked_count(&self) -> u64 {
+        self.asked.load(Ordering::Relaxed)
+    }
+
     /// Waits until the entry at `index` is applied.
     pub async fn wait_applied(&self, index: u64) -> Result<(), Error> {
+        self.asked.fetch_add(1, Ordering::Relaxed);
         let mut applied = self.applied.clone();
         applied
             .wait_for(|at| at.is_some_and(|at| at >= index))

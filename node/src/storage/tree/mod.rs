@@ -10,7 +10,7 @@
 mod grow;
 mod keep;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Condvar, Mutex, OnceLock, PoisonError};
 use std::thread::Thread;
 use std::time::Duration;
@@ -54,6 +54,8 @@ struct Grown {
 #[derive(Default)]
 pub(crate) struct Tree {
     grown: Mutex<Grown>,
+    /// Leaves so far, for whoever must not wait for the lock.
+    size: AtomicU64,
     /// Told of every growth.
     grew: Condvar,
     /// The thread has nothing to do and wants to be woken.
@@ -71,6 +73,11 @@ impl Tree {
         {
             thread.unpark();
         }
+    }
+
+    /// The sequence of the last change that is in it.
+    pub(crate) fn size(&self) -> u64 {
+        self.size.load(Ordering::Relaxed)
     }
 
     /// The right edge of the tree as it is now, with the generation of the state it belongs to.
@@ -131,6 +138,7 @@ impl Tree {
         grown.frontier.clone_from(frontier);
         grown.waiting.append(complete);
         drop(grown);
+        self.size.store(frontier.size(), Ordering::Relaxed);
         self.grew.notify_all();
     }
 }
