@@ -31,7 +31,7 @@ const LOOKS_PER_SCAN: u64 = 10;
 
 /// Dropping it brings every thread back.
 pub(crate) struct Running {
-    stop: Option<mpsc::Sender<()>>,
+    stop: Option<mpsc::SyncSender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -52,7 +52,7 @@ pub(crate) fn start(consensus: consensus::Handle, storage: storage::Handle) -> O
         );
         return None;
     }
-    let (stop, stopped) = mpsc::channel();
+    let (stop, stopped) = mpsc::sync_channel(1);
     let work = move || {
         let (mut rule, mut deferred, mut worked_ticks) = (Rule::default(), Deferred::Nothing, 0);
         for number in 0_u64.. {

@@ -53,8 +53,8 @@ impl Thread {
 /// Whether a thread that defers can be brought back, which takes a privilege; tried on one that does nothing. False too when
 /// whoever started the process has chosen a class for it.
 pub(super) fn may_return() -> bool {
-    let (tell, told) = mpsc::channel();
-    let (_end, ended) = mpsc::channel::<()>();
+    let (tell, told) = mpsc::sync_channel(1);
+    let (_end, ended) = mpsc::sync_channel::<()>(1);
     let _ = std::thread::Builder::new().spawn(move || {
         let _ = tell.send(Thread::own());
         let _ = ended.recv();
@@ -97,8 +97,8 @@ mod tests {
     #[test]
     fn a_thread_defers_by_its_name_and_comes_back_where_that_was_promised() {
         const NAME: &str = "odd) name (";
-        let (tell, told) = mpsc::channel();
-        let (_end, ended) = mpsc::channel::<()>();
+        let (tell, told) = mpsc::sync_channel(1);
+        let (_end, ended) = mpsc::sync_channel::<()>(1);
         let thread = std::thread::Builder::new().name(NAME.into());
         let wait = move || {
             tell.send(Thread::own().unwrap().id).unwrap();
