@@ -12,6 +12,8 @@ use farthing_proto::packed::transfers_section;
 use crate::support::{self, Client, Cluster, account, fresh_id, fresh_ledger, packed_transfer};
 
 const DURATION: Duration = Duration::from_secs(11);
+/// On a slow machine it goes on until it has tested enough, but no longer than this.
+const DURATION_MAX: Duration = Duration::from_secs(60);
 const WRITERS: u64 = 3;
 const READERS: usize = 4;
 /// Less than this and the run has not tested what it is for.
@@ -36,6 +38,12 @@ struct History {
 impl History {
     fn goes_on(&self) -> bool {
         !self.over.load(Ordering::SeqCst)
+    }
+
+    fn is_enough(&self, leader_changes: u64) -> bool {
+        leader_changes >= LEADER_CHANGES_MIN
+            && self.reads_of_leader.load(Ordering::SeqCst) >= READS_MIN
+            && self.reads_of_followers.load(Ordering::SeqCst) >= READS_MIN
     }
 }
 
@@ -86,7 +94,7 @@ async fn reads_are_never_older_than_what_was_acknowledged() {
             ))
         })
         .collect();
-    let changes = disturb(&cluster).await;
+    let changes = disturb(&cluster, &history).await;
     history.over.store(true, Ordering::SeqCst);
     let mut transfers = Vec::new();
     for writer in writers {
@@ -123,7 +131,7 @@ async fn reads_are_never_older_than_what_was_acknowledged() {
     }
     let leader = history.reads_of_leader.load(Ordering::SeqCst);
     let followers = history.reads_of_followers.load(Ordering::SeqCst);
-    let enough = changes >= LEADER_CHANGES_MIN && leader >= READS_MIN && followers >= READS_MIN;
+    let enough = history.is_enough(changes);
     let told = format!(
         "{} transfers, {leader} reads of leaders, {followers} of followers, {changes} changes of leader",
         transfers.len()
@@ -247,12 +255,13 @@ fn clients(cluster: &Cluster) -> Vec<Client> {
 }
 
 /// Moves leadership by asking, by killing and by pausing, in turn. Returns how often it moved.
-async fn disturb(cluster: &Cluster) -> u64 {
+async fn disturb(cluster: &Cluster, history: &History) -> u64 {
     let began = Instant::now();
     let mut changes = 0;
     for round in 0.. {
         tokio::time::sleep(Duration::from_millis(600)).await;
-        if began.elapsed() >= DURATION {
+        let enough = history.is_enough(changes);
+        if began.elapsed() >= if enough { DURATION } else { DURATION_MAX } {
             break;
         }
         let leader = cluster.leader().await;
