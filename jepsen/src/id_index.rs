@@ -3,6 +3,8 @@
 //! No cache holds such a table, so what counts is how many places of memory a search touches. Here it is one: a cell has
 //! half of the id's hash beside the number, and a new id goes where the search for it ended. A general table touches three,
 //! and reads every row again when it grows; that was a quarter of the time of a check.
+//!
+//! The ledger has a table of this kind too. It is not used here: a mistake in it would be the model's as well, and go unseen.
 
 use std::hint::black_box;
 
