@@ -55,6 +55,9 @@ pub enum ChangeError {
         /// Last entry of the leader.
         last: u64,
     },
+    /// A learner that has acknowledged nothing to this leader.
+    #[error("node {0} has not taken any of the log yet: see that it runs and can be reached")]
+    Silent(u64),
     /// Nobody would be left who votes.
     #[error("nobody would be left to vote")]
     Nobody,
@@ -131,7 +134,8 @@ impl Handle {
             let Some(learner) = status.members.iter().find(|found| found.id == *id) else {
                 return Err(ChangeError::Unknown(*id));
             };
-            let matched = learner.matched_index.unwrap_or(0);
+            // However short the log is: a new node votes only once a leader has spoken to it, and none might be elected without it.
+            let matched = learner.matched_index.ok_or(ChangeError::Silent(*id))?;
             if matched + BEHIND_MAX < last {
                 return Err(ChangeError::Behind {
                     id: *id,

@@ -181,7 +181,9 @@ fn refused(error: &ChangeError) -> Refused {
         ChangeError::Unknown(_) => Refused::new(Reason::NodeUnknown, message),
         ChangeError::Taken { .. } => Refused::invalid(vec![FieldError::new("node_id", message)]),
         ChangeError::Nobody => Refused::invalid(vec![FieldError::new("remove", message)]),
-        ChangeError::Behind { .. } => Refused::new(Reason::MemberBehind, message),
+        ChangeError::Behind { .. } | ChangeError::Silent(_) => {
+            Refused::new(Reason::MemberBehind, message)
+        }
         ChangeError::Unsafe { .. } => Refused::new(Reason::MembersUnsafe, message),
     }
 }

@@ -6,7 +6,7 @@ use farthing_proto::packed::transfers_section;
 use farthing_proto::v1;
 use farthing_proto::v1::admin_client::AdminClient;
 
-use crate::support::{Client, Cluster, eventually, free_address, packed_transfer};
+use crate::support::{Client, Cluster, Refusal, eventually, free_address, packed_transfer};
 
 /// A learner that nobody runs yet: it need not be there to be counted.
 async fn learner(client: &Client) -> u64 {
@@ -22,6 +22,13 @@ async fn learner(client: &Client) -> u64 {
     node_id
 }
 
+/// Starts the node that the cluster has been told of.
+async fn run(cluster: &mut Cluster, client: &Client, id: u64) -> Client {
+    let members = client.status().await.unwrap().members;
+    let member = members.iter().find(|it| it.id == id).unwrap();
+    cluster.join(id, &member.peer_address).client()
+}
+
 async fn change(client: &Client, add: &[u64], remove: &[u64]) {
     eventually("the voters change", || async {
         let voters = v1::ChangeVotersRequest {
@@ -35,11 +42,41 @@ async fn change(client: &Client, add: &[u64], remove: &[u64]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_learner_that_never_answered_gets_no_vote_however_short_the_log_is() {
+    let mut cluster = Cluster::start(3);
+    let client = cluster.leader_client().await;
+    let id = learner(&client).await;
+    let voters = v1::ChangeVotersRequest {
+        add: vec![id],
+        remove: vec![],
+    };
+    let mut admin = AdminClient::new(client.channel());
+    let refused = admin.change_voters(client.request(voters)).await;
+    let refused = refused.unwrap_err();
+    Refusal::expect(&refused, tonic::Code::FailedPrecondition, "MEMBER_BEHIND");
+
+    // Two of three elect; two of four would not, and the fourth cannot help before there is a leader.
+    let lost = cluster.leader().await;
+    lost.kill();
+    let client = cluster.leader_other_than(lost.id).await.client();
+    run(&mut cluster, &client, id).await;
+    change(&client, &[id], &[]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_operators_at_once_do_not_undo_each_other() {
-    let cluster = Cluster::start(3);
+    let mut cluster = Cluster::start(3);
     let client = cluster.leader_client().await;
     for later in [5, 10, 15, 20, 30] {
         let (first, second) = (learner(&client).await, learner(&client).await);
+        for id in [first, second] {
+            let joined = run(&mut cluster, &client, id).await;
+            eventually("it has some of the log", || async {
+                let status = joined.status().await.ok();
+                status.filter(|it| it.applied_index > 0)
+            })
+            .await;
+        }
         let (one, other) = ([first], [second]);
         tokio::join!(change(&client, &one, &[]), async {
             tokio::time::sleep(Duration::from_millis(later)).await;
@@ -52,6 +89,8 @@ async fn two_operators_at_once_do_not_undo_each_other() {
         };
         assert!(votes(first) && votes(second), "{later} ms: {members:?}");
         change(&client, &[], &[first, second]).await;
+        cluster.node(first).kill();
+        cluster.node(second).kill();
     }
 }
 
@@ -92,9 +131,7 @@ async fn a_learner_gets_a_new_snapshot_instead_of_one_with_much_log_behind_it() 
     assert!(before.snapshot_index < stale + 18, "{before:?}");
 
     let id = learner(&client).await;
-    let members = client.status().await.unwrap().members;
-    let member = members.iter().find(|it| it.id == id).unwrap();
-    let joined = cluster.join(id, &member.peer_address).client();
+    let joined = run(&mut cluster, &client, id).await;
     cluster.converge().await;
     let received = eventually("it tells of its snapshot", || async {
         joined
