@@ -3,9 +3,15 @@
 
 use std::collections::HashMap;
 use std::fs;
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
+
+/// The address from which the harness calls one on loopback: that one itself, which the kernel never chooses. So its own connections
+/// need not be looked up. A caller whose deadline is shorter than the look would give up and connect again, for ever and ahead of all others.
+pub(super) fn own_source(to: SocketAddr) -> Option<IpAddr> {
+    Some(to.ip()).filter(|ip| ip.is_loopback() && *ip != Ipv4Addr::LOCALHOST)
+}
 
 /// The process among `pids` that opened the connection from `source`.
 pub(super) fn owner(source: SocketAddr, pids: &[(u64, u32)]) -> Option<u64> {

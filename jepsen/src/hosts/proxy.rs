@@ -93,7 +93,9 @@ async fn connect(
     sources: Sources,
     mut table: watch::Receiver<Table>,
 ) {
+    let own = near.local_addr().ok().and_then(connections::own_source);
     let from = match sources {
+        Sources::Clients(_) if own == Some(source.ip()) => Some(CLIENTS),
         Sources::Clients(edges) => Some(owner(&edges, source).await.unwrap_or(CLIENTS)),
         Sources::Nodes(pids) => owner(&pids, source).await,
     };
@@ -178,6 +180,28 @@ mod tests {
             links.heal();
             assert!(answers(&mut stream, soon).await, "TCP sends again");
         }
+    }
+
+    #[tokio::test]
+    async fn the_harness_is_known_by_its_address_and_an_edge_by_its_process() {
+        const EDGE: u64 = 2;
+        let links = Links::new(2, 0, None);
+        links.change(EDGE, 1, |link| link.cut = true);
+        let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let free = std::net::TcpListener::bind("127.0.0.2:0").unwrap();
+        let (here, there) = (free.local_addr().unwrap(), node.local_addr().unwrap());
+        drop(free);
+        // Looked up, every connection of this test is the edge's.
+        let edges = Arc::new(Mutex::new(vec![(EDGE, std::process::id())]));
+        let proxy = Proxy::start(here, there, 1, Sources::Clients(edges), &links);
+        let _proxy = proxy.await.unwrap();
+
+        let _edge = TcpStream::connect(here).await.unwrap();
+        let passed = timeout(Duration::from_millis(500), node.accept()).await;
+        assert!(passed.is_err(), "the edge is cut off");
+        let soon = Duration::from_secs(5);
+        let _own = crate::hosts::open(here, soon).await.unwrap();
+        assert!(timeout(soon, node.accept()).await.is_ok());
     }
 
     #[tokio::test]

@@ -34,6 +34,7 @@ pub(super) fn identity() -> Option<PathBuf> {
 
 fn endpoint(address: SocketAddr, within: Duration) -> Option<Endpoint> {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
+    let endpoint = endpoint.local_address(super::connections::own_source(address));
     Some(endpoint.tcp_nodelay(true).connect_timeout(within))
 }
 
