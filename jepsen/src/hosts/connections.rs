@@ -10,7 +10,10 @@ use std::time::Instant;
 /// The address from which the harness calls one on loopback: that one itself, which the kernel never chooses. So its own connections
 /// need not be looked up. A caller whose deadline is shorter than the look would give up and connect again, for ever and ahead of all others.
 pub(super) fn own_source(to: SocketAddr) -> Option<IpAddr> {
-    Some(to.ip()).filter(|ip| ip.is_loopback() && *ip != Ipv4Addr::LOCALHOST)
+    let IpAddr::V4(ip) = to.ip() else { return None };
+    // In namespaces such an address may be another host's.
+    let is_ours = ip.is_loopback() && !ip.octets().starts_with(&super::netns::NET);
+    (is_ours && ip != Ipv4Addr::LOCALHOST).then_some(to.ip())
 }
 
 /// The process among `pids` that opened the connection from `source`.
