@@ -10,6 +10,7 @@ use farthing_proto::peer::v1::peer_client::PeerClient;
 use openraft::RaftNetworkFactory;
 use tonic::Request;
 
+use super::backing::Backing;
 use super::channel::{Channel, Dial};
 use super::claims::Claims;
 use super::clocks::{Clock, Clocks};
@@ -39,6 +40,7 @@ pub(crate) struct Network {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) clocks: Arc<Clocks>,
     pub(super) claims: Claims,
+    pub(super) backing: Backing,
     /// The Raft that speaks over this network, once it runs.
     pub(super) raft: Arc<OnceLock<Raft>>,
     /// The log that receivers of snapshots will need.
@@ -54,6 +56,7 @@ impl Network {
         clock: Arc<dyn Clock>,
         clocks: Arc<Clocks>,
         claims: Claims,
+        backing: Backing,
         dial: Arc<dyn Dial>,
     ) -> Self {
         Self {
@@ -61,6 +64,7 @@ impl Network {
             clock,
             clocks,
             claims,
+            backing,
             raft: Arc::default(),
             holds: Holds::default(),
             staleness: Staleness::default(),

@@ -8,6 +8,7 @@ use tokio::sync::watch;
 use tonic::Status;
 use tonic::service::interceptor::InterceptedService;
 
+use super::backing::Backing;
 use super::begin::{Beginning, begin};
 use super::channel::Dial;
 use super::claims::Claims;
@@ -179,6 +180,7 @@ async fn run<S: Future<Output = ()> + Send + 'static>(
         Arc::clone(&parts.clock),
         Arc::clone(&clocks),
         claims.clone(),
+        Backing::new(config.node_id, config.heartbeat),
         dial,
     );
     let initialized =
@@ -200,6 +202,7 @@ async fn run<S: Future<Output = ()> + Send + 'static>(
         joining: AtomicBool::new(!initialized && config.initial_members.is_empty()),
         log: parts.log.clone(),
         claims: claims.clone(),
+        backing: network.backing.clone(),
         suspicion: parts.suspicion.clone(),
         news,
         ending: ending.clone(),

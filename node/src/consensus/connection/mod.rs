@@ -228,6 +228,10 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RpcError> {
+        if !self.network.backing.backs_itself(rpc.last_log_id) {
+            let why = Unreachable::from_string("not asked: another node stands just now");
+            return Err(RPCError::Unreachable(why));
+        }
         self.ask_for_vote(&rpc, &option, |mut client, request| async move {
             client.pre_vote(request).await
         })

@@ -72,10 +72,9 @@ impl Peer for PeerService {
         &self,
         request: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteReply>, Status> {
-        self.ask_for_vote(
-            request,
-            |raft, request| async move { raft.vote(request).await },
-        )
+        self.ask_for_vote(request, |raft, _, request| async move {
+            raft.vote(request).await
+        })
         .await
     }
 
@@ -83,8 +82,11 @@ impl Peer for PeerService {
         &self,
         request: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteReply>, Status> {
-        self.ask_for_vote(request, |raft, request| async move {
-            raft.pre_vote(request).await
+        self.ask_for_vote(request, |raft, from, request| async move {
+            let last = request.last_log_id;
+            let mut reply = raft.pre_vote(request).await?;
+            reply.vote_granted = reply.vote_granted && self.backing.backs(from, last);
+            Ok(reply)
         })
         .await
     }

@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use tonic::{Request, Response, Status};
 
 use super::appends::Voice;
+use super::backing::Backing;
 use super::claims::Claims;
 use super::clocks::Clock;
 use super::identity::{Identity, speaks_for_itself};
@@ -41,6 +42,7 @@ pub(crate) struct PeerService {
     pub(crate) incarnation: u64,
     pub(crate) log: Log,
     pub(crate) claims: Claims,
+    pub(crate) backing: Backing,
     pub(crate) suspicion: Suspicion,
     /// This node joins, and nobody has said yet that its number is new: it may be an emptied directory.
     pub(crate) joining: AtomicBool,
@@ -150,7 +152,7 @@ impl PeerService {
     async fn ask_for_vote<Fut>(
         &self,
         request: Request<wire::VoteRequest>,
-        ask: impl FnOnce(Raft, VoteRequest<TypeConfig>) -> Fut,
+        ask: impl FnOnce(Raft, u64, VoteRequest<TypeConfig>) -> Fut,
     ) -> Result<Response<wire::VoteReply>, Status>
     where
         Fut: Future<Output = Result<VoteResponse<TypeConfig>, RaftError<TypeConfig>>>,
@@ -166,7 +168,7 @@ impl PeerService {
                 "this node has lost part of its log and does not vote before it is refilled",
             ));
         }
-        let reply = ask(self.raft()?.clone(), request)
+        let reply = ask(self.raft()?.clone(), from, request)
             .await
             .map_err(|error| fatal(&error))?;
         Ok(Response::new(wire::VoteReply {

@@ -5,24 +5,14 @@ use std::time::Duration;
 use farthing_proto::peer::v1::peer_client::PeerClient;
 use farthing_proto::peer::v1::{ConfirmRequest, Vote};
 use farthing_proto::v1::QueryTransfersRequest;
-use tonic::Request;
 
+use super::as_peer;
 use crate::bank::Bank;
 use crate::support::{Client, Cluster, Node, eventually};
 
 /// What `voter` says when `from` asks whether `vote` is its last one.
 async fn confirms(cluster: &Cluster, voter: &Node, from: u64, vote: Option<Vote>) -> bool {
-    let mut request = Request::new(ConfirmRequest { vote });
-    for (key, value) in [
-        (
-            "farthing-cluster-id",
-            format!("{:032x}", cluster.cluster_id),
-        ),
-        ("farthing-from", from.to_string()),
-        ("farthing-to", voter.id.to_string()),
-    ] {
-        request.metadata_mut().insert(key, value.parse().unwrap());
-    }
+    let request = as_peer(cluster, from, voter, ConfirmRequest { vote });
     let mut client = PeerClient::new(Client::new(&voter.peer_address).channel());
     client
         .confirm(request)
