@@ -1,9 +1,11 @@
 //! `--hosts netns` gives every node a network of its own.
 #![allow(clippy::unwrap_used)]
 
+mod common;
+
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -24,11 +26,9 @@ fn networks(word: &str) -> BTreeSet<PathBuf> {
 
 #[test]
 fn each_node_has_a_network_of_its_own() {
-    let named = std::env::var_os("FARTHING_NODE_BIN").map(PathBuf::from);
-    let beside = Path::new(env!("CARGO_BIN_EXE_jepsen")).with_file_name("farthing-node");
-    let program = named.unwrap_or(beside);
-    if !program.exists() || Namespaces::make(1).is_err() {
-        eprintln!("not tested: there is no farthing-node, or no right to make namespaces");
+    let program = common::node_program();
+    if Namespaces::make(1).is_err() {
+        eprintln!("not tested: there is no right to make namespaces");
         return;
     }
     let dir = tempfile::tempdir().unwrap();

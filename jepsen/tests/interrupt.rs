@@ -1,20 +1,14 @@
 //! A run that is interrupted ends what it began: its nodes, its mounts; and says that nothing is known.
 #![allow(clippy::unwrap_used)]
 
+mod common;
+
 use std::fs;
-use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use farthing_jepsen::disk;
 use rustix::process::{Pid, Signal, kill_process};
-
-/// The node program of the same build, if there is one.
-fn node_program() -> Option<PathBuf> {
-    let named = std::env::var_os("FARTHING_NODE_BIN").map(PathBuf::from);
-    let beside = Path::new(env!("CARGO_BIN_EXE_jepsen")).with_file_name("farthing-node");
-    named.or(Some(beside)).filter(|program| program.exists())
-}
 
 /// Processes that were started with a word that contains this.
 fn running(word: &str) -> Vec<String> {
@@ -45,12 +39,7 @@ impl Drop for Running {
 
 #[test]
 fn an_interrupted_run_stops_its_nodes_and_knows_nothing() {
-    let Some(program) = node_program() else {
-        eprintln!(
-            "not tested: there is no farthing-node; build it, or name it in FARTHING_NODE_BIN"
-        );
-        return;
-    };
+    let program = common::node_program();
     let dir = tempfile::tempdir().unwrap();
     let run = dir.path().join("run");
     let mut command = Command::new(env!("CARGO_BIN_EXE_jepsen"));
@@ -92,9 +81,7 @@ fn an_interrupted_run_stops_its_nodes_and_knows_nothing() {
 
 #[test]
 fn a_matrix_that_is_interrupted_between_two_cells_ends() {
-    let Some(program) = node_program() else {
-        return;
-    };
+    let program = common::node_program();
     let dir = tempfile::tempdir().unwrap();
     // A pipe in the place of the first cell's report holds the harness there, behind that cell's run.
     let first = dir.path().join("bank-none-7");

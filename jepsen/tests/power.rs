@@ -1,22 +1,16 @@
 //! Lost power under real nodes: honest disks lose nothing that was acknowledged, and disks that lie are found out.
 #![allow(clippy::unwrap_used)]
 
-use std::path::{Path, PathBuf};
+mod common;
+
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use farthing_jepsen::disk;
 
 /// The exit code of a run under loss of power of all nodes at once; `None`, said aloud, where it cannot be.
 fn run(dir: &Path, seconds: &str, flags: &[&str]) -> Option<i32> {
-    let named = std::env::var_os("FARTHING_NODE_BIN").map(PathBuf::from);
-    let beside = Path::new(env!("CARGO_BIN_EXE_jepsen")).with_file_name("farthing-node");
-    let program = named.unwrap_or(beside);
-    if !program.exists() {
-        eprintln!(
-            "not tested: there is no farthing-node; build it, or name it in FARTHING_NODE_BIN"
-        );
-        return None;
-    }
+    let program = common::node_program();
     if let Err(error) = disk::available() {
         eprintln!("not tested: disks cannot be mounted here: {error}");
         return None;
