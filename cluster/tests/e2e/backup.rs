@@ -257,11 +257,17 @@ fn one_node_of_three_goes_on_when_it_is_told_to() {
     let refused = cluster.run(["cluster", "recover", "1", "--confirm", "x"]);
     let said = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(said.contains("3 of 3 nodes have their data"), "{said}");
-    cluster.ok(["cluster", "up"]);
+    // A leader takes a write only if a majority has answered it within the longest election timeout, and
+    // one second is too little for a busy machine to start four programs.
+    let mut up = cluster.command_of(&["cluster", "up"]);
+    up.env("FARTHING_NODE_ELECTION_TIMEOUT_MAX_MS", "5000");
+    succeeded(up.output().unwrap());
+    cluster.ok(["cluster", "transfer-leader", "1"]);
+    // The handover is reported before anybody has answered the new leader; a write waits for that.
+    cluster.open_ledger("978", "EUR");
     let before = cluster.wait_until_level();
     let old = before["cluster_id"].as_str().unwrap().to_owned();
     // Written at node 1 alone, and acknowledged by nobody.
-    cluster.ok(["cluster", "transfer-leader", "1"]);
     for silent in ["2", "3"] {
         cluster.ok(["cluster", "pause", silent]);
     }
@@ -277,7 +283,7 @@ fn one_node_of_three_goes_on_when_it_is_told_to() {
     let mut unanswered = cluster.command_of(&args).spawn().unwrap();
     let begun = Instant::now();
     while last(&cluster.status()) == there {
-        assert!(begun.elapsed() < Duration::from_secs(10));
+        assert!(begun.elapsed() < Duration::from_secs(10), "not written");
         std::thread::sleep(Duration::from_millis(20));
     }
     cluster.ok(["cluster", "kill", "1"]);
