@@ -1,6 +1,8 @@
 //! What this node says to one peer: openraft's calls as gRPC.
 
 mod answers;
+#[cfg(test)]
+mod tests;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
