@@ -179,7 +179,8 @@ pub(super) fn raised(own_id: u64, own: Option<Vote>, answered: Option<Vote>) -> 
     }
 }
 
-/// Asks until enough have answered; `news` says when the members have changed meanwhile.
+/// Asks until enough have answered, or one knows of a start that `own` has forgotten; `news` says when the members have changed
+/// meanwhile.
 pub(super) async fn ask(
     network: &Network,
     circle: &mut Circle,
@@ -205,7 +206,9 @@ pub(super) async fn ask(
         {
             answers.take(from, answer, circle.all);
         }
-        if circle.is_enough(&answers.answered) {
+        // No further answer could undo that one, and a founder that was replaced never gives any.
+        let is_forgotten = |known: &Claim| known.incarnation >= own.incarnation;
+        if circle.is_enough(&answers.answered) || answers.known.values().any(is_forgotten) {
             break;
         }
         if said.elapsed() >= SAY_INTERVAL {

@@ -88,6 +88,25 @@ async fn a_directory_that_went_back_in_time_is_refused() {
     bank.check(&node.client()).await;
 }
 
+/// The founder that is away may have been replaced long ago: nobody can wait for it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_emptied_founder_is_refused_though_another_is_gone() {
+    let cluster = Cluster::start(3);
+    let mut bank = Bank::open(&cluster).await;
+    let leader = cluster.leader().await;
+    let [node, gone] = cluster.others(leader.id).collect::<Vec<_>>()[..] else {
+        panic!("three nodes");
+    };
+    gone.kill();
+    bank.pay(&cluster, 5).await;
+    // Whichever of the two leads by now, the other has heard of it.
+    tokio::time::sleep(SPREAD).await;
+    node.kill();
+    std::fs::remove_dir_all(&node.dir).unwrap();
+    node.spawn_with(&[]);
+    assert_refused(node, &["knows better", "new id"]);
+}
+
 /// The claims outlive everybody's memory.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_restart_together_and_one_of_them_is_older() {
