@@ -2,6 +2,7 @@
 
 mod campaign;
 mod check;
+mod damage;
 mod export;
 mod matrix;
 mod mutate;
@@ -29,6 +30,7 @@ enum Command {
     Campaign(campaign::Campaign),
     Replay(replay::Replay),
     Check(check::Check),
+    Damage(damage::Damage),
     Export(export::Export),
     Mutate(mutate::Mutate),
     Planted(planted::Planted),
@@ -47,6 +49,7 @@ impl Cli {
             Command::Campaign(command) => command.run(),
             Command::Replay(command) => command.run(),
             Command::Check(command) => command.run(),
+            Command::Damage(command) => command.run(),
             Command::Export(command) => command.run(),
             Command::Mutate(command) => command.run(),
             Command::Planted(command) => command.run(),

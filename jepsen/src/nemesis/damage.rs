@@ -11,7 +11,7 @@ use tokio::sync::MutexGuard;
 use tokio::time::sleep;
 
 use super::field::{Field, Taken};
-use super::files::{self, Zone};
+use super::files::{self, Edit, Zone};
 use super::names::Name;
 use super::operator;
 use super::plan::Step;
@@ -118,11 +118,12 @@ fn damage(field: &Field, name: Name, node: &Node, random: &mut StdRng) {
     let Some(path) = zone.file(node.dir(), random) else {
         return;
     };
-    let done = match name {
-        Name::BitFlip => files::flip(zone, &path, random),
-        Name::Truncate => files::cut(zone, &path, random),
-        _ => files::misplace(zone, &path, random),
+    let edit = match name {
+        Name::BitFlip => Edit::BitFlip,
+        Name::Truncate => Edit::Truncate,
+        _ => Edit::Misplace,
     };
+    let done = edit.apply(zone, &path, random);
     let path = path.strip_prefix(node.dir()).unwrap_or(&path).display();
     match done {
         Ok(how) => {

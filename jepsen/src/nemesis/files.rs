@@ -4,15 +4,38 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
+use clap::ValueEnum;
 use rand::Rng;
 use rand::rngs::StdRng;
 
 /// What disks lose at once.
 const BLOCK: u64 = 4096;
 
+/// Ways to damage a file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub(crate) enum Edit {
+    /// One to eight bits near to each other are flipped.
+    BitFlip,
+    /// The end is cut off.
+    Truncate,
+    /// A block of 4 KiB is zeroed, or another is put in its place.
+    Misplace,
+}
+
+impl Edit {
+    /// Damages a file of a zone, and says how.
+    pub(crate) fn apply(self, zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
+        match self {
+            Self::BitFlip => flip(zone, path, random),
+            Self::Truncate => cut(zone, path, random),
+            Self::Misplace => misplace(zone, path, random),
+        }
+    }
+}
+
 /// Parts of what a node keeps.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Zone {
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub(crate) enum Zone {
     /// Segments of the log.
     Log,
     /// The first records of the newest segment: vote, committed, purged.
@@ -34,8 +57,9 @@ impl Zone {
         Self::Snapshot,
     ];
 
+    /// Whether a path below a node's directory is of this zone.
     fn has(self, path: &Path) -> bool {
-        let text = path.to_string_lossy();
+        let text = format!("/{}", path.display());
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let in_log = text.contains("/log/") && !text.contains("/pool/") && name.ends_with(".log");
         match self {
@@ -49,10 +73,11 @@ impl Zone {
     }
 
     /// A file of this zone that holds something.
-    pub(super) fn file(self, dir: &Path, random: &mut StdRng) -> Option<PathBuf> {
+    pub(crate) fn file(self, dir: &Path, random: &mut StdRng) -> Option<PathBuf> {
         let mut files = Vec::new();
         walk(dir, &mut files).ok()?;
-        files.retain(|path| self.has(path) && fs::metadata(path).is_ok_and(|it| it.len() != 0));
+        files.retain(|path| path.strip_prefix(dir).is_ok_and(|below| self.has(below)));
+        files.retain(|path| fs::metadata(path).is_ok_and(|it| it.len() != 0));
         files.sort();
         if self == Self::Vote {
             return files.pop();
@@ -90,8 +115,7 @@ fn used(path: &Path) -> io::Result<u64> {
     Ok(last.map_or(0, |last| last as u64 + 1))
 }
 
-/// Flips one to eight bits near to each other.
-pub(super) fn flip(zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
+fn flip(zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
     let mut file = open(path)?;
     let length = file.metadata()?.len();
     let at = zone.place(path, length, random)?;
@@ -109,8 +133,7 @@ pub(super) fn flip(zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<S
     Ok(format!("{count} bits at {at} of {length}"))
 }
 
-/// Cuts the end off.
-pub(super) fn cut(zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
+fn cut(zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
     let file = open(path)?;
     let length = file.metadata()?.len();
     let at = zone.place(path, length, random)?;
@@ -119,8 +142,7 @@ pub(super) fn cut(zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<St
     Ok(format!("cut at {at} of {length}"))
 }
 
-/// Zeroes a few blocks, or puts a block where another was.
-pub(super) fn misplace(zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
+fn misplace(zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
     let mut file = open(path)?;
     let length = file.metadata()?.len();
     let at = zone.place(path, length, random)? / BLOCK * BLOCK;
