@@ -33,7 +33,7 @@ fn each_node_has_a_network_of_its_own() {
     }
     let dir = tempfile::tempdir().unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
-    run.args(["run", "--hosts", "netns", "--nemesis", "partition"]);
+    run.args(["run", "--hosts", "netns", "--nemesis", "partition,net"]);
     if farthing_jepsen::disk::available().is_ok() {
         run.arg("--disks");
     }

@@ -96,7 +96,8 @@ impl Shape {
         if self.hosts == HostsMode::Proxy || self.inside.is_some() {
             return Ok(None);
         }
-        let made = Namespaces::make(self.nodes).context("no namespaces; try --hosts proxy")?;
+        let made = Namespaces::make(self.nodes)
+            .context("no namespaces: they need root, iproute2 and iptables; try --hosts proxy")?;
         let mut command = tokio::process::Command::new("ip");
         command
             .args(["netns", "exec", &made.harness()])
@@ -288,7 +289,7 @@ impl Run {
         let between = match options.hosts {
             HostsMode::Proxy => "loopback addresses and a proxy between all of them",
             HostsMode::Netns => {
-                "network namespaces, veth and a bridge; cuts by blackhole routes; the proxy for clients"
+                "network namespaces, veth and a bridge; iptables between nodes; the proxy for clients"
             }
         };
         writeln!(out, "seed {seed}, hosts: {between}")?;

@@ -1,10 +1,12 @@
 //! What happens to bytes on their way from one host to another: a table with a row for each direction of each pair.
 
+use std::io;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::watch;
 
-use super::netns;
+use super::packets::{self, Peer};
 
 /// The host of all clients; nodes have their ids, from 1.
 pub const CLIENTS: u64 = 0;
@@ -12,7 +14,8 @@ pub const CLIENTS: u64 = 0;
 /// One direction between two hosts. The default does nothing.
 ///
 /// TCP hides what a network does to packets: lost ones come later, doubled ones vanish, reordered ones wait for each
-/// other. So loss is a pause here, and order changes only between connections, by `jitter`.
+/// other. So at the proxy loss is a pause, and order changes only between connections, by `jitter`. Between nodes in
+/// namespaces the pieces are packets, which are really lost, doubled and overtaken, but have no `delay` or `jitter`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Link {
     /// Nothing arrives, and nobody is told: bytes wait until it is healed, as TCP's do.
@@ -27,6 +30,10 @@ pub struct Link {
     pub loss_per_mille: u16,
     /// Pieces out of a thousand at which the connection is reset.
     pub reset_per_mille: u16,
+    /// Packets out of a thousand that arrive twice.
+    pub double_per_mille: u16,
+    /// Packets out of a thousand that take a slow way, on which later ones overtake them.
+    pub late_per_mille: u16,
 }
 
 /// The table as it is at a time.
@@ -61,6 +68,7 @@ pub struct Links {
     namespaces: Option<String>,
     /// Hosts above this number are edges, which are where the clients are.
     nodes: u64,
+    failures: Mutex<Vec<io::Error>>,
 }
 
 impl Links {
@@ -77,6 +85,7 @@ impl Links {
             table: watch::Sender::new(table),
             namespaces,
             nodes: nodes as u64,
+            failures: Mutex::default(),
         }
     }
 
@@ -84,36 +93,55 @@ impl Links {
         self.table.subscribe()
     }
 
+    /// Whether nodes meet in the kernel, which has packets to break, and not in the proxy, which has bytes.
+    #[must_use]
+    pub fn has_packets(&self) -> bool {
+        self.namespaces.is_some()
+    }
+
     /// Changes one direction.
     pub fn change(&self, from: u64, to: u64, change: impl FnOnce(&mut Link)) {
-        let mut cut = None;
+        // Held to the end: rules made of an older table must not replace those of a newer one.
+        let mut failures = self.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = self.link(from, to);
         self.table.send_modify(|table| {
             let at = table.at(from, to);
-            let link = &mut table.links[at];
-            let before = link.cut;
-            change(link);
-            cut = (link.cut != before).then_some(link.cut);
+            change(&mut table.links[at]);
         });
-        if let Some(cut) = cut {
-            self.route(from, to, cut);
+        if let Err(error) = self.tell_the_kernel(from, to, before) {
+            failures.push(error);
         }
     }
 
-    fn route(&self, from: u64, to: u64, cut: bool) {
-        let Some(prefix) = &self.namespaces else {
-            return;
-        };
+    fn tell_the_kernel(&self, from: u64, to: u64, before: Link) -> io::Result<()> {
+        let now = self.link(from, to);
+        let nodes = 1..=self.nodes;
         // Connections of clients and edges go through the proxy in either case.
-        let is_node = |host: u64| host != CLIENTS && host <= self.nodes;
-        if is_node(from)
-            && is_node(to)
-            && let Err(error) = netns::cut(prefix, from, to, cut)
-        {
-            eprintln!("jepsen: {error}");
+        let matters = nodes.contains(&from) && nodes.contains(&to) && now != before;
+        let Some(prefix) = self.namespaces.as_ref().filter(|_| matters) else {
+            return Ok(());
+        };
+        if now.bytes_per_s != before.bytes_per_s {
+            packets::throttle(prefix, from, to, now.bytes_per_s)?;
         }
+        for end in [from, to] {
+            let peers = nodes.clone().map(|node| Peer {
+                node,
+                from: self.link(node, end),
+                to: self.link(end, node),
+            });
+            packets::filter(prefix, end, &peers.collect::<Vec<_>>())?;
+        }
+        Ok(())
     }
 
-    /// Resets every connection between two hosts, whoever opened it.
+    /// Changes that the kernel did not make since this was last asked: the harness's failures.
+    #[must_use]
+    pub fn take_failures(&self) -> Vec<io::Error> {
+        std::mem::take(&mut self.failures.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Resets every connection through the proxy between two hosts, whoever opened it.
     pub fn reset(&self, a: u64, b: u64) {
         self.table.send_modify(|table| {
             for at in [table.at(a, b), table.at(b, a)] {

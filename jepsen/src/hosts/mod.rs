@@ -14,6 +14,7 @@ mod layout;
 mod links;
 mod netns;
 mod node;
+mod packets;
 mod pipe;
 mod process;
 mod proxy;

@@ -139,7 +139,11 @@ pub(super) async fn worsen(field: &Arc<Field>, step: &Step, random: &mut StdRng)
     let (delay, jitter) = (ms(random, 5..200), ms(random, 20..400));
     let (loss, resets) = (random.random_range(20..200), random.random_range(1..30));
     let rate = random.random_range(20_000..400_000);
+    // The kernel cannot delay what passes between namespaces, and the proxy cannot double or reorder it.
+    let has_packets = field.cluster.links.has_packets();
     let detail = match kind {
+        0 if has_packets => format!("{loss} of 1000 packets doubled; clients: delay {delay:?}"),
+        1 if has_packets => format!("{loss} of 1000 packets late; clients: up to {jitter:?}"),
         0 => format!("delay {delay:?}"),
         1 => format!("up to {jitter:?} between connections"),
         2 => format!("{loss} of 1000 pieces lost"),
@@ -157,8 +161,8 @@ pub(super) async fn worsen(field: &Arc<Field>, step: &Step, random: &mut StdRng)
         .collect();
     for (from, to) in &pairs {
         field.cluster.links.change(*from, *to, |link| match kind {
-            0 => link.delay = delay,
-            1 => link.jitter = jitter,
+            0 => (link.delay, link.double_per_mille) = (delay, loss),
+            1 => (link.jitter, link.late_per_mille) = (jitter, loss),
             2 => link.loss_per_mille = loss,
             3 => link.bytes_per_s = rate,
             _ => link.reset_per_mille = resets,

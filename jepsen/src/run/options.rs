@@ -14,7 +14,7 @@ use crate::workload::Name as Workload;
 pub enum HostsMode {
     /// Loopback addresses, and a proxy in front of every listener. Needs no rights.
     Proxy,
-    /// Network namespaces, veth pairs and a bridge; the proxy for clients only. Needs root and iproute2.
+    /// Network namespaces, veth pairs and a bridge; the proxy for clients only. Needs root, iproute2 and iptables.
     Netns,
 }
 

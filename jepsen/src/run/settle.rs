@@ -18,6 +18,9 @@ const BY_ITSELF: Duration = Duration::from_secs(20);
 /// Everything arrives, everybody runs, with right clocks and no points set.
 pub(super) fn heal(field: &Field) {
     field.cluster.links.heal();
+    for failure in field.cluster.links.take_failures() {
+        field.trouble(format!("the network was not changed: {failure}"));
+    }
     for edge in &field.cluster.edges {
         edge.signal(Signal::CONT);
         if let Err(error) = edge.start() {
