@@ -27,8 +27,8 @@ fn networks(word: &str) -> BTreeSet<PathBuf> {
 #[test]
 fn each_node_has_a_network_of_its_own() {
     let program = common::node_program();
-    if Namespaces::make(1).is_err() {
-        eprintln!("not tested: there is no right to make namespaces");
+    if let Err(why) = Namespaces::make(1) {
+        eprintln!("not tested: no namespaces: {why}");
         return;
     }
     let dir = tempfile::tempdir().unwrap();

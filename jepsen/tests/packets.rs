@@ -105,11 +105,11 @@ fn packets_are_cut_off_lost_doubled_overtaken_throttled_and_refused() {
     let came = under(|link| link.loss_per_mille = 500);
     assert!((1..all.len()).contains(&came.len()), "{came:?}");
 
-    let came = under(|link| link.double_per_mille = 500);
+    let came = under(|link| link.duplicate_per_mille = 500);
     assert!(came.len() > all.len(), "{came:?}");
     assert_eq!(BTreeSet::from_iter(came).len(), all.len());
 
-    let came = under(|link| link.late_per_mille = 500);
+    let came = under(|link| link.reorder_per_mille = 500);
     assert_ne!(came, all);
     assert_eq!(sorted(came), all);
 

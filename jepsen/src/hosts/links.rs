@@ -31,9 +31,9 @@ pub struct Link {
     /// Pieces out of a thousand at which the connection is reset.
     pub reset_per_mille: u16,
     /// Packets out of a thousand that arrive twice.
-    pub double_per_mille: u16,
+    pub duplicate_per_mille: u16,
     /// Packets out of a thousand that take a slow way, on which later ones overtake them.
-    pub late_per_mille: u16,
+    pub reorder_per_mille: u16,
 }
 
 /// The table as it is at a time.

@@ -37,8 +37,8 @@ pub(super) fn prepare(prefix: &str, node: u64) -> io::Result<()> {
         bytes_per_s: 1,
         loss_per_mille: 1,
         reset_per_mille: 1,
-        double_per_mille: 1,
-        late_per_mille: 1,
+        duplicate_per_mille: 1,
+        reorder_per_mille: 1,
         ..Link::default()
     };
     let (from, to) = (worst, worst);
@@ -68,12 +68,15 @@ pub(super) fn filter(prefix: &str, node: u64, peers: &[Peer]) -> io::Result<()> 
         }
         let to_peer = format!("POSTROUTING -d {peer}");
         for (per_mille, what) in [
-            (to.double_per_mille, format!("-j TEE --gateway {peer}")),
+            (to.duplicate_per_mille, format!("-j TEE --gateway {peer}")),
             (
                 all_if(to.bytes_per_s > 0),
                 format!("-j CLASSIFY --set-class 1:{node:x}"),
             ),
-            (to.late_per_mille, format!("-j CLASSIFY --set-class {LATE}")),
+            (
+                to.reorder_per_mille,
+                format!("-j CLASSIFY --set-class {LATE}"),
+            ),
         ] {
             rule(&mut leaving, &to_peer, per_mille, &what);
         }

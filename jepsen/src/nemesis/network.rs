@@ -161,8 +161,8 @@ pub(super) async fn worsen(field: &Arc<Field>, step: &Step, random: &mut StdRng)
         .collect();
     for (from, to) in &pairs {
         field.cluster.links.change(*from, *to, |link| match kind {
-            0 => (link.delay, link.double_per_mille) = (delay, loss),
-            1 => (link.jitter, link.late_per_mille) = (jitter, loss),
+            0 => (link.delay, link.duplicate_per_mille) = (delay, loss),
+            1 => (link.jitter, link.reorder_per_mille) = (jitter, loss),
             2 => link.loss_per_mille = loss,
             3 => link.bytes_per_s = rate,
             _ => link.reset_per_mille = resets,
