@@ -88,6 +88,19 @@ pub struct Claim {
     pub meta: NodeMeta,
 }
 
+impl Claim {
+    /// Uncounts a start that the others have refused. Otherwise an old copy that is started often enough would catch up
+    /// with the starts that they know of, and pass for a directory that has only lost the end of its log.
+    pub(crate) fn take_back(&self, dir: &Path) -> Result<(), Error> {
+        let meta = NodeMeta {
+            incarnation: self.meta.incarnation - 1,
+            ..self.meta
+        };
+        write(dir, FILE, &meta)?;
+        write(dir, COPY, &meta)
+    }
+}
+
 /// Locks the directory, checks whose it is and counts the start.
 ///
 /// # Errors

@@ -272,6 +272,11 @@ pub async fn run(
     };
     // After an error nothing that may be wrong is written any more; recovery at the next start is the only way back.
     drop(deference);
+    if matches!(result, Err(Error::Forgot(_)))
+        && let Err(error) = claim.take_back(&config.dir)
+    {
+        tracing::error!(%error, "this start, which was refused, stays counted");
+    }
     result.map_err(|error| match repair::left(&config.dir, &storage) {
         Some(what) if has_others() => Error::Repair(what),
         Some(what) => Error::Found(what),

@@ -37,6 +37,8 @@ pub struct Field {
     queue: tokio::sync::Mutex<()>,
     busy: Mutex<BTreeSet<u64>>,
     damaged: Mutex<BTreeSet<u64>>,
+    /// Bytes of each node's words that were searched for lost promises.
+    searched: Mutex<BTreeMap<u64, usize>>,
     /// Damaged nodes that have had their plain restart.
     restarted: Mutex<BTreeSet<u64>>,
     replacing: Mutex<BTreeSet<u64>>,
@@ -61,6 +63,9 @@ impl Drop for Taken {
     }
 }
 
+/// What a node says when the others know of a vote or of entries that its log lacks.
+const LOST_END: &str = "its log ends before what it had promised";
+
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -81,6 +86,7 @@ impl Field {
             queue: tokio::sync::Mutex::default(),
             busy: Mutex::default(),
             damaged: Mutex::default(),
+            searched: Mutex::default(),
             restarted: Mutex::default(),
             replacing: Mutex::default(),
             doubtful: Mutex::default(),
@@ -204,6 +210,7 @@ impl Field {
 
     /// A node's files are not what it wrote: that it stops is what it should do.
     pub(super) fn mark_damaged(&self, node: u64) {
+        self.judge_lost_ends(node);
         lock(&self.restarted).remove(&node);
         lock(&self.damaged).insert(node);
         lock(&self.doubtful).insert(node);
@@ -225,6 +232,22 @@ impl Field {
         lock(&self.damaged).contains(&node)
     }
 
+    /// Searches what a node has said since the last search. One that lacks what it promised is refilled and no client may
+    /// notice; but unless its files were damaged, it had promised what was not durable. Its status tells for a moment only.
+    pub fn judge_lost_ends(&self, node: u64) {
+        let mut searched = lock(&self.searched);
+        let words = std::fs::read(&self.cluster.node(node).log).unwrap_or_default();
+        let from = searched.insert(node, words.len()).unwrap_or(0);
+        let words = String::from_utf8_lossy(words.get(from..).unwrap_or_default());
+        for line in words.lines().filter(|line| line.contains(LOST_END)) {
+            if self.is_damaged(node) {
+                self.reached("damage.lost-end");
+            } else {
+                self.violation(format!("node {node} lost what it had promised: {line}"));
+            }
+        }
+    }
+
     /// True once for every time a node's files are changed: it may be started again as it is, which is no hand.
     pub fn may_restart(&self, node: u64) -> bool {
         lock(&self.restarted).insert(node)
@@ -243,6 +266,7 @@ impl Field {
 
     /// The node's place is taken by one that has what it needs.
     pub(super) fn replaced(&self, node: u64) {
+        self.judge_lost_ends(node);
         lock(&self.damaged).remove(&node);
         lock(&self.replacing).remove(&node);
         lock(&self.doubtful).remove(&node);

@@ -268,6 +268,9 @@ async fn carry_out(options: &Options, recorder: &Recorder, stage: &Stage) -> any
             .await;
         field.reached_times("events.followed", events);
     }
+    for node in field.cluster.hosts() {
+        field.judge_lost_ends(node.id);
+    }
     harness(Function::Coverage, Value::Coverage(field.counts()));
     recorder.finish().context("the history cannot be written")?;
     stage.lock().unwrap_or_else(PoisonError::into_inner).take();

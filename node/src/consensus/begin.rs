@@ -13,10 +13,12 @@ use super::log_store::LogStore;
 use super::machine::Machine;
 use super::network::Network;
 use super::read_index::{ReadIndexes, Rounds};
-use super::remember::Circle;
+use super::remember::{Answers, Circle, Need};
 use super::start::Parts;
 use super::types::{Raft, RaftMembership};
-use super::{Config, Ended, Handle, founding, guard, members, refill, remember, retention, roster};
+use super::{
+    Config, Ended, Handle, blocking, founding, guard, members, refill, remember, retention, roster,
+};
 use crate::log::Log;
 
 /// Pause between two looks at what this node could claim for itself.
@@ -112,7 +114,7 @@ pub(super) async fn begin(mut it: Beginning) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The exchange: raises the vote, or says why this node must not go on.
+/// The exchange: raises the vote and finds out whether this node is suspect, or says why it must not go on.
 async fn ask_what_is_remembered(it: &mut Beginning) -> anyhow::Result<Result<(), String>> {
     let (log, suspicion) = (&it.parts.log, &it.parts.suspicion);
     let own = Claim {
@@ -120,20 +122,41 @@ async fn ask_what_is_remembered(it: &mut Beginning) -> anyhow::Result<Result<(),
         vote: log.vote(),
         acknowledged: position(log.state().last),
     };
-    let answers = remember::ask(&it.network, &mut it.circle, &own, &it.news).await;
-    let mut vote = remember::raised(it.config.node_id, own.vote, answers.vote);
-    for (witness, known) in &answers.known {
-        if suspicion.is_active() && known.incarnation < own.incarnation {
-            // What the damage took is known to be missing; the others say how much it was.
-            suspicion.expect(known);
-            vote = remember::raised(it.config.node_id, vote, known.vote);
-            continue;
+    let mut answers = Answers::default();
+    remember::ask(&it.network, &mut it.circle, &own, &it.news, &mut answers).await;
+    if let Some(why) = answers.forgotten_start(&own) {
+        return Ok(Err(why));
+    }
+    if let Some(why) = answers.forgotten_promise(&own)
+        && !suspicion.is_active()
+    {
+        if !it.initialized {
+            return Ok(Err(why));
         }
-        if let Some(why) = known.contradicts(&own) {
-            return Ok(Err(format!("node {witness} knows better: {why}")));
+        tracing::error!(
+            why,
+            "this node is suspect: its log ends before what it had promised. It waits for every other voter's word, and neither votes nor leads before they have refilled it"
+        );
+        // At once: the witness may be away at the next start.
+        let suspicion = suspicion.clone();
+        blocking::run(move || suspicion.begin_unbounded(why)).await??;
+    }
+    let was_unbounded = suspicion.is_unbounded();
+    if was_unbounded {
+        it.circle.need = Need::Voters;
+        remember::ask(&it.network, &mut it.circle, &own, &it.news, &mut answers).await;
+        if let Some(why) = answers.forgotten_start(&own) {
+            return Ok(Err(why));
         }
     }
-    suspicion.begins_in(vote.map_or(0, |vote| vote.term));
+    let mut vote = remember::raised(it.config.node_id, own.vote, answers.vote);
+    // What the damage took is known to be missing; the others say how much it was.
+    for known in answers.known.values().filter(|_| suspicion.is_active()) {
+        suspicion.expect(known);
+        vote = remember::raised(it.config.node_id, vote, known.vote);
+    }
+    let term = vote.map_or(0, |vote| vote.term);
+    suspicion.begins_in(term);
     if let Some(vote) = vote.filter(|_| vote != own.vote) {
         tracing::info!(?vote, before = ?own.vote, "took over the highest vote of the others");
         let (done, saved) = tokio::sync::oneshot::channel();
@@ -142,7 +165,12 @@ async fn ask_what_is_remembered(it: &mut Beginning) -> anyhow::Result<Result<(),
         });
         saved.await??;
     }
-    tracing::info!(answered = ?answers.answered, "the others know nothing of this node that it does not know itself");
+    if was_unbounded {
+        // Only now: a start that dies before the vote is durable has to hear everybody again.
+        let suspicion = suspicion.clone();
+        blocking::run(move || suspicion.bound(term)).await??;
+    }
+    tracing::info!(answered = ?answers.answered, suspect = suspicion.is_active(), "the others have said what they know of this node");
     Ok(Ok(()))
 }
 

@@ -3,8 +3,11 @@
 //! It waits until it and those who answered make a majority of its voters: whoever made a majority with it before has
 //! one of them in common with this one. A node that never was anything (an empty directory under the number of a
 //! founder) waits for every other founder, because each may be the only one that remembers it. It then takes the
-//! highest vote answered for its own, so that a vote it may have forgotten cannot be given twice; if somebody knows more
-//! of it than its own directory does, that directory went back in time and the node refuses to go on.
+//! highest vote answered for its own, so that a vote it may have forgotten cannot be given twice.
+//!
+//! If somebody knows of a start that the directory does not, it went back in time and the node refuses to go on. If only
+//! a vote or entries are missing, its log has lost its end, which looks like a torn write or like nothing at all: the node
+//! waits for every other voter and goes on as suspect (`docs/decisions/0011-a-lost-end-of-the-log-is-refilled.md`).
 //!
 //! Not found out: a directory that went back while every node that knew better is away; what was said in the last
 //! second before all of those lost power at once.
@@ -32,6 +35,17 @@ const SAY_INTERVAL: Duration = Duration::from_secs(5);
 /// Bytes of log read at once in search of memberships.
 const READ_BYTES_MAX: u64 = 4 << 20;
 
+/// Who has to answer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Need {
+    /// With this node, a majority of the voters.
+    Majority,
+    /// Every voter: this node is known to have lost promises, and each may be the only one that holds one of them.
+    Voters,
+    /// Every founder: this node finds nothing of itself.
+    Founders,
+}
+
 /// Whom to ask, and how many must answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Circle {
@@ -42,8 +56,7 @@ pub(super) struct Circle {
     pub(super) configs: Vec<BTreeSet<u64>>,
     /// Where the other members listen.
     pub(super) peers: BTreeMap<u64, Member>,
-    /// Whether everybody has to answer.
-    pub(super) all: bool,
+    pub(super) need: Need,
 }
 
 impl Circle {
@@ -65,7 +78,11 @@ impl Circle {
             index: membership.map_or(0, |(index, _)| index),
             configs,
             peers,
-            all: is_empty && founders.contains_key(&own),
+            need: if is_empty && founders.contains_key(&own) {
+                Need::Founders
+            } else {
+                Need::Majority
+            },
         }
     }
 
@@ -73,7 +90,7 @@ impl Circle {
     /// majority of the old voters would say is then known to every majority of the new ones, because without it the change
     /// could not have been committed. A node that finds nothing of itself goes on asking all founders.
     fn adopt(&mut self, index: u64, membership: &RaftMembership) {
-        if self.all || index <= self.index {
+        if self.need == Need::Founders || index <= self.index {
             return;
         }
         self.index = index;
@@ -92,8 +109,11 @@ impl Circle {
         let counts = |voter: &&u64| **voter == self.own || answered.contains(voter);
         let majority =
             |config: &BTreeSet<u64>| config.iter().filter(counts).count() * 2 > config.len();
-        let everybody = || self.peers.keys().all(|peer| answered.contains(peer));
-        self.configs.iter().all(majority) && (!self.all || everybody())
+        match self.need {
+            Need::Majority => self.configs.iter().all(majority),
+            Need::Voters => self.configs.iter().flatten().all(|voter| counts(&voter)),
+            Need::Founders => self.peers.keys().all(|peer| answered.contains(peer)),
+        }
     }
 }
 
@@ -163,6 +183,24 @@ impl Answers {
         }
         self.known.extend(answer.known.map(|claim| (from, claim)));
     }
+
+    /// Who knows of a start that `own` does not, in words.
+    pub(super) fn forgotten_start(&self, own: &Claim) -> Option<String> {
+        self.objection(own, |known| known.incarnation >= own.incarnation)
+    }
+
+    /// Who knows of any promise that `own` lacks, and of which, in words.
+    pub(super) fn forgotten_promise(&self, own: &Claim) -> Option<String> {
+        self.objection(own, |_| true)
+    }
+
+    fn objection(&self, own: &Claim, counts: impl Fn(&Claim) -> bool) -> Option<String> {
+        let mut witnesses = self.known.iter().filter(|(_, known)| counts(known));
+        witnesses.find_map(|(witness, known)| {
+            let why = known.contradicts(own)?;
+            Some(format!("node {witness} knows better: {why}"))
+        })
+    }
 }
 
 /// The vote to go on with: the highest answered, if that is above the own one. Nobody is made leader by it but who was
@@ -179,19 +217,22 @@ pub(super) fn raised(own_id: u64, own: Option<Vote>, answered: Option<Vote>) -> 
     }
 }
 
-/// Asks until enough have answered, or one knows of a start that `own` has forgotten; `news` says when the members have changed
-/// meanwhile.
+/// Adds to `answers` until enough have answered, or one knows of a start that `own` has forgotten; `news` says when the
+/// members have changed meanwhile.
 pub(super) async fn ask(
     network: &Network,
     circle: &mut Circle,
     own: &Claim,
     news: &watch::Receiver<Option<(u64, RaftMembership)>>,
-) -> Answers {
-    let mut answers = Answers::default();
+    answers: &mut Answers,
+) {
     let mut said = Instant::now();
-    while !circle.is_enough(&answers.answered) {
+    loop {
         if let Some((index, membership)) = &*news.borrow() {
             circle.adopt(*index, membership);
+        }
+        if circle.is_enough(&answers.answered) {
+            break;
         }
         let asking = circle
             .peers
@@ -204,11 +245,10 @@ pub(super) async fn ask(
             .into_iter()
             .flatten()
         {
-            answers.take(from, answer, circle.all);
+            answers.take(from, answer, circle.need == Need::Founders);
         }
         // No further answer could undo that one, and a founder that was replaced never gives any.
-        let is_forgotten = |known: &Claim| known.incarnation >= own.incarnation;
-        if circle.is_enough(&answers.answered) || answers.known.values().any(is_forgotten) {
+        if circle.is_enough(&answers.answered) || answers.forgotten_start(own).is_some() {
             break;
         }
         if said.elapsed() >= SAY_INTERVAL {
@@ -221,7 +261,6 @@ pub(super) async fn ask(
         }
         tokio::time::sleep(PAUSE).await;
     }
-    answers
 }
 
 async fn ask_one(
@@ -257,7 +296,7 @@ async fn ask_one(
 mod tests {
     use super::*;
 
-    fn circle(own: u64, configs: &[&[u64]], all: bool) -> Circle {
+    fn circle(own: u64, configs: &[&[u64]], need: Need) -> Circle {
         let configs: Vec<BTreeSet<u64>> = configs
             .iter()
             .map(|config| config.iter().copied().collect())
@@ -268,33 +307,38 @@ mod tests {
             index: 4,
             peers: members.map(|id| (*id, Member::default())).collect(),
             configs,
-            all,
+            need,
         }
     }
 
     #[test]
     fn enough_is_a_majority_with_oneself() {
         let answered = |ids: &[u64]| ids.iter().copied().collect::<BTreeSet<u64>>();
-        let three = circle(1, &[&[1, 2, 3]], false);
+        let three = circle(1, &[&[1, 2, 3]], Need::Majority);
         assert!(!three.is_enough(&answered(&[])));
         assert!(three.is_enough(&answered(&[3])));
-        let five = circle(1, &[&[1, 2, 3, 4, 5]], false);
+        let five = circle(1, &[&[1, 2, 3, 4, 5]], Need::Majority);
         assert!(!five.is_enough(&answered(&[2])));
         assert!(five.is_enough(&answered(&[2, 5])));
         // A learner is no part of the majority that it asks.
-        let learner = circle(4, &[&[1, 2, 3]], false);
+        let learner = circle(4, &[&[1, 2, 3]], Need::Majority);
         assert!(!learner.is_enough(&answered(&[1])));
         assert!(learner.is_enough(&answered(&[1, 2])));
-        let changing = circle(1, &[&[1, 2, 3], &[1, 4, 5]], false);
+        let changing = circle(1, &[&[1, 2, 3], &[1, 4, 5]], Need::Majority);
         assert!(!changing.is_enough(&answered(&[2, 3])));
         assert!(changing.is_enough(&answered(&[2, 4])));
         // Whoever finds nothing of itself asks everybody who could remember it.
-        let empty = circle(1, &[&[1, 2, 3]], true);
+        let empty = circle(1, &[&[1, 2, 3]], Need::Founders);
         assert!(!empty.is_enough(&answered(&[2])));
         assert!(empty.is_enough(&answered(&[2, 3])));
+        // Whoever is known to have lost promises hears every voter, but waits for no learner.
+        let mut behind = circle(1, &[&[1, 2, 3], &[1, 2, 4]], Need::Voters);
+        behind.peers.insert(5, Member::default());
+        assert!(!behind.is_enough(&answered(&[2, 3, 5])));
+        assert!(behind.is_enough(&answered(&[2, 3, 4])));
         // One voter asks nobody.
-        assert!(circle(1, &[&[1]], false).is_alone());
-        assert!(circle(1, &[&[1]], false).is_enough(&answered(&[])));
+        assert!(circle(1, &[&[1]], Need::Majority).is_alone());
+        assert!(circle(1, &[&[1]], Need::Majority).is_enough(&answered(&[])));
     }
 
     #[test]

@@ -3,7 +3,8 @@
 //! Others count on what it had acknowledged. So it says in every answer that it is *suspect*, which makes the leader
 //! refill it, and it neither votes nor stands for election until its log holds everything that the leader has
 //! committed, up to an entry of that leader's own term, and everything that the damage is known to have taken. That it
-//! is suspect is in `DIR/suspect.meta` before anything is cut, and stays there over restarts.
+//! is suspect is in `DIR/suspect.meta` before anything is cut or, when only the others know of the loss, as soon as
+//! one has said so; it stays there over restarts.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,13 +20,15 @@ use crate::meta;
 
 /// The file in the node's directory.
 const FILE: &str = "suspect.meta";
+/// In the place of a term: it is not known yet up to which one this node had voted.
+const ANY_TERM: u64 = u64::MAX;
 
 /// The file's contents: what is known of the loss.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 pub(super) struct Loss {
     /// In words, for whoever looks.
     pub(super) what: String,
-    /// Term up to which `reach` may have been acknowledged.
+    /// Term up to which `reach` may have been acknowledged, or [`ANY_TERM`].
     pub(super) term: u64,
     /// Log index up to which entries had been durable, as far as is known; 0 when it is not.
     pub(super) reach: u64,
@@ -67,10 +70,31 @@ impl Suspicion {
     /// # Errors
     /// When that cannot be written: then nothing may be cut.
     pub fn begin(&self, damage: &Damage) -> std::io::Result<()> {
-        let loss = {
-            let mut loss = self.lock();
+        self.write(|loss| {
             loss.what = damage.to_string();
             loss.reach = loss.reach.max(damage.durable_index.unwrap_or(0));
+        })
+    }
+
+    /// The same for a loss that another node has told of: votes of any term may be among it. Blocks for a sync.
+    pub(super) fn begin_unbounded(&self, what: String) -> std::io::Result<()> {
+        self.write(|loss| (loss.what, loss.term) = (what, ANY_TERM))
+    }
+
+    /// Whether every voter has to say yet what this node may have promised.
+    pub(super) fn is_unbounded(&self) -> bool {
+        self.is_active() && self.lock().term == ANY_TERM
+    }
+
+    /// They all have, and a vote of the highest term that any of them named is durable. Blocks for a sync.
+    pub(super) fn bound(&self, term: u64) -> std::io::Result<()> {
+        self.write(|loss| loss.term = term)
+    }
+
+    fn write(&self, change: impl FnOnce(&mut Loss)) -> std::io::Result<()> {
+        let loss = {
+            let mut loss = self.lock();
+            change(&mut loss);
             loss.clone()
         };
         let bytes = cold::encode(cold::Kind::Suspect, &loss).map_err(std::io::Error::other)?;
@@ -214,6 +238,18 @@ mod tests {
         assert!(suspicion.is_active());
         suspicion.matched(3, Some(80), (3, 90));
         assert!(!suspicion.is_active());
+    }
+
+    #[test]
+    fn a_loss_that_others_told_of_is_unbounded_until_all_were_heard() {
+        let dir = tempfile::tempdir().unwrap();
+        let again = || Suspicion::open(dir.path()).unwrap();
+        again().begin_unbounded("a test".into()).unwrap();
+        // More damage meanwhile does not spare it the wait.
+        suspect(dir.path());
+        assert!(again().is_unbounded());
+        again().bound(3).unwrap();
+        assert!(again().is_active() && !again().is_unbounded());
     }
 
     #[test]

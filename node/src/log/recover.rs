@@ -4,7 +4,7 @@
 //! - nothing of this use of the segment: the end;
 //! - bytes that do not verify, and no later record that proves them durable: a write torn by a crash, never
 //!   acknowledged to anyone. It is zeroed, so that no whole record after the tear can come back to life behind a new
-//!   one;
+//!   one. Damage to the last block, which takes the proof with it, looks the same: only other nodes can tell;
 //! - bytes that do not verify, and a proof that they were durable: damage. Nothing is changed.
 //!
 //! Proof is any later record (it says how many records before it were not durable), a later segment (all before it
@@ -241,7 +241,7 @@ fn settle_tail(
             path = %file.path.display(),
             offset = stop.offset,
             bytes = torn,
-            "a write of the log was torn by a crash before it was acknowledged, and was cut"
+            "the log ends in a write that is not whole and that nothing proves durable, as after a crash; it was cut"
         );
     }
     file.file

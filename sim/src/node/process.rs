@@ -100,11 +100,15 @@ impl Machine {
         } else {
             BTreeMap::new()
         };
+        let suspicion = Suspicion::open(&self.dir)?;
         // The log works from now on: what Raft's start writes has to become durable.
-        let working = tokio::spawn(
-            self.clone()
-                .work(log.clone(), driver, memory.clone(), starts),
-        );
+        let working = tokio::spawn(self.clone().work(
+            log.clone(),
+            driver,
+            memory.clone(),
+            suspicion.clone(),
+            starts,
+        ));
         let handle = consensus::start_here(
             consensus::Config {
                 cluster_id: CLUSTER_ID,
@@ -122,7 +126,7 @@ impl Machine {
                 storage: store,
                 vitals,
                 clock: Arc::new(self.clock.clone()),
-                suspicion: Suspicion::open(&self.dir)?,
+                suspicion,
                 rebuild_to: None,
             },
             Arc::new(port),
@@ -155,6 +159,7 @@ impl Machine {
         log: Log,
         driver: Arc<Mutex<Driver>>,
         memory: Memory,
+        suspicion: Suspicion,
         starts: u64,
     ) -> String {
         let mut random = Random::new(self.plan.seed ^ (self.id << 32) ^ starts, "log");
@@ -166,6 +171,10 @@ impl Machine {
             tokio::time::sleep(Duration::from_millis(pause_ms)).await;
             if let Some(error) = log.failure() {
                 return error.to_string();
+            }
+            // No disk here loses what it has synced: a node that would be refilled has promised too early.
+            if suspicion.is_active() {
+                return "it forgot what it promised: its log ends before it".to_owned();
             }
             let mut driver = driver.lock().unwrap_or_else(PoisonError::into_inner);
             if driver.work() {

@@ -11,7 +11,7 @@ use crate::support::{Cluster, Node, PATIENCE, eventually};
 /// What a node knows of the others is written within a second.
 const SPREAD: Duration = Duration::from_millis(1_500);
 
-fn copy(from: &Path, to: &Path) {
+pub(super) fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();
@@ -24,7 +24,7 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-fn replace(dir: &Path, copied: &Path) {
+pub(super) fn replace(dir: &Path, copied: &Path) {
     std::fs::remove_dir_all(dir).unwrap();
     copy(copied, dir);
 }
@@ -64,21 +64,23 @@ async fn a_directory_that_went_back_in_time_is_refused() {
     copy(&node.dir, &newer);
 
     replace(&node.dir, &older);
-    node.spawn_with(&[]);
-    assert_refused(node, &["knows better", "had been started", "new id"]);
+    // However often it is tried: starts that were refused do not make up for those that it has forgotten.
+    for _ in 0..3 {
+        node.spawn_with(&[]);
+        assert_refused(node, &["knows better", "had been started", "new id"]);
+    }
     bank.pay(&cluster, 3).await;
-
-    // The same, and its count of starts does not give it away.
-    replace(&node.dir, &older);
-    std::fs::copy(newer.join("node.meta"), node.dir.join("node.meta")).unwrap();
-    node.spawn_with(&[]);
-    assert_refused(node, &["knows better", "acknowledged"]);
 
     // Emptied.
     std::fs::remove_dir_all(&node.dir).unwrap();
     node.spawn_with(&[]);
     assert_refused(node, &["knows better"]);
     bank.pay(&cluster, 3).await;
+
+    // Emptied but for its count of starts.
+    std::fs::copy(newer.join("node.meta"), node.dir.join("node.meta")).unwrap();
+    node.spawn_with(&[]);
+    assert_refused(node, &["knows better", "voted"]);
 
     // As it was: nothing is held against it, although it had been away.
     replace(&node.dir, &newer);
@@ -132,7 +134,7 @@ async fn all_restart_together_and_one_of_them_is_older() {
     bank.check(&cluster.leader_client().await).await;
 }
 
-fn log_file(node: &Node) -> PathBuf {
+pub(super) fn log_file(node: &Node) -> PathBuf {
     let files = std::fs::read_dir(node.dir.join("log")).unwrap();
     let mut files: Vec<PathBuf> = files
         .map(|entry| entry.unwrap().path())

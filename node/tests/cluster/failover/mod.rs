@@ -5,4 +5,5 @@ mod amnesia;
 mod clocks;
 mod crashes;
 mod followers;
+mod lost_end;
 mod pauses;
