@@ -22,9 +22,9 @@ use crate::hosts::client;
 /// Cursors, and consumers of each.
 const CURSORS: u64 = 3;
 const EACH: u64 = 2;
-/// Time for one call of the SDK; a save is two writes and a read at most.
+/// Time for one call of the SDK; a save is two writes at most, and a read after each that meets another version.
 const DEADLINE: Duration = Duration::from_millis(2_000);
-const SAVE_DEADLINE_MS: u64 = 3 * 2_000;
+const SAVE_DEADLINE_MS: u64 = 4 * 2_000;
 /// Longest wait for events.
 const WAIT: Duration = Duration::from_secs(3);
 /// Longest pause between two batches: cursors are saved in bursts and seldom.
