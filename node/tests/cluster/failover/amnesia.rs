@@ -180,15 +180,7 @@ async fn a_damaged_log_is_refilled_by_the_others() {
         .await;
         cluster.converge().await;
         bank.check(&node.client()).await;
-        eventually("it leads", || async {
-            let leader = cluster.leader().await;
-            if leader.id == node.id {
-                return Some(());
-            }
-            let _ = leader.client().transfer_leader(node.id).await;
-            None
-        })
-        .await;
+        cluster.make_leader(node).await;
         bank.pay(&cluster, 2).await;
     }
     for node in cluster.nodes() {

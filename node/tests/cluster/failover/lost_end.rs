@@ -53,15 +53,7 @@ async fn waits(node: &Node) {
 
 /// It has every payment again, and the others elect it.
 async fn heals(cluster: &Cluster, bank: &mut Bank, node: &Node) {
-    eventually("it has all again and leads", || async {
-        let leader = cluster.leader().await;
-        if leader.id == node.id {
-            return Some(());
-        }
-        let _ = leader.client().transfer_leader(node.id).await;
-        None
-    })
-    .await;
+    cluster.make_leader(node).await;
     bank.pay(cluster, 2).await;
     cluster.converge().await;
     bank.check(&node.client()).await;

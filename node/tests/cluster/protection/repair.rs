@@ -87,14 +87,7 @@ async fn healed(cluster: &Cluster, node: &Node, bank: &mut Bank, what: &str) {
     .await;
     cluster.converge().await;
     bank.check(&node.client()).await;
-    let leads = eventually("it leads", || async {
-        let leader = cluster.leader().await;
-        if leader.id == node.id {
-            return Some(());
-        }
-        let _ = leader.client().transfer_leader(node.id).await;
-        None
-    });
+    let leads = cluster.make_leader(node);
     assert!(
         tokio::time::timeout(PATIENCE, leads).await.is_ok(),
         "{what}"

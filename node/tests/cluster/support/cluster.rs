@@ -160,6 +160,19 @@ impl Cluster {
         .await
     }
 
+    /// Asks whoever leads to hand over, until this node leads: it may not be fit for it yet.
+    pub(crate) async fn make_leader(&self, node: &Node) {
+        eventually("it leads", || async {
+            let leader = self.leader().await;
+            if leader.id == node.id {
+                return Some(());
+            }
+            let _ = leader.client().transfer_leader(node.id).await;
+            None
+        })
+        .await;
+    }
+
     /// A client of the leader.
     pub(crate) async fn leader_client(&self) -> Client {
         self.leader().await.client()
