@@ -36,18 +36,18 @@ pub(super) struct Piece {
 
 /// A campaign whose runs are judged.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Judged {
+pub struct Judged<'a> {
     /// Its name, and that of its file of results.
     pub name: &'static str,
     /// What is broken in every run.
     pub nemeses: &'static [Name],
     /// Which nodes, one kind for each run in turn; empty: any.
-    pub targets: &'static [Target],
+    pub targets: &'a [Target],
     /// Files that are damaged before a node is started again.
     pub damages: u32,
 }
 
-impl Judged {
+impl Judged<'_> {
     /// Damaged files: flipped bits, cut ends, blocks in wrong places, in every zone.
     pub const CORRUPTION: Self = Self {
         name: "corruption",

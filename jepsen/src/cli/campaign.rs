@@ -114,9 +114,13 @@ impl Campaign {
         Ok(ExitCode::from(u8::from(!well)))
     }
 
-    fn judged(&self, campaign: &Judged, results: &Path, count: u64) -> anyhow::Result<bool> {
+    fn judged(&self, campaign: &Judged<'_>, results: &Path, count: u64) -> anyhow::Result<bool> {
         let mut shape = self.shape.clone();
         shape.hurry(EVERY);
+        let mut campaign = campaign.clone();
+        if !shape.targets.is_empty() {
+            campaign.targets = &shape.targets;
+        }
         let run = |seed: u64, target| {
             let workload = self
                 .workload
@@ -124,11 +128,7 @@ impl Campaign {
             let dir = free(&self.dir, &format!("{}-{seed}", campaign.name));
             let mut options = shape.options(&[workload], campaign.nemeses, seed, &dir)?;
             options.damages = options.damages.max(campaign.damages);
-            if let Some(target) = target
-                && options.targets.is_empty()
-            {
-                options.targets = vec![target];
-            }
+            options.targets = Vec::from_iter(target);
             carry_out(&options)
         };
         campaign.carry_out(results, count, self.seed, run, &mut io::stdout())

@@ -50,7 +50,7 @@ pub(super) struct Run {
 pub(super) struct Shape {
     /// Only these nodes; several with commas. Left out: all kinds.
     #[arg(long = "target", value_enum, value_delimiter = ',')]
-    targets: Vec<Target>,
+    pub(super) targets: Vec<Target>,
     /// Seconds of load and faults.
     #[arg(short, long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(5..86_400))]
     time: u64,
