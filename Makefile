@@ -151,13 +151,13 @@ mixed: deps ## run two versions of the node together: this one, and itself with 
 	FARTHING_NEXT_NODE_BIN="$(abspath $(TARGET))/release/farthing-node-next" \
 	  $(CARGO) test --release --locked --workspace $(TEST_FEATURES) --test e2e -- --ignored two_versions
 
-# Four minutes of appends under faults, judged by a checker that is not ours; then the same with a stale read in it.
+# Seven minutes of appends under faults, judged by a checker that is not ours; then the same with a stale read in it.
 PORCUPINE_DIR ?= $(DIR)-porcupine
 porcupine: deps ## have the append history of a run judged by Porcupine (needs go)
 	@command -v go >/dev/null || { echo "Porcupine is a Go library: install Go 1.22 or later (apt-get install golang-go)"; exit 1; }
 	$(CARGO) build --release --locked -p farthing-node -p farthing-jepsen
 	@rm -rf "$(PORCUPINE_DIR)"
-	$(TARGET)/release/jepsen run --workload append --nemesis kill,partition --rate 4000 --time 240 \
+	$(TARGET)/release/jepsen run --workload append --nemesis kill,partition --rate 4000 --time 420 \
 	  --seed 7 --dir "$(PORCUPINE_DIR)"
 	$(TARGET)/release/jepsen mutate --mutation stale-read "$(PORCUPINE_DIR)/history.jsonl" "$(PORCUPINE_DIR)/stale.jsonl"
 	@for history in history stale; do $(TARGET)/release/jepsen export --porcupine \
