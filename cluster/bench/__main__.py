@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 
 from cluster import Failed
-from measures import MEASURES, Measure
+from measures import MEASURES, chosen
 from report import Samples, write
 from run import Runner
 
@@ -24,7 +24,7 @@ from run import Runner
 def arguments() -> argparse.Namespace:
     """What was asked for."""
     parser = argparse.ArgumentParser(prog="bench", description=__doc__.splitlines()[0])
-    parser.add_argument("measures", nargs="*", metavar="MEASURE", help="only these, or those that begin so")
+    parser.add_argument("measures", nargs="*", metavar="MEASURE", help="only these; the beginning of names means all of them")
     parser.add_argument("--list", action="store_true", help="name the measures and run none")
     parser.add_argument("--report", action="store_true", help="run none, make the report of what is there")
     parser.add_argument("--runs", type=int, default=5, help="runs of each; the report has medians [5]")
@@ -32,14 +32,6 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--farthing", type=Path, default=Path("target/dist/farthing"), help="the program")
     parser.add_argument("--cargo", default="cargo", help="for the benchmark of the state alone")
     return parser.parse_args()
-
-
-def chosen(names: list[str]) -> list[Measure]:
-    """The measures named, all without names."""
-    for name in names:
-        if not any(measure.name.startswith(name) for measure in MEASURES):
-            sys.exit(f"there is no measure {name}; --list names them")
-    return [it for it in MEASURES if not names or any(it.name.startswith(name) for name in names)]
 
 
 def same_build(out: Path, farthing: Path) -> None:

@@ -6,6 +6,7 @@ docs/internals/performance.md; a measure without one is there for its picture.
 
 from __future__ import annotations
 
+import sys
 from dataclasses import dataclass
 
 
@@ -211,3 +212,14 @@ MEASURES = [
         kind="state",
     ),
 ]
+
+
+def chosen(names: list[str]) -> list[Measure]:
+    """The measures named, all without names. What is no whole name means all that begin so."""
+    wanted = []
+    for name in names:
+        found = [it for it in MEASURES if it.name == name] or [it for it in MEASURES if it.name.startswith(name)]
+        if not found:
+            sys.exit(f"there is no measure {name}; --list names them")
+        wanted += found
+    return [it for it in MEASURES if not names or it in wanted]

@@ -7,7 +7,7 @@ import pytest
 
 from cluster import Failed
 from floor import steal_percent, ticks
-from measures import MEASURES, Aim, Measure
+from measures import MEASURES, Aim, Measure, chosen
 from report import Samples, limit, markdown, rows
 from run import Runner, state_report
 
@@ -72,3 +72,10 @@ def test_a_run_that_fails_leaves_the_logs_of_its_nodes(tmp_path: Path, monkeypat
     assert not (tmp_path / "running" / "cluster").exists()
     for node in (1, 2, 3):
         assert f"node_id={node}" in (tmp_path / "logs" / f"node-{node}.log").read_text()
+
+
+def test_a_whole_name_means_one_measure_and_a_beginning_all_that_have_it() -> None:
+    assert [it.name for it in chosen(["lookups", "single-1"])] == ["single-1", "lookups-1000", "lookups-1"]
+    assert chosen([]) == MEASURES
+    with pytest.raises(SystemExit, match="no measure singel"):
+        chosen(["singel"])
