@@ -1,6 +1,7 @@
 //! What this node says to one peer: openraft's calls as gRPC.
 
 mod answers;
+mod notices;
 #[cfg(test)]
 mod tests;
 
@@ -179,7 +180,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
                 return Ok(futures::stream::empty().boxed());
             };
             let vote = first.vote;
-            let input = futures::stream::iter([first]).chain(input);
+            let input = futures::stream::iter([first]).chain(notices::merged(input));
             let mut client = self.client()?;
             if crate::planted::is("ack-before-quorum") {
                 let network = self.network.clone();
