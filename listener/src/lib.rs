@@ -5,6 +5,7 @@
 //! what comes before it, and a socket that takes nothing, is bounded here. It deliberately does not know which services
 //! are behind a listener, and nothing of HTTP/2 but the length of its first words. Start reading at [`Incoming`].
 
+mod ahead;
 mod connection;
 mod files;
 mod gauges;

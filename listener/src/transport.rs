@@ -11,6 +11,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
 use super::Held;
+use super::ahead::ReadAhead;
 
 /// Who calls, and what is held for it. A request carries it as an extension; all of a connection share it.
 #[derive(Debug, Clone)]
@@ -56,8 +57,8 @@ pub(super) struct Secure {
 }
 
 enum State {
-    Shaking(Accept<TcpStream>),
-    Open(TlsStream<TcpStream>, Arc<Guest>),
+    Shaking(Accept<ReadAhead<TcpStream>>),
+    Open(TlsStream<ReadAhead<TcpStream>>, Arc<Guest>),
     Refused,
 }
 
@@ -70,7 +71,7 @@ impl Transport {
             acceptor: acceptor.clone(),
             caller: caller.clone(),
             address: stream.peer_addr().ok(),
-            state: State::Shaking(acceptor.accept(stream)),
+            state: State::Shaking(acceptor.accept(ReadAhead::new(stream))),
         }))
     }
 
@@ -87,7 +88,7 @@ impl Secure {
     fn poll_open(
         &mut self,
         context: &mut Context<'_>,
-    ) -> Poll<io::Result<Pin<&mut TlsStream<TcpStream>>>> {
+    ) -> Poll<io::Result<Pin<&mut TlsStream<ReadAhead<TcpStream>>>>> {
         if let State::Shaking(accept) = &mut self.state {
             let shaken = ready!(Pin::new(accept).poll(context));
             let admitted = shaken.and_then(|stream| {
