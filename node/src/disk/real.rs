@@ -11,8 +11,9 @@ use super::{Disk, DiskFile, OpenMode};
 /// Slices given to one system call; Linux refuses more (`IOV_MAX`).
 const SLICES_MAX: usize = 1024;
 
-/// Zeros written by one system call when a file is filled.
-const ZEROS: usize = 1 << 20;
+/// Zeros written by one system call when a file is filled. Linux may cache a file in pieces (folios) as large as the writes that
+/// made it, and goes through a whole piece at every later write and sync: with 1 MiB a small append took a fifth longer.
+const ZEROS: usize = 32 << 10;
 
 /// The machine's own file system, through positioned vectored writes and `fdatasync`.
 #[derive(Debug, Clone, Copy, Default)]

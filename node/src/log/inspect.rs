@@ -124,7 +124,8 @@ fn spares(disk: &Arc<dyn Disk>, config: &Config) -> io::Result<(u64, u64)> {
 
 /// What the records of a segment are, up to the first that does not verify or that begins the next segment.
 fn read(file: &SegmentFile, header: &SegmentHeader, next: Option<u64>) -> io::Result<Segment> {
-    let bytes = file.read()?;
+    let mut bytes = Vec::new();
+    file.read(&mut bytes)?;
     let mut segment = Segment {
         number: file.number,
         path: file.path.clone(),

@@ -75,11 +75,13 @@ pub(super) fn recover(disk: &Arc<dyn Disk>, config: &Config) -> Result<Recovered
     let mut replay = Replay::new();
     let mut report = OpenReport::default();
     let mut active = None;
+    let mut bytes = Vec::new();
     for (at, (file, header)) in segments.iter().enumerate() {
         let next = segments
             .get(at + 1)
             .map(|(_, next)| next.first_record_number);
-        let bytes = file.read().map_err(OpenError::io("read", &file.path))?;
+        file.read(&mut bytes)
+            .map_err(OpenError::io("read", &file.path))?;
         replay.index.add_segment(Arc::clone(file));
         replay.begin_segment(header.first_record_number);
         let stop = read_segment(&bytes, file.use_sequence, next, &mut replay);

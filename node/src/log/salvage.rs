@@ -51,8 +51,8 @@ pub(super) fn cut_before(
     let mut bytes = Vec::new();
     // Backwards, so that the damaged segment is the one still in memory afterwards.
     for (segment, _) in segments[at..].iter().rev() {
-        bytes = segment
-            .read()
+        segment
+            .read(&mut bytes)
             .map_err(OpenError::io("read", &segment.path))?;
         newest_vote = newer(newest_vote, newest_vote_in(&bytes, segment.use_sequence));
     }

@@ -94,11 +94,10 @@ pub(super) struct SegmentFile {
 }
 
 impl SegmentFile {
-    /// All of it that is there.
-    pub(super) fn read(&self) -> std::io::Result<Vec<u8>> {
-        let mut bytes = vec![0u8; self.file.length()?.min(self.bytes) as usize];
-        self.file.read_at(0, &mut bytes)?;
-        Ok(bytes)
+    /// All of it that is there, into memory that may have served for another: new pages cost more than reading does.
+    pub(super) fn read(&self, bytes: &mut Vec<u8>) -> std::io::Result<()> {
+        bytes.resize(self.file.length()?.min(self.bytes) as usize, 0);
+        self.file.read_at(0, bytes)
     }
 }
 
