@@ -92,6 +92,12 @@ pub struct Account {
 }
 
 impl Account {
+    /// Brings it into the processor's cache: a load from its begin, its middle and its end.
+    #[inline]
+    pub fn warm(&self) {
+        std::hint::black_box((self.id.0 ^ self.credits_posted, self.code));
+    }
+
     /// Encoded length.
     pub const BYTES: usize = 128;
 

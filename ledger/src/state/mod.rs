@@ -35,7 +35,7 @@ use crate::entry::{EntryReader, Request, Section, SectionKind};
 use crate::result::{ItemResult, RequestResults};
 
 use command::{Command, LINKED_EVENT_CHAIN_OPEN, LINKED_EVENT_FAILED};
-use overlay::{Overlay, Places};
+use overlay::{Overlay, Places, WARM_TRANSFERS};
 
 /// What an entry did.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -177,7 +177,11 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
         items: impl Iterator<Item = C>,
         ends_chains: bool,
     ) -> Result<(), Broken> {
+        let mut ahead = section.transfers();
         for (index, item) in items.enumerate() {
+            if index.is_multiple_of(WARM_TRANSFERS) && ahead.len() > 1 {
+                self.overlay.warm(&mut ahead);
+            }
             let now = self.tick()?;
             let last = ends_chains && index + 1 == section.count();
             let result = self.item(&item, last, now)?;

@@ -33,6 +33,10 @@ pub trait View {
     fn clock(&self) -> Clock;
     /// The account of an id.
     fn account(&self, id: AccountId) -> Option<Account>;
+
+    /// These accounts may be asked for in a moment: a view may bring them into the processor's cache. Only a hint; no
+    /// round need have named them.
+    fn warm_accounts(&self, _ids: &[AccountId]) {}
     /// What is known of a transfer id.
     fn transfer(&self, id: TransferId) -> Option<Seen>;
     /// The row of a pending transfer, whatever its status.

@@ -67,41 +67,44 @@ impl AccountCache {
     }
 
     /// Those of the accounts that are not here; the others will stay for this entry.
-    ///
-    /// Between two entries others have the processor, so index, ids and records all come from memory. In one loop each
-    /// of them would be waited for alone, which was a third of applying; step by step for all, the waits overlap.
     pub(crate) fn touch_all(&mut self, ids: &[AccountId]) -> Vec<AccountId> {
-        self.places.warm(ids.iter().map(|id| id.0));
-        let likely = ids.iter().map(|id| self.places.get(id.0, |_| true));
-        let likely: Vec<Option<u32>> = likely.collect();
         let (mark, mut missing) = (self.mark(), vec![]);
-        for (&id, place) in ids.iter().zip(likely) {
-            match place.map(|place| place as usize) {
-                Some(place) if self.ids[place] == id => {
-                    self.marks[place] = mark;
-                    std::hint::black_box(self.slots[place]);
-                }
-                // Another account with the same tag stands before it.
-                Some(_) if self.touch(id) => {}
-                _ => missing.push(id),
+        for (&id, place) in ids.iter().zip(self.places_of(ids)) {
+            match place {
+                Some(place) => self.marks[place as usize] = mark,
+                None => missing.push(id),
             }
         }
         missing
     }
 
-    /// True when the account is here; it will stay for this entry.
-    #[inline]
-    fn touch(&mut self, id: AccountId) -> bool {
-        let Some(place) = self.place(id) else {
-            return false;
-        };
-        self.marks[place as usize] = self.mark();
-        true
+    /// [`AccountCache::place`] of each.
+    ///
+    /// Between two entries others have the processor, so index and ids come from memory. In one loop each of them would be
+    /// waited for alone; step by step for all, the waits overlap.
+    pub(crate) fn places_of(&self, ids: &[AccountId]) -> Vec<Option<u32>> {
+        self.places.warm(ids.iter().map(|id| id.0));
+        let likely = ids.iter().map(|id| self.places.get(id.0, |_| true));
+        let mut places: Vec<Option<u32>> = likely.collect();
+        for (&id, place) in ids.iter().zip(&mut places) {
+            // Another account with the same tag may stand before it.
+            if place.is_some_and(|place| self.ids[place as usize] != id) {
+                *place = self.place(id);
+            }
+        }
+        places
+    }
+
+    /// Brings accounts into the processor's cache.
+    pub(crate) fn warm(&self, ids: &[AccountId]) {
+        for place in self.places_of(ids).into_iter().flatten() {
+            self.slots[place as usize].account.warm();
+        }
     }
 
     /// Where an account is. One of the entry at hand stays there for as long.
     #[inline]
-    pub(crate) fn place(&self, id: AccountId) -> Option<u32> {
+    fn place(&self, id: AccountId) -> Option<u32> {
         let holds = |place| self.ids[place as usize] == id;
         self.places.get(id.0, holds)
     }
@@ -233,11 +236,14 @@ mod tests {
         let mut cache = AccountCache::new(16, 1);
         cache.begin_entry();
         (0..500).for_each(|id| cache.put(account(id, 1), Memo::default()));
-        assert!((0..500).all(|id| cache.touch(AccountId(id))));
+        assert!((0..500).all(|id| cache.touch_all(&[AccountId(id)]).is_empty()));
         cache.begin_entry();
-        assert!(cache.touch(AccountId(7)));
+        assert!(cache.touch_all(&[AccountId(7)]).is_empty());
         (1_000..1_400).for_each(|id| cache.put(account(id, 1), Memo::default()));
         assert_eq!(cache.len(), 500, "it does not grow further");
-        assert!(cache.touch(AccountId(7)), "asked for by this entry");
+        assert!(
+            cache.touch_all(&[AccountId(7)]).is_empty(),
+            "asked for by this entry"
+        );
     }
 }

@@ -120,6 +120,14 @@ impl Lookup {
         decode(&rows, "pending", current::read_pending)
     }
 
+    /// Brings what [`Lookup::window_id`] will look at for these ids into the processor's cache.
+    pub(crate) fn warm_ids(&self, ids: impl Iterator<Item = u128>) {
+        let hashes: Vec<u64> = ids.map(|id| self.hash.id(id)).collect();
+        for window in &self.windows {
+            window.warm_ids(&hashes);
+        }
+    }
+
     /// What the windows know of an id.
     #[inline]
     pub(crate) fn window_id(&self, id: u128) -> Option<Lead> {

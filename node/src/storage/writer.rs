@@ -108,7 +108,7 @@ impl Writer {
         self.check_order(log_id)?;
         let mut digest = self.applied.digest;
         let ids = changes.accounts.iter().map(|change| change.after.id);
-        let places: Vec<Option<u32>> = ids.map(|id| self.accounts.place(id)).collect();
+        let places = self.accounts.places_of(&ids.collect::<Vec<_>>());
         let memo =
             |place: &Option<u32>| place.map_or_else(Memo::default, |at| self.accounts.memo(at));
         let mut memos: Vec<Memo> = places.iter().map(memo).collect();

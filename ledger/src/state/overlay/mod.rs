@@ -7,6 +7,7 @@
 mod journal;
 mod money;
 mod rows;
+mod warm;
 
 use std::collections::BTreeMap;
 
@@ -22,6 +23,7 @@ use crate::record::{NamespaceTotals, Record, RecordKey};
 
 use super::{Broken, Clock, Seen, View};
 use journal::{Mark, Undo};
+pub(in crate::state) use warm::WARM_TRANSFERS;
 
 /// Where ids are found in the overlay's lists. Kept from entry to entry for its memory.
 #[derive(Clone)]

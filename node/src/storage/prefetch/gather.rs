@@ -71,29 +71,8 @@ impl Gathered {
     }
 
     fn add_transfers(&mut self, sources: &Sources<'_>, ids: &[TransferId]) -> Result<(), Error> {
-        let mut missing = vec![];
-        for &id in ids {
-            let maybe_recent = sources
-                .recents
-                .iter()
-                .any(|recent| recent.may_have_id(id.0));
-            match maybe_recent
-                .then(|| sources.lookup.window_id(id.0))
-                .flatten()
-            {
-                Some(lead) => drop(self.transfers.insert(id, seen(lead))),
-                None if sources.lookup.id_ranges.may_contain(id.0) => missing.push(id.0),
-                None => {}
-            }
-        }
-        tidy(&mut missing);
-        let found = sources
-            .lookup
-            .disk_ids(sources.database, &ReadOptions::default(), &missing)?;
-        for (id, lead) in missing.into_iter().zip(found) {
-            if let Some(lead) = lead {
-                self.transfers.insert(TransferId(id), seen(lead));
-            }
+        for (id, lead) in super::ids::used(sources, ids)? {
+            self.transfers.insert(TransferId(id), seen(lead));
         }
         Ok(())
     }

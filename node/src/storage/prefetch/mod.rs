@@ -1,10 +1,10 @@
 //! Everything an entry will ask for, gathered before it is applied: two rounds of batched lookups, then no I/O.
-
 //!
-//! `gather` looks up what the rounds name; `due` reads the expiry queue. Here is what the entry sees of it.
+//! `gather` looks up what the rounds name; `ids` searches for duplicates; `due` reads the expiry queue. Here is what the entry sees of it.
 
 mod due;
 mod gather;
+mod ids;
 
 use std::cell::Cell;
 
@@ -95,6 +95,10 @@ impl View for Prefetched<'_> {
             self.unannounced.set(true);
         }
         account.copied()
+    }
+
+    fn warm_accounts(&self, ids: &[AccountId]) {
+        self.accounts.warm(ids);
     }
 
     #[inline]

@@ -159,6 +159,14 @@ impl Tables {
         std::hint::black_box(words.fold(0, |all, word| all | word));
     }
 
+    /// The same for the slots at which [`Tables::find`] begins.
+    pub(crate) fn warm_homes(&self, hashes: &[u64]) {
+        for table in &self.tables {
+            let slots = hashes.iter().map(|&hash| &table.slots[table.home(hash)]);
+            std::hint::black_box(slots.fold(0, |all, slot| all | slot.load(Ordering::Relaxed)));
+        }
+    }
+
     /// Every key's locator, in no order.
     pub(crate) fn locators(&self) -> impl Iterator<Item = Locator> + '_ {
         let slots = self.tables.iter().flat_map(|table| &table.slots);

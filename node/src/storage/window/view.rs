@@ -57,6 +57,11 @@ impl WindowView {
         None
     }
 
+    /// Brings the slots of ids into the processor's cache, by their hashes.
+    pub(crate) fn warm_ids(&self, hashes: &[u64]) {
+        self.ids.warm_homes(hashes);
+    }
+
     /// What an id leads to, if it was used in this window; `hash` is [`KeyHash::id`] of it.
     #[inline]
     pub(crate) fn id(&self, id: u128, hash: u64) -> Option<IdEntry> {

@@ -1,0 +1,70 @@
+//! Which transfer ids of an entry were used before. Nearly none was, and that is what has to be found out cheaply.
+//!
+//! Ranges of ids spare the disk only while all ids are made by time: a few random ones make ranges that cover everything. Ids made
+//! by time still lie close together and above their older neighbours, which one seek shows for all of them.
+
+use farthing_ledger::TransferId;
+use rocksdb::ReadOptions;
+
+use super::Sources;
+use super::gather::tidy;
+use crate::storage::database::Database;
+use crate::storage::error::Error;
+use crate::storage::lookup::Lead;
+use crate::storage::rows::family;
+
+/// Ids whose slots are brought into the processor's cache together, and are still there when their turn comes.
+const WARM_IDS: usize = 128;
+/// Neighbours in a stretch are no further apart: a minute, in ids that begin with 48 bits of milliseconds.
+const NEAR: u128 = 1 << 96;
+/// Fewer ids ask the files' filters for less than a seek costs.
+const STRETCH_IDS_MIN: usize = 32;
+
+/// Those of the ids that were used, and what they lead to.
+pub(super) fn used(sources: &Sources<'_>, ids: &[TransferId]) -> Result<Vec<(u128, Lead)>, Error> {
+    let lookup = sources.lookup;
+    let (mut used, mut open) = (vec![], Vec::with_capacity(ids.len()));
+    for some in ids.chunks(WARM_IDS) {
+        lookup.warm_ids(some.iter().map(|id| id.0));
+        for &TransferId(id) in some {
+            match lookup.window_id(id) {
+                Some(lead) => used.push((id, lead)),
+                None if lookup.id_ranges.may_contain(id) => open.push(id),
+                None => {}
+            }
+        }
+    }
+    tidy(&mut open);
+    let open = without_new_stretches(sources.database, &open)?;
+    let leads = lookup.disk_ids(sources.database, &ReadOptions::default(), &open)?;
+    let leads = open.into_iter().zip(leads);
+    used.extend(leads.filter_map(|(id, lead)| Some((id, lead?))));
+    Ok(used)
+}
+
+/// Ascending ids, without the end of each stretch in which the disk has no row.
+fn without_new_stretches(database: &Database, ids: &[u128]) -> Result<Vec<u128>, Error> {
+    let mut open = vec![];
+    for mut stretch in ids.chunk_by(|id, next| next - id < NEAR) {
+        if let [.., last] = *stretch
+            && stretch.len() >= STRETCH_IDS_MIN
+        {
+            let highest = highest_up_to(database, last)?;
+            stretch = &stretch[..stretch.partition_point(|&id| Some(id) <= highest)];
+        }
+        open.extend_from_slice(stretch);
+    }
+    Ok(open)
+}
+
+/// The highest id on disk that is not above `id`. It may be that of a run which was never committed: then more ids are looked up.
+fn highest_up_to(database: &Database, id: u128) -> Result<Option<u128>, Error> {
+    let mut rows = database
+        .db()?
+        .raw_iterator_cf(database.family(family::IDS)?);
+    rows.seek_for_prev(id.to_be_bytes());
+    rows.status().map_err(Error::database("search ids"))?;
+    let key = rows.key().map(<[u8; 16]>::try_from).transpose();
+    let key = key.map_err(|_| Error::damaged(family::IDS, "malformed key"))?;
+    Ok(key.map(u128::from_be_bytes))
+}
