@@ -4,7 +4,7 @@ use std::sync::{Mutex, Weak};
 
 use farthing_proto::v1::{self, PageRequest, QueryTransfersRequest, TransferFilter};
 
-use crate::support::{Client, Cluster, Shared, Slot, transfer, uuid};
+use crate::support::{Client, Cluster, Shared, Slot, eventually, transfer, uuid};
 
 static SLOT: Slot = Mutex::new(Weak::new());
 
@@ -21,6 +21,11 @@ impl World {
         let cluster = Shared::get(&SLOT, || Cluster::start(3));
         let client = cluster.leader_client().await;
         let (usd, a, b) = client.two_accounts().await;
+        // A majority serves before the last founder has heard who leads.
+        for node in cluster.nodes() {
+            let read = || async { node.client().lookup_accounts(&[a]).await.ok() };
+            eventually("a read at every node", read).await;
+        }
         Self {
             client,
             usd,
