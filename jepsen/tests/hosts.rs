@@ -24,8 +24,8 @@ fn networks(word: &str) -> BTreeSet<PathBuf> {
     networks.collect()
 }
 
-#[test]
-fn each_node_has_a_network_of_its_own() {
+/// A run under these nemeses is ok, and its nodes were in so many networks that are not ours.
+fn assert_networks(nemeses: &str, least: usize) {
     let program = common::node_program();
     if let Err(why) = Namespaces::make(1) {
         eprintln!("not tested: no namespaces: {why}");
@@ -33,7 +33,7 @@ fn each_node_has_a_network_of_its_own() {
     }
     let dir = tempfile::tempdir().unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
-    run.args(["run", "--hosts", "netns", "--nemesis", "partition,net"]);
+    run.args(["run", "--hosts", "netns", "--nemesis", nemeses]);
     if farthing_jepsen::disk::available().is_ok() {
         run.arg("--disks");
     }
@@ -51,6 +51,23 @@ fn each_node_has_a_network_of_its_own() {
         std::thread::sleep(Duration::from_millis(100));
     };
     seen.remove(&fs::read_link("/proc/self/ns/net").unwrap());
-    assert!(seen.len() >= 3, "{seen:?}");
+    assert!(seen.len() >= least, "{seen:?}");
     assert_eq!(status.code(), Some(0));
+}
+
+// One test: the names of namespaces go by the process.
+#[test]
+fn each_node_has_a_network_of_its_own_also_one_that_comes_later() {
+    assert_networks("partition,net", 3);
+    assert_networks("members", 4);
+}
+
+#[test]
+fn a_campaign_that_measures_refuses_namespaces() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
+    run.args(["campaign", "overload", "--hosts", "netns"]);
+    let output = run.current_dir(dir.path()).output().unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("leave out --hosts"));
 }

@@ -10,7 +10,7 @@ use clap::{Args, ValueEnum};
 
 use super::run::{Shape, carry_out};
 use crate::campaign::{Judged, follower_dead, leader_kill, overload};
-use crate::run::interrupted;
+use crate::run::{HostsMode, interrupted};
 use crate::workload::Name as Workload;
 
 /// Ask one question so often that the answer is a figure.
@@ -99,6 +99,16 @@ const EVERY: Duration = Duration::from_millis(600);
 
 impl Campaign {
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
+        let measures = matches!(
+            self.name,
+            Name::LeaderKill | Name::FollowerDead | Name::Overload
+        );
+        if measures && self.shape.hosts == HostsMode::Netns {
+            bail!(
+                "{} measures with nothing between its nodes: leave out --hosts",
+                self.name.text()
+            );
+        }
         if let Some(code) = self.shape.elsewhere()? {
             return Ok(code);
         }

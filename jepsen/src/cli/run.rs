@@ -84,7 +84,7 @@ pub(super) struct Shape {
     damages: u32,
     /// What is between hosts.
     #[arg(long, value_enum, default_value_t = HostsMode::Proxy)]
-    hosts: HostsMode,
+    pub(super) hosts: HostsMode,
     /// Prefix of the namespaces in which this process was started again.
     #[arg(long, hide = true)]
     inside: Option<String>,
@@ -96,7 +96,8 @@ impl Shape {
         if self.hosts == HostsMode::Proxy || self.inside.is_some() {
             return Ok(None);
         }
-        let made = Namespaces::make(self.nodes)
+        // One more, for a member that comes later.
+        let made = Namespaces::make(self.nodes + 1)
             .context("no namespaces: they need root, iproute2 and iptables; try --hosts proxy")?;
         let mut command = tokio::process::Command::new("ip");
         command
@@ -132,9 +133,6 @@ impl Shape {
     ) -> anyhow::Result<Options> {
         let program = self.program()?;
         let nemeses = accompanied(workloads, nemeses);
-        if nemeses.contains(&Nemesis::Members) && self.hosts == HostsMode::Netns {
-            bail!("members come and go with --hosts proxy only: namespaces are made beforehand");
-        }
         let secure = self.secure || nemeses.iter().any(|name| name.needs_certificates());
         if nemeses.contains(&Nemesis::Members) && secure {
             bail!("members come and go without certificates only: whoever comes would need one");
