@@ -1,4 +1,4 @@
-//! `--hosts netns` gives every node a network of its own.
+//! Whoever may make namespaces gives every node a network of its own, without asking for it; others get the proxy.
 #![allow(clippy::unwrap_used)]
 
 mod common;
@@ -33,7 +33,7 @@ fn assert_networks(nemeses: &str, least: usize) {
     }
     let dir = tempfile::tempdir().unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
-    run.args(["run", "--hosts", "netns", "--nemesis", nemeses]);
+    run.args(["run", "--nemesis", nemeses]);
     if farthing_jepsen::disk::available().is_ok() {
         run.arg("--disks");
     }
@@ -60,6 +60,25 @@ fn assert_networks(nemeses: &str, least: usize) {
 fn each_node_has_a_network_of_its_own_also_one_that_comes_later() {
     assert_networks("partition,net", 3);
     assert_networks("members", 4);
+}
+
+#[test]
+fn without_namespaces_the_proxy_is_used_unless_they_were_asked_for() {
+    let dir = tempfile::tempdir().unwrap();
+    let run = |flags: &[&str]| {
+        let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
+        run.args(["run", "--time", "5", "--node-bin"]);
+        run.arg(common::node_program().canonicalize().unwrap());
+        // No `ip` is found there.
+        run.args(flags).env("PATH", dir.path()).current_dir(&dir);
+        run.output().unwrap()
+    };
+    let refused = run(&["--hosts", "netns"]);
+    assert_eq!(refused.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("try --hosts proxy"));
+    let done = run(&[]);
+    assert_eq!(done.status.code(), Some(0), "{done:?}");
+    assert!(String::from_utf8_lossy(&done.stdout).contains("--hosts proxy"));
 }
 
 #[test]

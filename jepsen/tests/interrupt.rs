@@ -44,7 +44,9 @@ fn an_interrupted_run_stops_its_nodes_and_knows_nothing() {
     let run = dir.path().join("run");
     let mut command = Command::new(env!("CARGO_BIN_EXE_jepsen"));
     command
-        .args(["run", "--time", "300", "--seed", "7", "--nemesis"])
+        // Between namespaces its mounts could not be seen from here.
+        .args(["run", "--hosts", "proxy"])
+        .args(["--time", "300", "--seed", "7", "--nemesis"])
         .arg(match disk::available() {
             Ok(()) => "power-loss,pause",
             Err(_) => "kill,pause",
@@ -100,6 +102,8 @@ fn a_matrix_that_is_interrupted_between_two_cells_ends() {
             "matrix -w bank,append -n none -t 5 -s 7 -d . --results results --node-bin".split(' '),
         )
         .arg(program.canonicalize().unwrap())
+        // Between namespaces the signal would be passed on to another process, at some later time.
+        .args(["--hosts", "proxy"])
         .current_dir(&dir)
         .stdout(Stdio::null());
     let mut jepsen = Running(command.spawn().unwrap());

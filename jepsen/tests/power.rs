@@ -18,7 +18,7 @@ fn run(dir: &Path, seconds: &str, flags: &[&str]) -> Option<i32> {
     let mut command = Command::new(env!("CARGO_BIN_EXE_jepsen"));
     command
         .args(["run", "--nemesis", "power-loss", "--target", "all"])
-        .args(["--seed", "31", "--time", seconds])
+        .args(["--hosts", "proxy", "--seed", "31", "--time", seconds])
         .args(flags)
         .arg("--node-bin")
         .arg(program)

@@ -48,11 +48,11 @@ pub struct Judged<'a> {
 }
 
 impl Judged<'_> {
-    /// Damaged files: flipped bits, cut ends, blocks in wrong places, in every zone.
+    /// Damaged files: flipped bits, cut ends, blocks in wrong places, in every zone, of one node up to all.
     pub const CORRUPTION: Self = Self {
         name: "corruption",
         nemeses: &[Name::BitFlip, Name::Truncate, Name::Misplace],
-        targets: &[Target::One, Target::Leader],
+        targets: &Target::ALL,
         damages: 4,
     };
     /// Lost power: one node, the majority, all of them at one moment.

@@ -54,7 +54,7 @@ enum Name {
     FollowerDead,
     /// W11: the peak is looked for, then ten times the callers come.
     Overload,
-    /// Files are damaged between a kill and a start, several at a time, in all zones.
+    /// Files are damaged between a kill and a start, several at a time, in all zones, of one node up to all.
     Corruption,
     /// Disks lose their power under one node, the majority, all.
     PowerLoss,
@@ -103,13 +103,13 @@ impl Campaign {
             self.name,
             Name::LeaderKill | Name::FollowerDead | Name::Overload
         );
-        if measures && self.shape.hosts == HostsMode::Netns {
+        if measures && self.shape.hosts == Some(HostsMode::Netns) {
             bail!(
                 "{} measures with nothing between its nodes: leave out --hosts",
                 self.name.text()
             );
         }
-        if let Some(code) = self.shape.elsewhere()? {
+        if !measures && let Some(code) = self.shape.elsewhere()? {
             return Ok(code);
         }
         let count = self.count.unwrap_or(self.name.count());

@@ -97,14 +97,11 @@ impl Planted {
             command: String::new(),
         };
         let runs = if planted.is_empty() { 1 } else { self.runs };
-        let target = if bug.at_leader {
-            " --target leader"
-        } else {
-            ""
-        };
+        let more: String = bug.flags.iter().flat_map(|flag| [" ", flag]).collect();
         for seed in (self.seed..).take(usize::try_from(runs)?) {
+            // The same hunt whoever runs it.
             let flags = format!(
-                "run --workload {} --nemesis {}{target} --time {} --seed {seed}",
+                "run --workload {} --nemesis {}{more} --time {} --seed {seed} --hosts proxy",
                 bug.workload, bug.nemesis, self.time
             );
             line.command = format!("{VARIABLE}={planted} jepsen {flags}");

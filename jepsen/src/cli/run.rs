@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::Args;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, geteuid, kill_process};
 
 use super::check::code;
 use crate::campaign::Setup;
@@ -17,6 +17,8 @@ use crate::hosts::Namespaces;
 use crate::nemesis::{Name as Nemesis, Target};
 use crate::run::{HostsMode, Options, Summary, accompanied, interrupted};
 use crate::workload::Name as Workload;
+
+const NO_NAMESPACES: &str = "no namespaces: they need root, iproute2 and iptables";
 
 /// Start a cluster, let clients work on it, break it, heal it, and judge what the clients saw.
 ///
@@ -48,7 +50,7 @@ pub(super) struct Run {
 /// What `run` and `matrix` have in common.
 #[derive(Clone, Debug, Args)]
 pub(super) struct Shape {
-    /// Only these nodes; several with commas. Left out: all kinds.
+    /// Only these nodes; several with commas. Left out: all kinds, but what loses data hits one node at a time.
     #[arg(long = "target", value_enum, value_delimiter = ',')]
     pub(super) targets: Vec<Target>,
     /// Seconds of load and faults.
@@ -82,9 +84,9 @@ pub(super) struct Shape {
     /// Files that are damaged at a time, by the nemeses that damage files.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=50))]
     damages: u32,
-    /// What is between hosts.
-    #[arg(long, value_enum, default_value_t = HostsMode::Proxy)]
-    pub(super) hosts: HostsMode,
+    /// What is between hosts. Left out: namespaces if they can be made, else the proxy.
+    #[arg(long, value_enum)]
+    pub(super) hosts: Option<HostsMode>,
     /// Prefix of the namespaces in which this process was started again.
     #[arg(long, hide = true)]
     inside: Option<String>,
@@ -93,12 +95,19 @@ pub(super) struct Shape {
 impl Shape {
     /// With namespaces the whole harness has to live in one: starts this program again there and waits for it.
     pub(super) fn elsewhere(&self) -> anyhow::Result<Option<ExitCode>> {
-        if self.hosts == HostsMode::Proxy || self.inside.is_some() {
+        if self.hosts == Some(HostsMode::Proxy) || self.inside.is_some() {
             return Ok(None);
         }
         // One more, for a member that comes later.
-        let made = Namespaces::make(self.nodes + 1)
-            .context("no namespaces: they need root, iproute2 and iptables; try --hosts proxy")?;
+        let made = match Namespaces::make(self.nodes + 1) {
+            Err(why) if self.hosts.is_none() => {
+                if geteuid().is_root() {
+                    eprintln!("jepsen: the proxy is used; {NO_NAMESPACES}: {why}");
+                }
+                return Ok(None);
+            }
+            made => made.with_context(|| format!("{NO_NAMESPACES}; try --hosts proxy"))?,
+        };
         let mut command = tokio::process::Command::new("ip");
         command
             .args(["netns", "exec", &made.harness()])
@@ -160,7 +169,6 @@ impl Shape {
             program,
             next_program: self.next_node_bin.clone(),
             secure: self.secure,
-            hosts: self.hosts,
             namespaces: self.inside.clone(),
             has_disks: self.disks,
             disks_lie: self.lying_disks,
@@ -284,7 +292,7 @@ impl Run {
             .shape
             .options(&self.workload, &self.nemesis, seed, &dir)?;
         let mut out = io::stdout().lock();
-        let between = match options.hosts {
+        let between = match options.hosts() {
             HostsMode::Proxy => "loopback addresses and a proxy between all of them",
             HostsMode::Netns => {
                 "network namespaces, veth and a bridge; iptables between nodes; the proxy for clients"

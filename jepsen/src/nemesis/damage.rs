@@ -1,6 +1,7 @@
 //! Faults of what a node has written: between a kill and the next start its files are changed, go back, or go.
 
 use std::io;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,20 +20,21 @@ use crate::history::Phase;
 use crate::hosts::Node;
 
 /// Time for a damaged node to say so, and for a replaced one to catch up, before another is damaged.
-const SETTLE: Duration = Duration::from_secs(3);
+pub(super) const SETTLE: Duration = Duration::from_secs(3);
 /// How often a node is asked whether it has what the others have, and the time between.
 const TRIES: u32 = 10;
 const TRY: Duration = Duration::from_millis(30);
 
-/// Whether all other nodes hold what is committed: a fault that takes one node's data away must not find another
+/// Whether all other nodes hold what is committed: a fault that takes the data of some away must not find another
 /// without, or no system could keep its word. One whose files were damaged before has to show that they are whole.
-pub(super) async fn others_hold(field: &Field, target: u64) -> bool {
-    let others = || field.cluster.nodes.iter().filter(|it| it.id != target);
+pub(super) async fn others_hold(field: &Field, targets: &[u64]) -> bool {
+    let is_other = |node: &&Node| !targets.contains(&node.id);
+    let others = || field.cluster.nodes.iter().filter(is_other);
     let mut committed = 0;
     for node in &field.cluster.nodes {
         match operator::positions(field, node.id).await {
             Some((knows, _)) => committed = committed.max(knows),
-            None if node.id != target => return false,
+            None if is_other(&node) => return false,
             None => {}
         }
     }
@@ -73,48 +75,58 @@ async fn holds(field: &Field, node: u64, index: u64) -> bool {
     false
 }
 
-/// The turn to take a node's data away, if the others can do without it.
-async fn turn_to_damage(field: &Field, node: u64) -> Option<MutexGuard<'_, ()>> {
+/// The turn to take the data of nodes away, if the others can do without it.
+pub(super) async fn turn_to_damage<'a>(
+    field: &'a Field,
+    nodes: &[u64],
+) -> Option<MutexGuard<'a, ()>> {
     let turn = field.turn.lock().await;
-    if !others_hold(field, node).await {
+    if !others_hold(field, nodes).await {
         field.reached("damage.withheld");
         return None;
     }
     Some(turn)
 }
 
-/// One node that no other fault has and that the others can do without.
-async fn take_one<'a>(
+/// The nodes of a step, a minority at most, once no other fault has them and if the others can do without them.
+async fn take<'a>(
     field: &'a Arc<Field>,
     step: &Step,
     random: &mut StdRng,
-) -> Option<(Taken, &'a Node, MutexGuard<'a, ()>)> {
+) -> Option<(Taken, MutexGuard<'a, ()>)> {
     let taken = field
         .wait_and_take(field.nodes(step.target, random))
         .await?;
-    let node = field.cluster.node(taken.nodes[0]);
-    let turn = turn_to_damage(field, node.id).await?;
-    Some((taken, node, turn))
+    let turn = turn_to_damage(field, &taken.nodes).await?;
+    Some((taken, turn))
 }
 
-/// N8, N9, N10.
+/// N8, N9, N10, of a minority.
 pub(super) async fn edit(field: &Arc<Field>, name: Name, step: &Step, random: &mut StdRng) {
-    let Some((_taken, node, turn)) = take_one(field, step, random).await else {
+    let Some((taken, turn)) = take(field, step, random).await else {
         return;
     };
-    node.kill();
-    for _ in 0..field.damages {
-        damage(field, name, node, random);
+    field.cluster.kill(&taken.nodes);
+    for node in &taken.nodes {
+        damage(field, name, *node, &Zone::ALL, random);
     }
-    node.settle();
     drop(turn);
-    field.start(node.id);
+    taken.nodes.iter().for_each(|node| field.start(*node));
     sleep(step.hold.max(SETTLE)).await;
 }
 
+/// Changes as many files of a stopped node as the run asks for, each in one of the zones.
+pub(super) fn damage(field: &Field, name: Name, node: u64, zones: &[Zone], random: &mut StdRng) {
+    let node = field.cluster.node(node);
+    for _ in 0..field.damages {
+        let zone = zones[random.random_range(0..zones.len())];
+        damage_file(field, name, node, zone, random);
+    }
+    node.settle();
+}
+
 /// Changes one file, if there is one in the zone; else a kill is all that happened.
-fn damage(field: &Field, name: Name, node: &Node, random: &mut StdRng) {
-    let zone = Zone::ALL[random.random_range(0..Zone::ALL.len())];
+fn damage_file(field: &Field, name: Name, node: &Node, zone: Zone, random: &mut StdRng) {
     let Some(path) = zone.file(node.dir(), random) else {
         return;
     };
@@ -138,57 +150,77 @@ fn damage(field: &Field, name: Name, node: &Node, random: &mut StdRng) {
 
 /// N12.
 pub(super) async fn wipe(field: &Arc<Field>, step: &Step, random: &mut StdRng) {
-    let Some((taken, node, turn)) = take_one(field, step, random).await else {
+    let Some((taken, turn)) = take(field, step, random).await else {
         return;
     };
-    node.kill();
+    field.cluster.kill(&taken.nodes);
     field.note("wipe", Phase::Begin, &taken.nodes, "its directory is gone");
-    if let Err(error) = field.cluster.set_aside(node.id) {
-        field.trouble(format!("cannot set a directory aside: {error}"));
+    for node in &taken.nodes {
+        if let Err(error) = field.cluster.set_aside(*node) {
+            field.trouble(format!("cannot set a directory aside: {error}"));
+        }
+        field.mark_damaged(*node);
     }
-    field.mark_damaged(node.id);
     drop(turn);
-    field.start(node.id);
+    taken.nodes.iter().for_each(|node| field.start(*node));
     sleep(step.hold.max(SETTLE)).await;
     field.note("wipe", Phase::End, &taken.nodes, "");
 }
 
 /// N11.
 pub(super) async fn restore(field: &Arc<Field>, step: &Step, random: &mut StdRng) {
-    let Some((taken, node, turn)) = take_one(field, step, random).await else {
+    let Some((taken, turn)) = take(field, step, random).await else {
         return;
     };
-    let old = node.dir().with_extension("old");
-    node.kill();
-    let kept = remove(&old).and_then(|()| files::copy(node.dir(), &old));
-    field.start(node.id);
+    let kept = keep_copies(field, &taken.nodes);
+    taken.nodes.iter().for_each(|node| field.start(*node));
     drop(turn);
     sleep(step.hold.max(Duration::from_secs(2))).await;
-    let Some(turn) = turn_to_damage(field, node.id).await else {
+    let Some(turn) = turn_to_damage(field, &taken.nodes).await else {
         return;
     };
-    node.kill();
-    let put = kept.and_then(|()| field.cluster.set_aside(node.id));
-    let put = put.and_then(|()| files::copy(&old, node.dir()));
-    match put.and_then(|()| remove(&old)) {
+    match kept.and_then(|()| put_copies_back(field, &taken.nodes)) {
         Ok(()) => {
-            field.mark_damaged(node.id);
-            field.note(
-                "stale",
-                Phase::Blow,
-                &taken.nodes,
-                "its files of a while ago",
-            );
+            taken.nodes.iter().for_each(|it| field.mark_damaged(*it));
+            let detail = "its files of a while ago";
+            field.note("stale", Phase::Blow, &taken.nodes, detail);
         }
         Err(error) => field.trouble(format!("cannot restore old files: {error}")),
     }
-    node.settle();
     drop(turn);
-    field.start(node.id);
+    taken.nodes.iter().for_each(|node| field.start(*node));
     sleep(SETTLE).await;
 }
 
-fn remove(dir: &std::path::Path) -> io::Result<()> {
+/// Kills nodes at one moment, and copies their directories.
+pub(super) fn keep_copies(field: &Field, nodes: &[u64]) -> io::Result<()> {
+    field.cluster.kill(nodes);
+    for node in nodes {
+        let dir = field.cluster.node(*node).dir();
+        remove(&copy_of(dir))?;
+        files::copy(dir, &copy_of(dir))?;
+    }
+    Ok(())
+}
+
+/// Kills nodes at one moment, and gives them the directories that [`keep_copies`] saw.
+pub(super) fn put_copies_back(field: &Field, nodes: &[u64]) -> io::Result<()> {
+    field.cluster.kill(nodes);
+    for node in nodes {
+        field.cluster.set_aside(*node)?;
+        let node = field.cluster.node(*node);
+        files::copy(&copy_of(node.dir()), node.dir())?;
+        remove(&copy_of(node.dir()))?;
+        node.settle();
+    }
+    Ok(())
+}
+
+fn copy_of(dir: &Path) -> PathBuf {
+    dir.with_extension("old")
+}
+
+fn remove(dir: &Path) -> io::Result<()> {
     match std::fs::remove_dir_all(dir) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
@@ -211,7 +243,7 @@ pub(super) async fn amnesia(field: &Arc<Field>, step: &Step, random: &mut StdRng
         .copied()
         .filter(|node| *node != forgetful && *node != lagging)
         .collect();
-    let Some(turn) = turn_to_damage(field, forgetful).await else {
+    let Some(turn) = turn_to_damage(field, &[forgetful]).await else {
         return;
     };
     let part = step.hold / 4;

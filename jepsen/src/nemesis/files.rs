@@ -56,6 +56,8 @@ impl Zone {
         Self::Manifest,
         Self::Snapshot,
     ];
+    pub(super) const OF_LOG: [Self; 2] = [Self::Log, Self::Vote];
+    pub(super) const OF_STATE: [Self; 3] = [Self::Sst, Self::Manifest, Self::Snapshot];
 
     /// Whether a path below a node's directory is of this zone.
     fn has(self, path: &Path) -> bool {

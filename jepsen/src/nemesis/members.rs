@@ -100,7 +100,7 @@ pub(super) async fn change(field: &Arc<Field>, step: &Step, random: &mut StdRng)
     let mut kind = [Kind::Add, Kind::Replace, Kind::ReplaceLost][random.random_range(0..3)];
     if kind == Kind::ReplaceLost {
         let _turn = field.turn.lock().await;
-        if others_hold(field, host).await {
+        if others_hold(field, &[host]).await {
             // Whoever looks next finds it without its data.
             field.cluster.node(host).kill();
         } else {

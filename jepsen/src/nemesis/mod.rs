@@ -14,6 +14,7 @@ mod edges;
 mod failpoints;
 mod field;
 mod files;
+mod majority;
 mod members;
 mod names;
 mod network;

@@ -112,7 +112,7 @@ impl Name {
         matches!(self, Self::Certificates | Self::Roles)
     }
 
-    /// Faults that take away what a node had promised to keep: never of more nodes at once than may be lost.
+    /// Faults that take away what a node had promised to keep.
     #[must_use]
     pub fn loses_data(self) -> bool {
         matches!(
@@ -143,6 +143,8 @@ pub enum Target {
 }
 
 impl Target {
+    /// Those that leave a majority alone.
+    pub const FEW: [Self; 3] = [Self::One, Self::Leader, Self::Minority];
     /// Every one of them.
     pub const ALL: [Self; 5] = [
         Self::One,

@@ -7,7 +7,8 @@ use std::time::Duration;
 use farthing_proto::v1::admin_client::AdminClient;
 use farthing_proto::v1::verify_reply;
 use farthing_proto::v1::{
-    CompactRequest, SnapshotRequest, StatusRequest, TransferLeaderRequest, VerifyRequest,
+    CompactRequest, SnapshotRequest, StatusReply, StatusRequest, TransferLeaderRequest,
+    VerifyRequest,
 };
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -38,18 +39,22 @@ async fn command<T, F: Future<Output = Result<T, Status>>>(
     matches!(timeout(COMMAND, run).await, Ok(Some(_)))
 }
 
-/// What a node knows to be committed, and how far its own log goes. Nothing from one that knows no leader or has lost
-/// part of its log and is not refilled: it may not vote, so it stands in for nobody.
-pub(super) async fn positions(field: &Field, node: u64) -> Option<(u64, u64)> {
+/// What a node says of itself.
+pub(super) async fn status(field: &Field, node: u64) -> Option<StatusReply> {
     let address = field.cluster.node(node).direct;
     let ask = async {
         let mut admin = AdminClient::new(hosts::open(address, COMMAND).await.ok()?);
-        let status = admin.status(StatusRequest {}).await.ok()?.into_inner();
-        let positions = (status.committed_index, status.durable_log_index);
-        let takes_part = status.leader_id != 0 && status.suspect.is_empty();
-        takes_part.then_some(positions)
+        Some(admin.status(StatusRequest {}).await.ok()?.into_inner())
     };
     timeout(COMMAND, ask).await.ok()?
+}
+
+/// What a node knows to be committed, and how far its own log goes. Nothing from one that knows no leader or has lost
+/// part of its log and is not refilled: it may not vote, so it stands in for nobody.
+pub(super) async fn positions(field: &Field, node: u64) -> Option<(u64, u64)> {
+    let status = status(field, node).await?;
+    let takes_part = status.leader_id != 0 && status.suspect.is_empty();
+    takes_part.then_some((status.committed_index, status.durable_log_index))
 }
 
 /// Whether a node reads its whole state and finds nothing wrong. Its log it has read when it started.

@@ -37,11 +37,11 @@ pub fn plan(
         StdRng::seed_from_u64(seed ^ (name as u64 + 1).wrapping_mul(0xd1b5_4a32_d192_ed03));
     let allowed: Vec<Target> = match name {
         Name::None => return Vec::new(),
-        // A majority that lost its data has lost it.
-        _ if name.loses_data() => vec![Target::One, Target::Leader],
-        Name::Clock | Name::Stdout | Name::Failpoint | Name::ReadError => {
-            vec![Target::One, Target::Leader, Target::Minority]
-        }
+        // Unless more is asked for, the cluster has to serve on.
+        _ if name.loses_data() && targets.is_empty() => vec![Target::One, Target::Leader],
+        // A majority that lost all its data has lost it.
+        Name::Wipe | Name::Stale | Name::Amnesia => Target::FEW.to_vec(),
+        Name::Clock | Name::Stdout | Name::Failpoint | Name::ReadError => Target::FEW.to_vec(),
         _ => Target::ALL.to_vec(),
     };
     let wanted: Vec<Target> = allowed
@@ -107,14 +107,13 @@ mod tests {
     }
 
     #[test]
-    fn no_majority_loses_its_data() {
-        let time = Duration::from_secs(60);
-        let steps = plan(Name::Wipe, &[Target::All], time, None, 7);
-        assert!(!steps.is_empty());
-        assert!(
-            steps
-                .iter()
-                .all(|step| matches!(step.target, Target::One | Target::Leader))
-        );
+    fn a_majority_is_damaged_only_when_that_is_asked_for_and_never_loses_all() {
+        let hits_few = |name, targets: &[Target]| {
+            let steps = plan(name, targets, Duration::from_secs(60), None, 7);
+            steps.iter().all(|step| Target::FEW.contains(&step.target))
+        };
+        assert!(hits_few(Name::Wipe, &[Target::All]));
+        assert!(hits_few(Name::BitFlip, &[]));
+        assert!(!hits_few(Name::BitFlip, &[Target::All]));
     }
 }

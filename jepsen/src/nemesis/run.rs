@@ -10,10 +10,11 @@ use tokio::task::{JoinHandle, block_in_place};
 use tokio::time::{Instant, sleep_until};
 
 use super::field::Field;
-use super::names::Name;
+use super::names::{Name, Target};
 use super::plan::Step;
 use super::{
-    clock, damage, disks, edges, failpoints, members, network, operator, processes, secure, upgrade,
+    clock, damage, disks, edges, failpoints, majority, members, network, operator, processes,
+    secure, upgrade,
 };
 
 /// Starts a task that waits for processes and files. On a worker of the runtime that could stop its timers and sockets, and with
@@ -45,9 +46,12 @@ pub async fn run(field: Arc<Field>, name: Name, steps: Vec<Step>, began: Instant
             Name::Amnesia => damage::amnesia(&field, &step, &mut random).await,
             Name::Wipe => damage::wipe(&field, &step, &mut random).await,
             Name::Stale => damage::restore(&field, &step, &mut random).await,
-            Name::BitFlip | Name::Truncate | Name::Misplace => {
-                damage::edit(&field, name, &step, &mut random).await;
-            }
+            Name::BitFlip | Name::Truncate | Name::Misplace => match step.target {
+                Target::Majority | Target::All => {
+                    majority::edit(&field, name, &step, &mut random).await;
+                }
+                _ => damage::edit(&field, name, &step, &mut random).await,
+            },
             Name::PowerLoss => disks::cut_power(&field, &step, &mut random).await,
             Name::SyncError | Name::DiskFull | Name::ReadError | Name::SlowSync => {
                 disks::break_disk(&field, name, &step, &mut random).await;

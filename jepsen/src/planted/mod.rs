@@ -24,13 +24,13 @@ pub struct Bug {
     pub workload: &'static str,
     /// Nemeses, as `jepsen run` takes them.
     pub nemesis: &'static str,
-    /// Whether the faults are to hit the leader and nobody else: a short run has only a few.
-    pub at_leader: bool,
+    /// Further flags of `jepsen run`. A short run has only a few faults, which have to hit the right nodes.
+    pub flags: &'static [&'static str],
 }
 
 impl Bug {
-    const fn of_the_leader(mut self) -> Self {
-        self.at_leader = true;
+    const fn with(mut self, flags: &'static [&'static str]) -> Self {
+        self.flags = flags;
         self
     }
 }
@@ -46,7 +46,7 @@ const fn bug(
         what,
         workload,
         nemesis,
-        at_leader: false,
+        flags: &[],
     }
 }
 
@@ -70,7 +70,7 @@ pub const BUGS: &[Bug] = &[
     bug("nodes-differ,digest-not-compared", "transfer", "none", "and nobody compares"),
     bug("read-index-skipped", "append", "none", "reads do not wait for what was acknowledged before"),
     bug("rights-kept", "transfer", "roles", "a client keeps the rights that a node has once heard of"),
-    bug("stale-read", "append", "pause,partition", "a leader answers reads without asking whether it still leads").of_the_leader(),
+    bug("stale-read", "append", "pause,partition", "a leader answers reads without asking whether it still leads").with(&["--target leader"]),
     bug("min-index-ignored", "append", "pause,partition", "a read may be older than the index it asked for"),
     bug("newest-not-read", "append", "none", "reads leave out the newest entry"),
     bug("ack-before-quorum", "transfer", "kill,partition", "an entry counts as replicated when it was sent"),
@@ -78,6 +78,7 @@ pub const BUGS: &[Bug] = &[
     bug("replay-skips-one", "transfer", "kill", "after a restart one entry is left out"),
     bug("ack-before-sync", "transfer", "power-loss", "acknowledged before it is on the medium"),
     bug("append-before-durable", "transfer", "power-loss", "Raft hears that entries are durable when they are written"),
+    bug("damaged-log-votes", "transfer", "bit-flip,misplace", "a node whose log was cut at a damage votes and leads").with(&["--target all", "--damages 4", "--faults-every 0.6"]),
     bug("id-row-lost", "idempotence", "kill", "some ids are forgotten when they leave memory"),
     bug("refused-id-row-lost", "idempotence,limits", "kill", "ids of refused transfers are forgotten when they leave memory"),
     bug("answers-swapped", "overload,transfer", "none", "requests that share an entry get each other's answers"),

@@ -60,7 +60,7 @@ pub fn summary_of(options: &Options, report: Report, took: Duration) -> Summary 
         seed: options.seed,
         time_s: options.time_s,
         nodes: options.nodes,
-        hosts: format!("{:?}", options.hosts).to_lowercase(),
+        hosts: format!("{:?}", options.hosts()).to_lowercase(),
         took_s: took.as_secs(),
         faults,
         hands,

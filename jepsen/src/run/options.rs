@@ -41,8 +41,6 @@ pub struct Options {
     pub next_program: Option<PathBuf>,
     /// Nodes speak TLS, whether anything is done to certificates or not.
     pub secure: bool,
-    /// What is between hosts.
-    pub hosts: HostsMode,
     /// Prefix of the namespaces this process is in, if it is.
     pub namespaces: Option<String>,
     /// Every node's data lies on a disk that can be broken, whether anything breaks it or not.
@@ -92,6 +90,15 @@ impl Options {
         names(&self.nemeses, |name| name.text())
     }
 
+    /// What is between hosts.
+    #[must_use]
+    pub fn hosts(&self) -> HostsMode {
+        match self.namespaces {
+            Some(_) => HostsMode::Netns,
+            None => HostsMode::Proxy,
+        }
+    }
+
     /// The command that repeats the run.
     #[must_use]
     pub fn command(&self) -> String {
@@ -123,9 +130,11 @@ impl Options {
         if self.damages != 1 {
             command.push_str(&format!(" --damages {}", self.damages));
         }
-        if self.hosts == HostsMode::Netns {
-            command.push_str(" --hosts netns");
-        }
+        // Always: who repeats it may have other rights.
+        command.push_str(match self.hosts() {
+            HostsMode::Proxy => " --hosts proxy",
+            HostsMode::Netns => " --hosts netns",
+        });
         for target in &self.targets {
             if let Some(value) = target.to_possible_value() {
                 command.push_str(&format!(" --target {}", value.get_name()));

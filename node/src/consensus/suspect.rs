@@ -105,7 +105,7 @@ impl Suspicion {
 
     /// Whether this node must neither vote nor lead.
     pub fn is_active(&self) -> bool {
-        self.0.active.load(Ordering::Acquire)
+        self.0.active.load(Ordering::Acquire) && !crate::planted::is("damaged-log-votes")
     }
 
     /// What was lost, in words, while the node is suspect.
