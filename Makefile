@@ -114,6 +114,8 @@ soak: build ## ten minutes of full load on a fresh cluster: elections, memory, b
 # Thirteen cells of 20 s in a build with named points; a folder with a report is left for each.
 CHAOS_DIR ?= $(DIR)-chaos
 CHAOS_SEED ?= 1
+# Or netns, as root; not all of these cells have run there.
+CHAOS_HOSTS ?= proxy
 CHAOS_CELLS := transfer:kill two-phase:partition bank:pause linked:net append:storm limits:bit-flip \
   idempotence:failpoint indefinite:snapshot membership:members transfer:upgrade bank:certificates \
   two-phase:roles settlements:kill,partition
@@ -124,7 +126,7 @@ chaos: deps ## break small clusters for five minutes and check that nothing ackn
 	@rm -rf "$(CHAOS_DIR)"
 	@failed=0; for cell in $(CHAOS_CELLS); do \
 	  $(TARGET)/release/jepsen run --workload "$${cell%%:*}" --nemesis "$${cell##*:}" --time 20 \
-	    --seed $(CHAOS_SEED) --dir "$(CHAOS_DIR)/$${cell/:/-}" || failed=1; \
+	    --hosts $(CHAOS_HOSTS) --seed $(CHAOS_SEED) --dir "$(CHAOS_DIR)/$${cell/:/-}" || failed=1; \
 	done; exit "$$failed"
 
 # A node that can have bugs planted is built, set apart under a name of its own, and the ordinary one built again.
