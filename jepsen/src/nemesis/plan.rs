@@ -110,6 +110,7 @@ mod tests {
     fn a_majority_is_damaged_only_when_that_is_asked_for_and_never_loses_all() {
         let hits_few = |name, targets: &[Target]| {
             let steps = plan(name, targets, Duration::from_secs(60), None, 7);
+            assert!(!steps.is_empty());
             steps.iter().all(|step| Target::FEW.contains(&step.target))
         };
         assert!(hits_few(Name::Wipe, &[Target::All]));
