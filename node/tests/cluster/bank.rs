@@ -24,6 +24,7 @@ impl Bank {
             async move { client.create_accounts(&accounts).await }
         };
         cluster.until_answered(create).await;
+        cluster.assemble().await;
         Self {
             ledger,
             from,

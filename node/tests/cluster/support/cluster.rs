@@ -198,6 +198,17 @@ impl Cluster {
         panic!("no node answers within {:?}: {last:?}", PATIENCE);
     }
 
+    /// Waits until all running nodes know the leader. A majority answers before that, and the others refuse reads until then.
+    pub(crate) async fn assemble(&self) {
+        for node in self.nodes.iter().filter(|node| node.is_running()) {
+            eventually("word of the leader", || async {
+                let status = node.client().status().await.ok()?;
+                (status.leader_id != 0).then_some(())
+            })
+            .await;
+        }
+    }
+
     /// Waits until all running nodes know the leader and have applied the same index, and checks that their digests agree.
     /// Nobody may write meanwhile.
     pub(crate) async fn converge(&self) -> u64 {
