@@ -19,6 +19,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, bail};
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, sleep_until};
 
 pub use folder::{Summary, summary_of};
@@ -60,13 +61,19 @@ pub async fn run(options: &Options) -> anyhow::Result<Summary> {
     let recorder = Recorder::create(&options.dir.join(folder::HISTORY))?;
     // Where a run that is interrupted finds what it has to end.
     let stage = Stage::default();
+    let mut nemeses = Vec::new();
     let is_whole = tokio::select! {
-        done = carry_out(options, &recorder, &stage) => done.map(|()| true)?,
+        done = carry_out(options, &recorder, &stage, &mut nemeses) => done.map(|()| true)?,
         () = interrupted() => {
             stop_early(&stage, &recorder)?;
             false
         }
     };
+    // A nemesis that blocks its thread outlives the runtime's timers, and would panic at its next sleep.
+    for nemesis in nemeses {
+        nemesis.abort();
+        let _ = nemesis.await;
+    }
     let history = options.dir.join(folder::HISTORY);
     let judge = tokio::task::spawn_blocking({
         let history = history.clone();
@@ -122,7 +129,12 @@ fn interrupted_report(report: &mut Report) {
     }
 }
 
-async fn carry_out(options: &Options, recorder: &Recorder, stage: &Stage) -> anyhow::Result<()> {
+async fn carry_out(
+    options: &Options,
+    recorder: &Recorder,
+    stage: &Stage,
+    nemeses: &mut Vec<JoinHandle<()>>,
+) -> anyhow::Result<()> {
     let layout = Layout {
         nodes: options.nodes,
         program: options.program.clone(),
@@ -219,7 +231,7 @@ async fn carry_out(options: &Options, recorder: &Recorder, stage: &Stage) -> any
     }
     let start = Instant::now();
     let time = Duration::from_secs(options.time_s);
-    let nemeses: Vec<_> = options
+    *nemeses = options
         .nemeses
         .iter()
         .map(|name| {
@@ -235,11 +247,12 @@ async fn carry_out(options: &Options, recorder: &Recorder, stage: &Stage) -> any
         .collect();
     sleep_until(start + time).await;
     field.over.store(true, Ordering::Relaxed);
-    for nemesis in nemeses {
+    while let Some(nemesis) = nemeses.last_mut() {
         // A fault ends what it began; one that does not is the harness's bug.
         if tokio::time::timeout(FAULT_ENDS, nemesis).await.is_err() {
             field.trouble("a fault did not end");
         }
+        nemeses.pop();
     }
     settle::heal(&field);
     harness(Function::Heal, Value::None);
