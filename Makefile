@@ -53,7 +53,8 @@ down: ## stop the local cluster; its data stays in DIR
 status: ## show the nodes of the local cluster
 	@$(FARTHING) --dir $(DIR) cluster status
 
-test: deps ## run every test (those of network namespaces need root, iproute2 and iptables)
+test: ## run every test (those of network namespaces need root, iproute2 and iptables)
+	@.ci/deps tests
 	$(CARGO) test --release --locked --workspace $(TEST_FEATURES)
 	@$(MAKE) --no-print-directory test-sim
 	@$(MAKE) --no-print-directory test-python

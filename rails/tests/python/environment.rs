@@ -3,9 +3,10 @@
 //! Packages come from PyPI, into a directory beside the build products. Versions are named, so that a test means the same tomorrow.
 
 use std::fs::{self, File};
-use std::net::TcpStream;
+use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 /// The directory of the environment of this name, with these packages in it. `options` are for the installation.
@@ -34,6 +35,23 @@ pub(crate) fn done(command: &mut Command) -> String {
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{command:?}: {errors}");
     String::from_utf8(output.stdout).unwrap()
+}
+
+/// A port of 127.0.0.1 that is free now and was not given out before in this process.
+///
+/// Port 0 will not do: until the server listens, the system may give the same port to a test beside this one, and both then
+/// speak to one server. These are below the ports that the system gives out.
+pub(crate) fn free_port() -> u16 {
+    const FIRST: u32 = 10_000;
+    const COUNT: u32 = 22_000;
+    static GIVEN: AtomicU32 = AtomicU32::new(0);
+    // Processes that run at once begin at different places.
+    let begin = std::process::id().wrapping_mul(7_919) % COUNT;
+    (0..COUNT)
+        .map(|_| FIRST + (begin + GIVEN.fetch_add(1, Ordering::Relaxed)) % COUNT)
+        .map(|port| u16::try_from(port).unwrap())
+        .find(|&port| TcpListener::bind(("127.0.0.1", port)).is_ok())
+        .unwrap()
 }
 
 /// Waits until a server that was started takes connections.

@@ -7,11 +7,11 @@ pub(crate) mod bank;
 mod environment;
 
 use std::io::{Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use environment::{done, environment, wait_for};
+use environment::{done, environment, free_port, wait_for};
 
 /// A bank, schemas of messages between banks and from companies, and what validates.
 const PACKAGES: &[&str] = &[
@@ -52,9 +52,7 @@ pub(crate) struct MockBank {
 impl MockBank {
     /// Starts one whose day is Monday, 5 October 2026, nine o'clock.
     pub(crate) fn start(args: &[&str]) -> MockBank {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let port = listener.local_addr().unwrap().port();
-        drop(listener);
+        let port = free_port();
         let child = Command::new(interpreter())
             .args([
                 "-m",
