@@ -257,6 +257,7 @@ pub async fn run(
         }
         what = repair::due(&config.dir, &raft.handle, &storage, &has_others) => Err(Error::Repair(what)),
         Some(error) = died.recv() => Err(Error::Storage(error)),
+        why = state.failed() => Err(Error::Storage(why)),
         why = ended.ended() => Err(match why {
             consensus::Ended::Failed(why) => match state.met_newer() {
                 Some(level) => Error::Newer(u64::from(level)),

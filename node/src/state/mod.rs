@@ -121,6 +121,7 @@ enum Job {
 pub struct Handle {
     jobs: Jobs,
     applied: watch::Receiver<Option<u64>>,
+    failure: watch::Receiver<Option<String>>,
     asked: Arc<AtomicU64>,
     store: Arc<dyn Store>,
     newer: Arc<OnceLock<u16>>,
@@ -143,13 +144,14 @@ pub fn start(
     let (jobs, receiver) = sync_channel(JOBS_MAX);
     let store: Arc<dyn Store> = Arc::new(storage);
     let (worker, applied) = Worker::new(Box::new(Stored::new(writer)), Arc::clone(&store));
-    let newer = Arc::clone(&worker.newer);
+    let (newer, failure) = (Arc::clone(&worker.newer), worker.failure.subscribe());
     let thread = std::thread::Builder::new()
         .name("apply".into())
         .spawn(move || worker.run(&receiver))?;
     let handle = Handle {
         jobs: Jobs::Queued(jobs),
         applied,
+        failure,
         asked: Arc::default(),
         store,
         newer,
@@ -162,6 +164,7 @@ pub fn start_inline(backend: Box<dyn Backend>, store: Arc<dyn Store>) -> Handle 
     let (worker, applied) = Worker::new(backend, Arc::clone(&store));
     Handle {
         newer: Arc::clone(&worker.newer),
+        failure: worker.failure.subscribe(),
         jobs: Jobs::Inline(Arc::new(Mutex::new(Some(worker)))),
         applied,
         asked: Arc::default(),
@@ -216,6 +219,16 @@ impl Handle {
             .map_err(|_| Error::Stopped)
     }
 
+    /// Resolves with the reason when storage fails between two jobs. The failure of a job goes to whoever brought it.
+    pub async fn failed(&self) -> String {
+        let mut failure = self.failure.clone();
+        let said = failure.wait_for(Option::is_some).await.ok();
+        match said.and_then(|why| why.clone()) {
+            Some(why) => why,
+            None => std::future::pending().await,
+        }
+    }
+
     /// No pending transfer expires before this time (ns); `None` when none can expire.
     pub fn next_expiry_ns(&self) -> Option<u64> {
         self.store.next_due()
@@ -264,6 +277,7 @@ fn lock(worker: &Mutex<Option<Worker>>) -> std::sync::MutexGuard<'_, Option<Work
 struct Worker {
     backend: Box<dyn Backend>,
     applied: watch::Sender<Option<u64>>,
+    failure: watch::Sender<Option<String>>,
     store: Arc<dyn Store>,
     newer: Arc<OnceLock<u16>>,
 }
@@ -277,6 +291,7 @@ impl Worker {
         let worker = Self {
             backend,
             applied,
+            failure: watch::Sender::new(None),
             store,
             newer: Arc::default(),
         };
@@ -291,7 +306,9 @@ impl Worker {
                 Err(RecvTimeoutError::Timeout) => {
                     if let Err(error) = self.backend.tick() {
                         tracing::error!(%error, "storage stops");
-                        return; // the next job finds nobody and Raft reports the node as stopped
+                        // Raft would notice only by its next job, and without a leader there is none.
+                        self.failure.send_replace(Some(error.to_string()));
+                        return;
                     }
                     continue;
                 }

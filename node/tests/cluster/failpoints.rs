@@ -235,6 +235,17 @@ async fn a_node_whose_disk_fails_ends() {
     }
 }
 
+/// It does not wait for the next entry to notice, and say meanwhile that it is well.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_idle_node_whose_disk_fails_ends() {
+    let cluster = Cluster::prepare(1, &[("--run-interval-ms", "1000")]);
+    let node = cluster.node(1);
+    // The run is that of the founding: nobody asks anything of it.
+    node.spawn_with(&[("--failpoint", "storage.run.current.written=return")]);
+    let exit = node.wait_exit(PATIENCE).expect("it goes on");
+    assert_eq!(exit.code, Some(3), "{exit:?}");
+}
+
 /// A follower that is behind waits before it answers, whichever service is asked.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_that_applies_late_reads_what_was_acknowledged() {
