@@ -11,9 +11,10 @@ use std::time::Instant;
 /// need not be looked up. A caller whose deadline is shorter than the look would give up and connect again, for ever and ahead of all others.
 pub(super) fn own_source(to: SocketAddr) -> Option<IpAddr> {
     let IpAddr::V4(ip) = to.ip() else { return None };
-    // In namespaces such an address may be another host's.
-    let is_ours = ip.is_loopback() && !ip.octets().starts_with(&super::netns::NET);
-    (is_ours && ip != Ipv4Addr::LOCALHOST).then_some(to.ip())
+    // In namespaces a node's address is another host's. A proxy's is ours, and the kernel chooses the bridge's first.
+    let [net @ .., host] = ip.octets();
+    let is_a_node = net == super::netns::NET && host <= super::layout::PROXY_HOST;
+    (ip.is_loopback() && !is_a_node && ip != Ipv4Addr::LOCALHOST).then_some(to.ip())
 }
 
 /// The process among `pids` that opened the connection from `source`.
@@ -69,6 +70,14 @@ mod tests {
     use std::net::{TcpListener, TcpStream};
 
     use super::*;
+
+    #[test]
+    fn between_namespaces_only_a_proxy_is_called_from_its_own_address() {
+        let at = |host| SocketAddr::from((crate::hosts::netns::address(host), 3001));
+        let proxy = at(crate::hosts::layout::PROXY_HOST + 1);
+        assert_eq!(own_source(proxy), Some(proxy.ip()));
+        assert_eq!(own_source(at(1)), None);
+    }
 
     #[test]
     fn a_connection_is_its_process_s() {
