@@ -6,6 +6,9 @@ use std::process::ExitCode;
 use clap::Parser;
 use farthing_jepsen::cli::Cli;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     match Cli::parse().run() {
         Ok(code) => code,
