@@ -11,6 +11,7 @@ mod availability;
 mod collect;
 mod cursors;
 mod dumps;
+mod guesses;
 mod health;
 mod ids;
 mod items;

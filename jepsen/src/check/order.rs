@@ -10,13 +10,14 @@
 //! tick follows, so it is replayed there as a whole, and what it did to its other items is checked like everything
 //! else. It did not happen (or changed nothing but a used-up id) when complete final reads show none of its ids. It
 //! stays unknown when no complete final read speaks of its ids. If several unknown requests could have made the same
-//! thing at the same tick, all are kept, and the replay takes the first that fits.
+//! thing at the same tick, all are kept, and the replay takes the first that fits; at different ticks, `guesses` chooses.
 //!
 //! A request that was sent more than once (`retried`) may have been carried out in pieces: every first tick that its
 //! answers show is an attempt of its own.
 
 use farthing_client::{AccountFlags, CreateTransferStatus, TransferFlags};
 
+use super::guesses;
 use super::items::NO_STATUS;
 use super::report::{Checker, Counts, Findings};
 use super::trace::{Creates, End, Evidence, NONE, Op, Trace, row_hash};
@@ -53,7 +54,7 @@ impl Order {
             let number = number as u32;
             match op.end {
                 End::Ok => order.acknowledged(trace, number, op, findings),
-                End::Info => order.unknown(trace, number, op, findings),
+                End::Info => order.propose(trace, number, op),
                 End::Fail => {}
             }
             if op.creates == Creates::Transfers && (op.end == End::Info || op.retried) {
@@ -65,6 +66,8 @@ impl Order {
                 }
             }
         }
+        guesses::drop_needless(trace, &mut order.candidates);
+        order.unknown(trace, findings);
         let first = |(first, ops): (&u64, &Vec<u32>)| Attempt {
             first: *first,
             op: ops[0],
@@ -137,28 +140,35 @@ impl Order {
         }
     }
 
-    fn unknown(&mut self, trace: &Trace, number: u32, op: &Op, findings: &mut Findings) {
+    /// Of requests of unknown outcome: those that began at more ticks than one, and those of which nobody can say.
+    fn unknown(&mut self, trace: &Trace, findings: &mut Findings) {
         let complete = trace.dumps.complete_bits();
-        let bases = self.propose(trace, number, op);
-        if bases > 1 && !op.retried {
-            let message = "a request of unknown outcome was carried out in pieces".to_owned();
-            findings.derive(Checker::C1, op.events(), message);
+        let mut ticks: FastMap<u32, usize> = FastMap::default();
+        for &number in self.candidates.values().flatten() {
+            *ticks.entry(number).or_default() += 1;
         }
-        let open = op.items().any(|item| {
-            let (evidence, covered) = facts(trace, op, item);
-            evidence.timestamp == 0 && covered & complete == 0
-        });
-        if bases == 0 && open {
-            self.unresolved += 1;
-            findings.open(format!(
-                "nobody knows what became of the request of event {}: no complete final read speaks of it",
-                op.invoke_event
-            ));
+        for (number, op) in (0..).zip(&trace.ops).filter(|it| it.1.end == End::Info) {
+            let bases = ticks.get(&number).copied().unwrap_or(0);
+            if bases > 1 && !op.retried {
+                let message = "a request of unknown outcome was carried out in pieces".to_owned();
+                findings.derive(Checker::C1, op.events(), message);
+            }
+            let open = op.items().any(|item| {
+                let (evidence, covered) = facts(trace, op, item);
+                evidence.timestamp == 0 && covered & complete == 0
+            });
+            if bases == 0 && open {
+                self.unresolved += 1;
+                findings.open(format!(
+                    "nobody knows what became of the request of event {}: no complete final read speaks of it",
+                    op.invoke_event
+                ));
+            }
         }
     }
 
-    /// Notes every tick at which this request may have begun, judged by what exists; returns how many.
-    fn propose(&mut self, trace: &Trace, number: u32, op: &Op) -> usize {
+    /// Notes every tick at which this request may have begun, judged by what exists.
+    fn propose(&mut self, trace: &Trace, number: u32, op: &Op) {
         let mut bases: Vec<(u64, bool)> = Vec::new();
         for (place, item) in op.items().enumerate() {
             let (evidence, _) = facts(trace, op, item);
@@ -183,7 +193,6 @@ impl Order {
         for (base, _) in &bases {
             self.candidates.entry(*base).or_default().push(number);
         }
-        bases.len()
     }
 
     /// No tick belongs to two requests, and the log indexes follow the ticks.
