@@ -1,6 +1,6 @@
 //! The right edge of a growing tree: all that is needed to add leaves and to know the root.
 
-use crate::Hash;
+use crate::{Hash, Leaves, leaves};
 
 /// A tree without its inside: the roots of the largest complete subtrees, from the left, one for each bit of the size.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -46,6 +46,31 @@ impl Frontier {
         }
         self.peaks.push(hash);
         self.size += 1;
+    }
+
+    /// Adds the leaves that wait, several times faster than [`Frontier::push`]. `complete` is told of the same subtrees, a level at a time.
+    pub fn extend(&mut self, leaves: &mut Leaves, mut complete: impl FnMut(u32, u64, &Hash)) {
+        let mut hashes = leaves.take();
+        let (mut level, mut first) = (0, self.size);
+        self.size += hashes.len() as u64;
+        let mut new_peaks = Vec::new();
+        while !hashes.is_empty() {
+            for (index, hash) in (first..).zip(&hashes) {
+                complete(level, index, &Hash(*hash));
+            }
+            // The left neighbour of an odd one is the lowest peak that is left.
+            if first % 2 == 1
+                && let Some(left) = self.peaks.pop()
+            {
+                hashes.insert(0, left.0);
+            }
+            if hashes.len() % 2 == 1 {
+                new_peaks.extend(hashes.pop().map(Hash));
+            }
+            hashes = leaves::parents(&hashes);
+            (level, first) = (level + 1, first / 2);
+        }
+        self.peaks.extend(new_peaks.into_iter().rev());
     }
 
     /// The root.

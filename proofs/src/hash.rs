@@ -34,7 +34,7 @@ impl Hash {
 
 /// SHA-256 of a byte and what follows it, in the way that is faster on this processor.
 #[inline]
-fn of(first: u8, rest: &[u8]) -> Hash {
+pub(crate) fn of(first: u8, rest: &[u8]) -> Hash {
     // Elsewhere `sha2` falls back to plain code.
     #[cfg(target_arch = "x86_64")]
     let has_instructions = std::is_x86_feature_detected!("sha");

@@ -25,6 +25,7 @@ mod hash;
 pub mod inclusion;
 mod json;
 mod keys;
+mod leaves;
 mod proof_file;
 mod subtrees;
 
@@ -34,5 +35,6 @@ pub use error::{NoteError, ProofError};
 pub use frontier::Frontier;
 pub use hash::{HASH_BYTES, Hash};
 pub use keys::{KEY_NAMESPACE, KeyId, Signer, Verifier, key_name, key_record, origin};
+pub use leaves::Leaves;
 pub use proof_file::{PROOF_BYTES_MAX, Proof, ProofFileError};
 pub use subtrees::Subtrees;

@@ -3,7 +3,7 @@
 
 use std::convert::Infallible;
 
-use farthing_proofs::{Frontier, Hash, ProofError, Subtrees, consistency, inclusion};
+use farthing_proofs::{Frontier, Hash, Leaves, ProofError, Subtrees, consistency, inclusion};
 use proptest::prelude::*;
 
 /// RFC 9162, section 2.1.1, as it stands there.
@@ -65,6 +65,31 @@ fn a_growing_tree_has_the_root_of_its_leaves() {
         assert_eq!(tree(300).subtree(level, index), Ok(hash));
     }
     assert_eq!(Frontier::from_peaks(3, vec![]), None);
+}
+
+proptest! {
+    /// Lengths on both sides of every end of a block, side by side in any mix.
+    #[test]
+    fn leaves_hashed_together_make_the_same_tree(
+        batches in prop::collection::vec(prop::collection::vec(0..300_usize, 0..90), 1..8),
+    ) {
+        let (mut alone, mut together) = (Frontier::new(), Frontier::new());
+        let (mut expected, mut told, mut leaves) = (vec![], vec![], Leaves::default());
+        for lengths in batches {
+            for length in lengths {
+                let byte = |at: usize| (alone.size() as usize * 31 + at * 7) as u8;
+                let bytes: Vec<u8> = (0..length).map(byte).collect();
+                let leaf = Hash::of_leaf(&bytes);
+                alone.push(leaf, |level, index, hash| expected.push((level, index, *hash)));
+                leaves.push(|out| out.extend(bytes));
+            }
+            together.extend(&mut leaves, |level, index, hash| told.push((level, index, *hash)));
+            prop_assert_eq!(&together, &alone);
+        }
+        expected.sort();
+        told.sort();
+        prop_assert_eq!(told, expected);
+    }
 }
 
 #[test]

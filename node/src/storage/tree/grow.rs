@@ -5,8 +5,7 @@ use std::sync::atomic::Ordering;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use farthing_proofs::Frontier;
-use farthing_proofs::change;
+use farthing_proofs::{Frontier, Leaves, change};
 
 use super::{Complete, keep};
 use crate::storage::error::Error;
@@ -61,7 +60,7 @@ struct Growing {
     window: u64,
     chunks: usize,
     complete: Vec<Complete>,
-    buffer: Vec<u8>,
+    leaves: Leaves,
 }
 
 impl Growing {
@@ -110,41 +109,45 @@ impl Growing {
     }
 
     fn hash(&mut self, chunk: &Chunk) -> Result<(), Error> {
-        let Self {
-            frontier,
-            complete,
-            buffer,
-            ..
-        } = self;
         let mut wrong = None;
         chunk.each_body(0, &mut |sequence, kind, body| {
+            let next = self.frontier.size() + self.leaves.count() + 1;
             // What a run committed between two looks is in the edge already.
-            if sequence <= frontier.size() {
+            if sequence <= self.frontier.size() {
                 return true;
             }
-            if sequence != frontier.size() + 1 {
-                wrong = Some(sequence);
+            if sequence != next {
+                wrong = Some((sequence, next));
                 return false;
             }
-            let leaf = change::leaf(sequence, kind, body, buffer);
-            frontier.push(leaf, |level, index, hash| {
-                if merkle::is_kept(level) {
-                    complete.push(Complete {
-                        level,
-                        index,
-                        hash: *hash,
-                        log_index: chunk.log_index,
-                    });
-                }
-            });
+            self.leaves
+                .push(|out| change::write(sequence, kind, body, out));
+            if self.leaves.is_full() {
+                self.extend(chunk.log_index);
+            }
             true
         })?;
+        self.extend(chunk.log_index);
         match wrong {
-            Some(sequence) => Err(Error::Broken(format!(
-                "change {sequence} came where {} belongs",
-                frontier.size() + 1
+            Some((sequence, next)) => Err(Error::Broken(format!(
+                "change {sequence} came where {next} belongs"
             ))),
             None => Ok(()),
         }
+    }
+
+    /// Takes in the leaves that wait, which are of one entry.
+    fn extend(&mut self, log_index: u64) {
+        let keep = |level, index, hash: &_| {
+            if merkle::is_kept(level) {
+                self.complete.push(Complete {
+                    level,
+                    index,
+                    hash: *hash,
+                    log_index,
+                });
+            }
+        };
+        self.frontier.extend(&mut self.leaves, keep);
     }
 }

@@ -46,7 +46,7 @@ struct Grown {
     /// Of which generation of the state; `None` before the first look at it.
     generation: Option<u32>,
     frontier: Frontier,
-    /// Complete and not yet on disk, in the order in which they became so.
+    /// Complete and not yet on disk, in the order of the entries that made them so.
     waiting: Vec<Complete>,
 }
 

@@ -86,7 +86,7 @@ pub(crate) fn digest(reader: &Reader, pace: Pace<'_>) -> Result<Digest, Error> {
             pace(TransferRow::BYTES as u64)?;
         }
     }
-    if let Some(finding) = tree.finding() {
+    if let Some(finding) = tree.finding()? {
         return Err(Error::damaged("state", finding));
     }
     small_rows(reader, &mut digest)?;
@@ -244,7 +244,7 @@ pub(crate) fn verify_holding(
             clock.sequence
         )
     });
-    report.findings.extend(tree.finding());
+    report.findings.extend(tree.finding()?);
     for (what, found, counted) in [
         ("accounts", report.accounts, clock.account_count),
         ("transfers", report.transfers, clock.transfer_count),

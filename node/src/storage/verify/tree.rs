@@ -1,6 +1,6 @@
 //! The rows of the tree against the changes that they were hashed from.
 
-use farthing_proofs::{Change, Frontier};
+use farthing_proofs::{Change, Frontier, Leaves};
 
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
@@ -10,6 +10,7 @@ use crate::storage::rows::{family, merkle};
 pub(super) struct Regrown<'a> {
     reader: &'a Reader,
     frontier: Frontier,
+    leaves: Leaves,
     /// Level and index of the first subtree whose row is not what it should be.
     wrong: Option<(u32, u64)>,
 }
@@ -19,21 +20,30 @@ impl<'a> Regrown<'a> {
         Self {
             reader,
             frontier: Frontier::new(),
+            leaves: Leaves::default(),
             wrong: None,
         }
     }
 
     /// Takes the next change.
     pub(super) fn add(&mut self, change: &Change) -> Result<(), Error> {
-        let mut complete = vec![];
-        self.frontier.push(change.leaf(), |level, index, hash| {
-            if merkle::is_kept(level) {
-                complete.push((level, index, *hash));
-            }
-        });
-        if change.sequence() > self.reader.committed_sequence() {
-            return Ok(());
+        self.leaves.push(|out| change.write_to(out));
+        match self.leaves.is_full() {
+            true => self.compare(),
+            false => Ok(()),
         }
+    }
+
+    /// Hashes the leaves that wait, and looks at the rows of what they complete.
+    fn compare(&mut self) -> Result<(), Error> {
+        let on_disk = self.reader.committed_sequence();
+        let mut complete = vec![];
+        self.frontier
+            .extend(&mut self.leaves, |level, index, hash| {
+                if merkle::is_kept(level) && (index + 1) << level <= on_disk {
+                    complete.push((level, index, *hash));
+                }
+            });
         for (level, index, hash) in complete {
             let rows = self
                 .reader
@@ -46,13 +56,12 @@ impl<'a> Regrown<'a> {
         Ok(())
     }
 
-    /// What is wrong, in words.
-    pub(super) fn finding(&self) -> Option<String> {
-        let (level, index) = self.wrong?;
-        let first = (index << level) + 1;
-        let last = (index + 1) << level;
-        Some(format!(
-            "the tree's hash of the changes {first} to {last} is not theirs"
-        ))
+    /// What is wrong, in words, after the last change.
+    pub(super) fn finding(mut self) -> Result<Option<String>, Error> {
+        self.compare()?;
+        Ok(self.wrong.map(|(level, index)| {
+            let (first, last) = ((index << level) + 1, (index + 1) << level);
+            format!("the tree's hash of the changes {first} to {last} is not theirs")
+        }))
     }
 }
