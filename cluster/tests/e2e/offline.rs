@@ -66,14 +66,15 @@ fn a_directory_is_shown_unchanged_and_damage_is_found() {
             .as_u64()
             .unwrap()
     };
-    assert_eq!(rows("ids"), 20_000);
+    // An id has a row, or stands in a list of 16 to 64.
+    let ids = |in_a_list| rows("ids") + in_a_list * rows("id_lists");
+    assert!((ids(16)..=ids(64)).contains(&20_000), "{families:?}");
     let unread = cluster.json(["inspect", node]);
     let unread = unread["state"]["families"].as_array().unwrap();
-    assert!(
-        unread
-            .iter()
-            .any(|family| family["name"] == "ids" && family["rows"] == 20_000)
-    );
+    for name in ["ids", "id_lists"] {
+        let mut unread = unread.iter();
+        assert!(unread.any(|family| family["name"] == name && family["rows"] == rows(name)));
+    }
     let segments = report["log"]["segments"].as_array().unwrap();
     assert!(segments[0]["records"].as_u64() > Some(3), "{report:#}");
     assert!(text.contains("Everything was read and is right"), "{text}");

@@ -15,7 +15,7 @@ pub(super) const PART: Part = Part {
 };
 
 /// Rows that have one form only: what is accepted is written again byte for byte.
-const EXACT: [Row; 17] = [
+const EXACT: [Row; 18] = [
     Row::Packed,
     Row::Place,
     Row::HistoryKey,
@@ -33,6 +33,7 @@ const EXACT: [Row; 17] = [
     Row::UserData128Key,
     Row::UserData64Key,
     Row::UserData32Key,
+    Row::IdList,
 ];
 /// Rows with bytes that are not looked at.
 const LOOSE: [Row; 1] = [Row::Block];
@@ -106,7 +107,7 @@ fn seeds() -> Vec<Vec<u8>> {
             .collect()
     };
     let list = |value: &[u8]| [&[1], value, &7_u64.to_be_bytes()[..]].concat();
-    let values: [Vec<u8>; 18] = [
+    let values: [Vec<u8>; 19] = [
         packed(&row(9).to_bytes()),
         [&[3, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 6][..]].concat(),
         [&3_u128.to_be_bytes()[..], &7_u64.to_be_bytes()].concat(),
@@ -124,9 +125,18 @@ fn seeds() -> Vec<Vec<u8>> {
         list(&3_u128.to_be_bytes()),
         list(&4_u64.to_be_bytes()),
         list(&5_u32.to_be_bytes()),
+        [
+            &9_u128.to_be_bytes()[..],
+            &7_u64.to_le_bytes(),
+            &4_u128.to_le_bytes(),
+            &[1, 0, 0, 0, 1],
+            &9_u128.to_le_bytes(),
+            &[0; 5],
+        ]
+        .concat(),
         block(&[row(9), row(10)]),
     ];
-    let empty_rows = [&[17, 1, 0, 64][..], &[0; 13], &[0; 4 * 64]].concat();
+    let empty_rows = [&[18, 1, 0, 64][..], &[0; 13], &[0; 4 * 64]].concat();
     let mut seeds = corpus::numbered(values);
     seeds.push(empty_rows);
     seeds

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use farthing_client::{AMOUNT_MAX, Account, AccountId, Transfer, TransferFlags, TransferId};
+use farthing_client::{AMOUNT_MAX, Account, AccountId, Transfer, TransferFlags};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -103,7 +103,7 @@ impl Mix {
 
     pub(super) fn plain(&mut self, debit: AccountId, credit: AccountId) -> Transfer {
         Transfer {
-            id: TransferId(self.random.random_range(1..u128::MAX)),
+            id: self.shared.new_id(&mut self.random),
             debit_account_id: debit,
             credit_account_id: credit,
             amount: self.random.random_range(1..100),
@@ -216,7 +216,7 @@ impl Mix {
                     _ => AMOUNT_MAX,
                 };
                 Ask::Transfers(vec![Transfer {
-                    id: TransferId(self.random.random_range(1..u128::MAX)),
+                    id: self.shared.new_id(&mut self.random),
                     pending_id: pending.id,
                     amount,
                     flags,

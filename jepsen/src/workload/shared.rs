@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use farthing_client::{Account, AccountFlags, AccountId, Transfer, TransferFlags};
+use farthing_client::{Account, AccountFlags, AccountId, Transfer, TransferFlags, TransferId};
 use rand::Rng;
 use rand::rngs::StdRng;
 
@@ -30,6 +30,7 @@ pub struct Shared {
     pub newest_ns: AtomicU64,
     /// There are other ledgers, which questions must leave out.
     pub has_other_ledgers: bool,
+    ordered_ids: AtomicU64,
     sent: Mutex<Vec<Transfer>>,
     pendings: Mutex<Vec<Transfer>>,
     used: Mutex<Used>,
@@ -51,6 +52,7 @@ impl Default for Shared {
             newest: AtomicU64::new(0),
             newest_ns: AtomicU64::new(0),
             has_other_ledgers: false,
+            ordered_ids: AtomicU64::new(0),
             sent: Mutex::default(),
             pendings: Mutex::default(),
             used: Mutex::default(),
@@ -165,6 +167,15 @@ impl Shared {
     #[must_use]
     pub fn newest_timestamp(&self) -> u64 {
         self.newest_ns.load(Ordering::Relaxed)
+    }
+
+    /// An id that is not used yet. Most ascend as those of the SDK do, and some are random: a node keeps the two kinds in different ways.
+    pub fn new_id(&self, random: &mut StdRng) -> TransferId {
+        if random.random_ratio(1, 4) {
+            return TransferId(random.random_range(1..u128::MAX));
+        }
+        let number = self.ordered_ids.fetch_add(1, Ordering::Relaxed);
+        TransferId(1 << 120 | u128::from(number) << 64 | u128::from(random.random::<u64>()))
     }
 
     /// A transfer that was sent before.

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{
     BottommostLevelCompaction, ColumnFamily, CompactOptions, DB, DBPinnableSlice,
-    IngestExternalFileOptions, ReadOptions,
+    IngestExternalFileOptions, Options, ReadOptions,
 };
 
 use super::error::Error;
@@ -53,9 +53,14 @@ impl Database {
             options.set_disable_auto_compactions(!merges);
             (name, options)
         };
-        let families = ["default"].into_iter().chain(family::ALL).map(options);
-        let db = DB::open_cf_with_opts(&resources.database(create), dir, families)
+        let families = families(dir).map(options);
+        let mut db = DB::open_cf_with_opts(&resources.database(create), dir, families)
             .map_err(Error::database("open the state"))?;
+        if db.cf_handle(family::ID_LISTS).is_none() {
+            let (name, options) = options(family::ID_LISTS);
+            db.create_cf(name, &options)
+                .map_err(Error::database("add a family"))?;
+        }
         Ok(Self {
             db: Some(db),
             dir: dir.to_owned(),
@@ -66,9 +71,7 @@ impl Database {
 
     /// Opens files that nobody changes, without a thread of its own at work on them.
     pub(crate) fn open_to_read(dir: &Path, resources: &Resources) -> Result<Self, Error> {
-        let families = family::ALL.map(|name| (name, resources.family(name)));
-        let default = [("default", resources.family("default"))];
-        let families = default.into_iter().chain(families);
+        let families = families(dir).map(|name| (name, resources.family(name)));
         let db =
             DB::open_cf_with_opts_for_read_only(&resources.database(false), dir, families, false)
                 .map_err(Error::database("open a copy of the state"))?;
@@ -108,8 +111,11 @@ impl Database {
     }
 
     pub(crate) fn family(&self, name: &'static str) -> Result<&ColumnFamily, Error> {
-        self.db()?
-            .cf_handle(name)
+        let db = self.db()?;
+        // An older state that is only read has no lists, and nothing is ever in the default family.
+        let empty = || db.cf_handle("default").filter(|_| name == family::ID_LISTS);
+        db.cf_handle(name)
+            .or_else(empty)
             .ok_or_else(|| Error::damaged("state", format!("family {name} is missing")))
     }
 
@@ -234,6 +240,14 @@ impl Database {
             .map_err(Error::database("read a property"))?;
         Ok(bytes.unwrap_or(0))
     }
+}
+
+/// The families that a directory must have. States of before there were lists of ids lack theirs, and are whole without.
+fn families(dir: &Path) -> impl Iterator<Item = &'static str> {
+    let found = DB::list_cf(&Options::default(), dir);
+    let is_older = found.is_ok_and(|found| !found.iter().any(|name| name == family::ID_LISTS));
+    let all = ["default"].into_iter().chain(family::ALL);
+    all.filter(move |&name| !(is_older && name == family::ID_LISTS))
 }
 
 impl Drop for Database {

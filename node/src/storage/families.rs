@@ -89,6 +89,12 @@ impl Resources {
                 table.set_pin_top_level_index_and_filter(true);
                 universal(&mut options);
             }
+            // Sought, never probed: no filter. A list is a third of a block.
+            family::ID_LISTS => {
+                table.set_block_size(4 << 10);
+                options.set_level_zero_file_num_compaction_trigger(8);
+                universal(&mut options);
+            }
             // Every run touches keys all over: fewer, larger rewrites.
             family::HISTORY
             | family::BY_USER_DATA_128

@@ -11,8 +11,9 @@ use rocksdb::{DBPinnableSlice, DBRawIterator, ReadOptions};
 
 use super::database::Database;
 use super::error::Error;
+use super::id_lists::IdLists;
 use super::id_ranges::IdRanges;
-use super::rows::ids::Place;
+use super::rows::ids;
 use super::rows::transfers::Block;
 use super::rows::{current, family, log_index, u64_at, u64_key};
 use super::window::chunk::IdEntry;
@@ -25,6 +26,8 @@ pub(crate) struct Lookup {
     pub(crate) hash: KeyHash,
     /// Highest log index that is part of the cut.
     pub(crate) index: u64,
+    /// Sequence of its last change.
+    pub(crate) sequence: u64,
     pub(crate) id_ranges: Arc<IdRanges>,
 }
 
@@ -145,28 +148,40 @@ impl Lookup {
         })
     }
 
-    /// What the disk knows of ids, ascending; those outside every known range are not even looked for.
+    /// What the disk knows of ids, ascending; those outside every known range are not even looked for. `may_have_row` is false of ids
+    /// that are known to have no row of their own.
     pub(crate) fn disk_ids(
         &self,
         database: &Database,
         options: &ReadOptions,
         ids: &[u128],
+        mut may_have_row: impl FnMut(u128) -> bool,
     ) -> Result<Vec<Option<Lead>>, Error> {
         let mut leads = vec![None; ids.len()];
-        let possible: Vec<usize> = (0..ids.len())
+        let mut possible = (0..ids.len())
             .filter(|&at| self.id_ranges.may_contain(ids[at]))
-            .collect();
-        if possible.is_empty() {
+            .peekable();
+        if possible.peek().is_none() {
             return Ok(leads);
         }
-        let keys: Vec<[u8; 16]> = possible.iter().map(|&at| ids[at].to_be_bytes()).collect();
+        let (mut places, mut unlisted) = (vec![], vec![]);
+        let mut lists = IdLists::new(database)?;
+        for at in possible {
+            match lists.reaching(ids[at])?.and_then(|list| list.find(ids[at])) {
+                Some(place) if place.sequence <= self.sequence => {
+                    places.push((place.sequence, place, at));
+                }
+                None if may_have_row(ids[at]) => unlisted.push(at),
+                _ => {}
+            }
+        }
+        let keys: Vec<[u8; 16]> = unlisted.iter().map(|&at| ids[at].to_be_bytes()).collect();
         let found = database.multi_get(family::IDS, &keys, options)?;
-        let mut places = vec![];
-        for (at, row) in possible.into_iter().zip(found) {
+        for (at, row) in unlisted.into_iter().zip(found) {
             let Some(row) = row else { continue };
-            let place =
-                Place::from_bytes(&row).ok_or_else(|| Error::damaged("ids", "malformed row"))?;
-            if place.log_index > self.index {
+            let (index, place) =
+                ids::read_value(&row).ok_or_else(|| Error::damaged("ids", "malformed row"))?;
+            if index > self.index {
                 continue;
             }
             if place.refused() {
@@ -212,7 +227,7 @@ impl Lookup {
             .collect();
         missing.sort_unstable();
         missing.dedup();
-        let found = self.disk_ids(database, options, &missing)?;
+        let found = self.disk_ids(database, options, &missing, |_| true)?;
         for (lead, id) in leads.iter_mut().zip(ids).filter(|(lead, _)| lead.is_none()) {
             *lead = missing.binary_search(id).ok().and_then(|at| found[at]);
         }

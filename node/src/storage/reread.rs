@@ -7,7 +7,7 @@ use super::generation;
 use super::id_ranges::IdRanges;
 use super::rows::user_data::Field;
 use super::rows::{
-    commit, current as mutable, events, history, ids, log_index, postings, transfers,
+    commit, current as mutable, events, history, id_lists, ids, log_index, postings, transfers,
 };
 
 /// A key or a value, by family.
@@ -19,6 +19,8 @@ pub enum Row {
     Block,
     /// `ids`: where an id leads.
     Place,
+    /// `id_lists`: a key and its value.
+    IdList,
     /// `history`: a key.
     HistoryKey,
     /// `history`: what an entry did to an account; the other lists have the same values.
@@ -62,7 +64,16 @@ pub(crate) fn row(row: Row, bytes: &[u8]) -> Option<Vec<u8>> {
     match row {
         Row::Packed => packed::pack(&packed::unpack_all::<256>(bytes)?, &mut out),
         Row::Block => block(bytes, &mut out)?,
-        Row::Place => out.extend(ids::Place::from_bytes(bytes)?.to_bytes()),
+        Row::Place => {
+            let (index, place) = ids::read_value(bytes)?;
+            out.extend(ids::value(index, place));
+        }
+        Row::IdList => {
+            let (key, value) = bytes.split_at_checked(size_of::<u128>())?;
+            let list = id_lists::IdList::read(key, value)?;
+            id_lists::write_value(list.items().iter().copied(), &mut out);
+            out.splice(..0, list.last().to_be_bytes());
+        }
         Row::HistoryKey => {
             let (account, sequence) = history::split_key(bytes)?;
             out.extend(history::key(account, sequence));

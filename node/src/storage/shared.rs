@@ -61,6 +61,7 @@ impl Published {
                 .collect(),
             hash,
             index: self.applied.index(),
+            sequence: self.applied.clock.sequence,
             id_ranges: Arc::clone(&self.id_ranges),
         }
     }

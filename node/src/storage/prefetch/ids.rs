@@ -12,11 +12,10 @@ use crate::storage::database::Database;
 use crate::storage::error::Error;
 use crate::storage::lookup::Lead;
 use crate::storage::rows::family;
+use crate::storage::rows::ids::NEAR;
 
 /// Ids whose slots are brought into the processor's cache together, and are still there when their turn comes.
 const WARM_IDS: usize = 128;
-/// Neighbours in a stretch are no further apart: a minute, in ids that begin with 48 bits of milliseconds.
-const NEAR: u128 = 1 << 96;
 /// Fewer ids ask the files' filters for less than a seek costs.
 const STRETCH_IDS_MIN: usize = 32;
 
@@ -35,14 +34,16 @@ pub(super) fn used(sources: &Sources<'_>, ids: &[TransferId]) -> Result<Vec<(u12
         }
     }
     tidy(&mut open);
-    let open = without_new_stretches(sources.database, &open)?;
-    let leads = lookup.disk_ids(sources.database, &ReadOptions::default(), &open)?;
+    let doubtful = without_new_stretches(sources.database, &open)?;
+    let may_have_row = |id| doubtful.binary_search(&id).is_ok();
+    let options = ReadOptions::default();
+    let leads = lookup.disk_ids(sources.database, &options, &open, may_have_row)?;
     let leads = open.into_iter().zip(leads);
     used.extend(leads.filter_map(|(id, lead)| Some((id, lead?))));
     Ok(used)
 }
 
-/// Ascending ids, without the end of each stretch in which the disk has no row.
+/// Ascending ids, without the end of each stretch in which no id has a row of its own.
 fn without_new_stretches(database: &Database, ids: &[u128]) -> Result<Vec<u128>, Error> {
     let mut open = vec![];
     for mut stretch in ids.chunk_by(|id, next| next - id < NEAR) {
@@ -57,7 +58,7 @@ fn without_new_stretches(database: &Database, ids: &[u128]) -> Result<Vec<u128>,
     Ok(open)
 }
 
-/// The highest id on disk that is not above `id`. It may be that of a run which was never committed: then more ids are looked up.
+/// The highest id with a row of its own that is not above `id`. It may be that of a run which was never committed: then more ids are looked up.
 fn highest_up_to(database: &Database, id: u128) -> Result<Option<u128>, Error> {
     let mut rows = database
         .db()?

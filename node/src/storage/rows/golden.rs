@@ -13,7 +13,7 @@ use farthing_proofs::Hash;
 
 use super::postings::{Posting, write_value};
 use super::user_data::{Field, Of};
-use super::{account_times, current, events, family, history, ids, merkle, transfers};
+use super::{account_times, current, events, family, history, id_lists, ids, merkle, transfers};
 
 type Row = (&'static str, Vec<u8>, Vec<u8>);
 
@@ -57,12 +57,11 @@ fn rows() -> Vec<Row> {
     });
     let mut rows: Vec<Row> = blocks.collect();
     let place = ids::Place {
-        log_index: 9,
         sequence: 8,
         offset: 1,
     };
     let key = 0x1f_u128.to_be_bytes().to_vec();
-    rows.push((family::IDS, key, place.to_bytes().to_vec()));
+    rows.push((family::IDS, key, ids::value(9, place).to_vec()));
     let mut list = vec![];
     let posting = |sequence, side, offset| Posting {
         sequence,
@@ -102,6 +101,17 @@ fn rows() -> Vec<Row> {
     rows.push((family::CURRENT, key, pending));
     let due = current::due_key(2_000, 1_000).to_vec();
     rows.push((family::CURRENT, due, 0x1f_u128.to_le_bytes().to_vec()));
+    let later = ids::Place {
+        sequence: 10,
+        offset: 0,
+    };
+    let mut list = vec![];
+    id_lists::write_value([(0x20, later), (3 << 90, place)].into_iter(), &mut list);
+    rows.push((
+        family::ID_LISTS,
+        (3_u128 << 90).to_be_bytes().to_vec(),
+        list,
+    ));
     rows
 }
 

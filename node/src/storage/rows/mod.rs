@@ -3,13 +3,14 @@
 //! Families but `current` are written once: their keys, values and cuts are functions of the log alone, so that a
 //! replay under other run boundaries overwrites the leftovers of an unfinished run with identical bytes. Each of
 //! their values begins with the log index that made it; above the commit record's index a row does not exist.
-//! `docs/internals/disk.md` is the contract.
+//! Where lists are cut depends on the runs as well; `run` says what becomes of their leftovers. `docs/internals/disk.md` is the contract.
 
 pub(crate) mod account_times;
 pub(crate) mod commit;
 pub(crate) mod current;
 pub(crate) mod events;
 pub(crate) mod history;
+pub(crate) mod id_lists;
 pub(crate) mod ids;
 pub(crate) mod merkle;
 pub(crate) mod postings;
@@ -25,6 +26,8 @@ pub(crate) mod family {
     pub(crate) const TRANSFERS: &str = "transfers";
     /// Transfer id to its place.
     pub(crate) const IDS: &str = "ids";
+    /// The same for ids that were made in order, many in a row.
+    pub(crate) const ID_LISTS: &str = "id_lists";
     /// Account and sequence to what moved it.
     pub(crate) const HISTORY: &str = "history";
     /// Changes that are not transfers, by sequence.
@@ -42,9 +45,10 @@ pub(crate) mod family {
     /// Every mutable row and the commit record.
     pub(crate) const CURRENT: &str = "current";
     /// All of them.
-    pub(crate) const ALL: [&str; 10] = [
+    pub(crate) const ALL: [&str; 11] = [
         TRANSFERS,
         IDS,
+        ID_LISTS,
         HISTORY,
         EVENTS,
         ACCOUNT_TIMES,

@@ -36,6 +36,11 @@ impl<'a> Leftovers<'a> {
         })
     }
 
+    /// Whether a run began that was never committed.
+    pub(super) fn may_exist(&self) -> bool {
+        self.rows.is_some()
+    }
+
     /// First sequences of an account's rows, ascending.
     pub(super) fn of(&mut self, account: u128) -> Result<Vec<u64>, Error> {
         let mut found = vec![];

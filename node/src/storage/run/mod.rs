@@ -3,6 +3,7 @@
 
 mod file;
 mod history;
+mod ids;
 mod leftovers;
 mod user_data;
 mod write;

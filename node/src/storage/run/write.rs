@@ -14,15 +14,13 @@ use super::super::database::Database;
 use super::super::error::{Error, step};
 use super::super::id_ranges::IdRanges;
 use super::super::recent::queue_place;
-use super::super::rows::ids::Place;
-use super::super::rows::transfers::packed_id;
 use super::super::rows::{account_times, commit, current, events, family, merkle};
 use super::super::shared::Shared;
 use super::super::window::WindowView;
 use super::Sealed;
 use super::file::{Pace, RunFile, ingest, warm};
 use super::leftovers::Leftovers;
-use super::{history, user_data};
+use super::{history, ids, user_data};
 
 /// Files of families in log order, which never overlap, are cut at this size, so that each is synced soon.
 const ORDERED_FILE_BYTES: usize = 32 << 20;
@@ -60,7 +58,7 @@ pub(super) fn write(shared: &Shared, sealed: &Sealed) -> Result<(), Error> {
     let leftovers = Leftovers::behind(&published.database, sealed.began.clock.sequence)?;
     run.transfers()?;
     step("storage.run.transfers")?;
-    let id_ranges = run.ids(&published.id_ranges)?;
+    let id_ranges = ids::write(&mut run, &published.id_ranges, leftovers.may_exist())?;
     step("storage.run.ids")?;
     run.events()?;
     step("storage.run.events")?;
@@ -164,54 +162,6 @@ impl Run<'_> {
             warm(&files, &mut self.pace)?;
         }
         ingest(&self.database, family::TRANSFERS, &files)
-    }
-
-    /// Returns the id ranges with this run's.
-    fn ids(&mut self, ranges: &IdRanges) -> Result<IdRanges, Error> {
-        let mut ids: Vec<(u128, Place)> = Vec::with_capacity(self.sealed.window.id_count());
-        for chunk in self.view.chunks() {
-            self.pace.breathe()?;
-            let log_index = chunk.log_index;
-            ids.extend(chunk.packed_rows().map(|(sequence, offset, row)| {
-                (
-                    packed_id(row),
-                    Place {
-                        log_index,
-                        sequence,
-                        offset,
-                    },
-                )
-            }));
-            ids.extend(chunk.refused().iter().map(|&id| {
-                (
-                    id,
-                    Place {
-                        log_index,
-                        sequence: 0,
-                        offset: 0,
-                    },
-                )
-            }));
-        }
-        // Time-ordered ids are sorted already, which the sort notices.
-        ids.sort_unstable_by_key(|&(id, _)| id);
-        let options = self.shared.resources.family(family::IDS);
-        let mut file = RunFile::new(&options, usize::MAX, self.path(family::IDS));
-        for (id, place) in &ids {
-            if crate::planted::is("id-row-lost") && id.is_multiple_of(16)
-                || crate::planted::is("refused-id-row-lost") && place.sequence == 0
-            {
-                continue;
-            }
-            file.put(&id.to_be_bytes(), &place.to_bytes(), &mut self.pace)?;
-        }
-        let files = file.finish()?;
-        step("storage.run.ids.written")?;
-        ingest(&self.database, family::IDS, &files)?;
-        Ok(ranges.with_run(
-            ids.iter().map(|&(id, _)| id),
-            self.shared.config.id_ranges_max,
-        ))
     }
 
     fn events(&mut self) -> Result<(), Error> {

@@ -23,13 +23,15 @@ struct Said {
 
 /// A state whose rows are all in files.
 fn state(dir: &Path) -> Said {
-    let log = log(61, 120, 30, Ids::Random);
+    let log = log(61, 160, 30, Ids::TimeOrdered);
     let (mut writer, handle) = open(config(dir, 400));
     replay(&mut writer, &log).unwrap();
     let ticket = writer.seal().unwrap();
     handle.build_checkpoint(&ticket).unwrap();
     wait_for_runs(&handle);
     assert!(handle.verify().unwrap().is_sound());
+    let lists = handle.shared().published().database.rows(family::ID_LISTS);
+    assert!(lists.unwrap() > 0);
     let history = history(&handle).unwrap();
     assert!(history.len() > 1_000, "{}", history.len());
     let said = Said {

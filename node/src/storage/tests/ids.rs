@@ -1,29 +1,108 @@
-//! The search for duplicates, where it skips stretches of ids.
+//! The search for duplicates, where it skips stretches of ids and where ids stand in lists.
 
 use std::collections::BTreeSet;
 
 use farthing_ledger::{
-    AccountId, EntryBuilder, EntryReader, RequestBuilder, Transfer, TransferId, View as _,
+    Account, AccountId, EntryBuilder, EntryReader, RequestBuilder, Transfer, TransferId, View as _,
 };
 
-use super::workload::{Entry, Random};
-use super::{apply_entry, config, open, wait_for_runs};
+use super::compare::assert_equal;
+use super::workload::{Entry, Ids, Random, log};
+use super::{Handle, apply_entry, config, open, reference, replay, wait_for_runs};
+use crate::storage::rows::family;
 
-/// Transfers between accounts that do not exist, which uses their ids up.
+/// Transfers with these ids. Every seventh is to an account that does not exist, which uses its id up as well.
 fn entry_of(ids: &[u128]) -> Vec<u8> {
+    let account = |id| Account {
+        id: AccountId(id),
+        ledger: 1,
+        code: 1,
+        ..Account::default()
+    };
     let transfer = |&id: &u128| Transfer {
         id: TransferId(id),
         debit_account_id: AccountId(1),
-        credit_account_id: AccountId(2),
+        credit_account_id: AccountId(if id % 7 == 0 { 3 } else { 2 }),
+        amount: 1,
         ledger: 1,
         code: 1,
         ..Transfer::default()
     };
     let transfers: Vec<Transfer> = ids.iter().map(transfer).collect();
-    let request = RequestBuilder::new(b"test").transfers(&transfers);
+    let request = RequestBuilder::new(b"test").accounts(&[account(1), account(2)]);
+    let request = request.transfers(&transfers);
     let mut entry = EntryBuilder::new(1);
     entry.push(&request.finish().unwrap()).unwrap();
     entry.finish()
+}
+
+/// Rows of single ids, and lists.
+fn rows(handle: &Handle) -> [u64; 2] {
+    let published = handle.shared().published();
+    [family::IDS, family::ID_LISTS].map(|name| published.database.rows(name).unwrap())
+}
+
+/// The rows after a run of 7,000 ids.
+fn rows_of(id: impl FnMut(u128) -> u128) -> [u64; 2] {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut writer, handle) = open(config(dir.path(), 1_000_000));
+    let ids: Vec<u128> = (1..=7_000).map(id).collect();
+    apply_entry(&mut writer, 0, &Entry::Normal(entry_of(&ids))).unwrap();
+    drop(writer.seal().unwrap());
+    wait_for_runs(&handle);
+    let rows = rows(&handle);
+    handle.shutdown();
+    rows
+}
+
+#[test]
+fn ids_made_in_order_stand_in_lists_and_random_ones_do_not() {
+    assert_eq!(rows_of(|at| at), [1_000, 6_000_u64.div_ceil(64)]);
+    let mut random = Random::new(3);
+    let wide = rows_of(|_| u128::from(random.next()) << 64 | 1);
+    assert_eq!(wide, [7_000, 0]);
+    // Close together, and arriving in no order: later ones would fall into every list.
+    let narrow = rows_of(|at| 1 + at * 2_677 % 7_001);
+    assert!(narrow[0] > 6_000, "{narrow:?}");
+}
+
+#[test]
+fn a_state_of_before_there_were_lists_is_read_and_gets_them() {
+    let dir = tempfile::tempdir().unwrap();
+    let log = log(9, 60, 30, Ids::Random);
+    let (mut writer, handle) = open(config(dir.path(), 200));
+    replay(&mut writer, &log).unwrap();
+    drop(writer.seal().unwrap());
+    wait_for_runs(&handle);
+    handle.shutdown();
+    drop((writer, handle));
+    let (path, options) = (dir.path().join("state/00000001"), Default::default());
+    let families = rocksdb::DB::list_cf(&options, &path).unwrap();
+    let mut older = rocksdb::DB::open_cf(&options, &path, families).unwrap();
+    older.drop_cf(family::ID_LISTS).unwrap();
+    drop(older);
+
+    let resources = crate::storage::families::Resources::new(&config(dir.path(), 200)).unwrap();
+    let read = crate::storage::database::Database::open_to_read(&path, &resources).unwrap();
+    assert_eq!(read.rows(family::ID_LISTS).unwrap(), 0);
+    drop(read);
+    let (mut writer, handle) = open(config(dir.path(), 200));
+    assert_equal(&handle.reader().unwrap(), &reference(&log, log.len()));
+    let ids: Vec<u128> = (1..150).collect();
+    apply_entry(&mut writer, 60, &Entry::Normal(entry_of(&ids))).unwrap();
+    drop(writer.seal().unwrap());
+    wait_for_runs(&handle);
+    assert!(handle.verify().unwrap().is_sound());
+    let published = handle.shared().published();
+    assert!(
+        published
+            .database
+            .db()
+            .unwrap()
+            .cf_handle(family::ID_LISTS)
+            .is_some()
+    );
+    handle.shutdown();
 }
 
 #[test]
@@ -55,5 +134,11 @@ fn a_used_id_is_found_wherever_it_stands_among_new_neighbours() {
             wait_for_runs(&handle);
         }
     }
+    assert!(
+        rows(&handle).iter().all(|&rows| rows > 20),
+        "{:?}",
+        rows(&handle)
+    );
+    assert_eq!(handle.verify().unwrap().findings, Vec::<String>::new());
     handle.shutdown();
 }

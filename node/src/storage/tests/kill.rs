@@ -18,7 +18,7 @@ const ENTRIES: usize = 130;
 const VARIABLE: &str = "FARTHING_STORAGE_VICTIM";
 
 fn the_log() -> Vec<Entry> {
-    log(11, ENTRIES, 30, Ids::Random)
+    log(11, ENTRIES, 30, Ids::TimeOrdered)
 }
 
 /// The victim: does nothing unless it is told to.

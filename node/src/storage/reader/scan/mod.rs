@@ -14,7 +14,8 @@ pub use current::CurrentRows;
 use super::Reader;
 use crate::storage::error::Error;
 use crate::storage::rows::history;
-use crate::storage::rows::ids::Place;
+use crate::storage::rows::id_lists::IdList;
+use crate::storage::rows::ids::{self, Place};
 use crate::storage::rows::postings::{self, Posting};
 use crate::storage::rows::user_data::{Field, Of};
 use crate::storage::rows::{family, log_index, u128_key};
@@ -22,12 +23,12 @@ use crate::storage::scrub::Pace;
 use crate::storage::window::chunk::Chunk;
 
 impl Reader {
-    /// Calls `each` with every refused id, in no order that means anything; `pace` is told of what is read, which is every id.
+    /// Calls `each` with every refused id, in no order that means anything; `pace` is told of what is read, which is every id with a row of its own.
     ///
     /// # Errors
     /// As [`Reader::all_accounts`].
     pub fn each_refused(&self, pace: Pace<'_>, mut each: impl FnMut(u128)) -> Result<(), Error> {
-        self.each_id_on_disk(pace, |id, place| {
+        self.each_unlisted_id(pace, |id, place| {
             if place.refused() {
                 each(id);
             }
@@ -48,7 +49,34 @@ impl Reader {
         chunks.filter(|chunk| chunk.log_index > self.committed())
     }
 
+    /// Calls `each` with every id on disk: those in lists, then the others.
     pub(crate) fn each_id_on_disk(
+        &self,
+        pace: Pace<'_>,
+        mut each: impl FnMut(u128, Place),
+    ) -> Result<(), Error> {
+        let damaged = |what| Error::damaged(family::ID_LISTS, what);
+        let mut lists = self.iterator(family::ID_LISTS, false)?;
+        let mut last = None;
+        lists.seek_to_first();
+        while let Some((key, value)) = lists.item() {
+            let list = IdList::read(key, value).ok_or_else(|| damaged("malformed row"))?;
+            if last.replace(list.last()) >= Some(list.first()) {
+                return Err(damaged("a list begins inside another"));
+            }
+            for &(id, place) in list.items() {
+                if place.sequence <= self.committed_sequence() {
+                    each(id, place);
+                }
+            }
+            pace((key.len() + value.len()) as u64)?;
+            lists.next();
+        }
+        lists.status().map_err(Error::database("scan ids"))?;
+        self.each_unlisted_id(pace, each)
+    }
+
+    fn each_unlisted_id(
         &self,
         pace: Pace<'_>,
         mut each: impl FnMut(u128, Place),
@@ -58,8 +86,8 @@ impl Reader {
         ids.seek_to_first();
         while let Some((key, value)) = ids.item() {
             let id = u128_key(key).ok_or_else(malformed)?;
-            let place = Place::from_bytes(value).ok_or_else(malformed)?;
-            if place.log_index <= self.committed() {
+            let (index, place) = ids::read_value(value).ok_or_else(malformed)?;
+            if index <= self.committed() {
                 each(id, place);
             }
             pace((key.len() + value.len()) as u64)?;

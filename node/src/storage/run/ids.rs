@@ -1,0 +1,108 @@
+//! The ids of a run: in lists where they were made in order, and a row for each of the others.
+//!
+//! A row costs a microsecond to write and as much again each time it is merged, whatever is in it. But a list has no filter, so that every
+//! new id between its first and its last has to read it. Lists are therefore only made where no more ids are likely to come.
+
+use super::super::error::{Error, step};
+use super::super::id_lists::IdLists;
+use super::super::id_ranges::IdRanges;
+use super::super::rows::ids::{self, NEAR, Place};
+use super::super::rows::transfers::packed_id;
+use super::super::rows::{family, id_lists};
+use super::file::{RunFile, ingest};
+use super::write::Run;
+
+/// Ids in a list, at least: so many random ones do not arrive together by chance.
+const ITEMS_MIN: usize = 16;
+/// Ids arrived together when no more than one such part of the run lies between them, or than fit into a list.
+const RUN_PARTS: u64 = 16;
+
+/// An id that the run has used.
+#[derive(Clone, Copy)]
+struct Used {
+    id: u128,
+    log_index: u64,
+    place: Place,
+}
+
+/// Returns the id ranges with this run's. `has_leftovers`: a run that was never committed may have written some of these ids.
+pub(super) fn write(
+    run: &mut Run<'_>,
+    ranges: &IdRanges,
+    has_leftovers: bool,
+) -> Result<IdRanges, Error> {
+    let mut used = used(run)?;
+    let ranges = ranges.with_run(used.iter().map(|it| it.id), run.shared.config.id_ranges_max);
+    used.retain(|it| {
+        !(crate::planted::is("id-row-lost") && it.id.is_multiple_of(16)
+            || crate::planted::is("refused-id-row-lost") && it.place.refused())
+    });
+    let mut alone: Vec<Used> = used.extract_if(.., |it| it.place.refused()).collect();
+
+    let changes = run.sealed.end.clock.sequence - run.sealed.began.clock.sequence;
+    // What the other run left in rows of their own would stand in a list as well.
+    let apart_max = match has_leftovers {
+        true => 0,
+        false => (changes / RUN_PARTS).clamp(id_lists::ITEMS_MAX as u64, u64::from(u32::MAX / 2)),
+    };
+    let options = run.shared.resources.family(family::ID_LISTS);
+    let mut lists = RunFile::new(&options, usize::MAX, run.path(family::ID_LISTS));
+    let mut older = IdLists::new(&run.database)?;
+    let (mut rest, mut value) = (&used[..], vec![]);
+    while let [first, others @ ..] = rest {
+        let next = older.reaching(first.id)?;
+        let is_neighbour = |it: &&Used| {
+            next.is_none_or(|list| it.id < list.first())
+                && it.id - first.id < NEAR
+                && it.place.sequence.abs_diff(first.place.sequence) <= apart_max
+        };
+        let some = rest.iter().take(id_lists::ITEMS_MAX);
+        let count = some.take_while(is_neighbour).count();
+        if count >= ITEMS_MIN {
+            let items = rest[..count].iter().map(|it| (it.id, it.place));
+            id_lists::write_value(items, &mut value);
+            lists.put(&rest[count - 1].id.to_be_bytes(), &value, &mut run.pace)?;
+            rest = &rest[count..];
+            continue;
+        }
+        // In an older list it is a leftover, and right: the log says the same every time.
+        if next.is_none_or(|list| list.find(first.id).is_none()) {
+            alone.push(*first);
+        }
+        rest = others;
+    }
+    let lists = lists.finish()?;
+
+    // Two ascending stretches, which this sort merges.
+    alone.sort_by_key(|it| it.id);
+    let options = run.shared.resources.family(family::IDS);
+    let mut rows = RunFile::new(&options, usize::MAX, run.path(family::IDS));
+    for it in &alone {
+        let value = ids::value(it.log_index, it.place);
+        rows.put(&it.id.to_be_bytes(), &value, &mut run.pace)?;
+    }
+    let rows = rows.finish()?;
+    ingest(&run.database, family::ID_LISTS, &lists)?;
+    step("storage.run.ids.written")?;
+    ingest(&run.database, family::IDS, &rows)?;
+    Ok(ranges)
+}
+
+/// Ascending.
+fn used(run: &mut Run<'_>) -> Result<Vec<Used>, Error> {
+    let mut used = Vec::with_capacity(run.sealed.window.id_count());
+    for chunk in run.view.chunks() {
+        run.pace.breathe()?;
+        let of = |id, sequence, offset| Used {
+            id,
+            log_index: chunk.log_index,
+            place: Place { sequence, offset },
+        };
+        let rows = chunk.packed_rows();
+        used.extend(rows.map(|(sequence, offset, row)| of(packed_id(row), sequence, offset)));
+        used.extend(chunk.refused().iter().map(|&id| of(id, 0, 0)));
+    }
+    // Time-ordered ids are sorted already, which the sort notices.
+    used.sort_unstable_by_key(|it| it.id);
+    Ok(used)
+}
