@@ -34,7 +34,8 @@ fn every_event_arrives_while_leaders_and_sinks_are_killed() {
     let _nats = Program::nats(port, &cluster.path().join("nats"));
     let to_nats = ["nats", "--server", &nats, "--create"];
     let port = free_port();
-    let (_kafka, brokers) = (Program::tansu(port), format!("127.0.0.1:{port}"));
+    let _kafka = Program::kafka(port, &cluster.path().join("kafka"));
+    let brokers = format!("127.0.0.1:{port}");
     let to_kafka = ["kafka", "--brokers", &brokers, "--create"];
     let mut sinks = vec![
         Running::start(&cluster, &to_files),

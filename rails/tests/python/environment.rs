@@ -11,19 +11,29 @@ use std::time::{Duration, Instant};
 
 /// The directory of the environment of this name, with these packages in it. `options` are for the installation.
 pub(crate) fn environment(name: &str, packages: &[&str], options: &[&str]) -> PathBuf {
-    let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("..").join(name);
-    fs::create_dir_all(&dir).unwrap();
-    // Tests of several binaries may need it at once.
-    let lock = File::create(dir.join("lock")).unwrap();
-    lock.lock().unwrap();
-    let marker = dir.join("installed");
-    let wanted = packages.join("\n");
-    if fs::read_to_string(&marker).unwrap_or_default() != wanted || !dir.join("bin").exists() {
+    fetched(name, &packages.join("\n"), |dir| {
         let python = std::env::var("PYTHON").unwrap_or_else(|_| "python3".to_owned());
-        done(Command::new(python).args(["-m", "venv"]).arg(&dir));
+        done(Command::new(python).args(["-m", "venv"]).arg(dir));
         let mut pip = Command::new(dir.join("bin/pip"));
         pip.args(["install", "--quiet", "--disable-pip-version-check"]);
         done(pip.args(options).args(packages));
+    })
+}
+
+/// A directory beside the build products that holds what `wanted` describes. If it does not yet, it is made anew by `fetch`.
+pub(crate) fn fetched(name: &str, wanted: &str, fetch: impl FnOnce(&Path)) -> PathBuf {
+    let products = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
+    let dir = products.join(name);
+    // Tests of several binaries may need it at once.
+    let lock = File::create(dir.with_extension("lock")).unwrap();
+    lock.lock().unwrap();
+    let marker = dir.join("installed");
+    if fs::read_to_string(&marker).unwrap_or_default() != wanted {
+        if dir.exists() {
+            fs::remove_dir_all(&dir).unwrap();
+        }
+        fs::create_dir(&dir).unwrap();
+        fetch(&dir);
         fs::write(&marker, wanted).unwrap();
     }
     dir
@@ -31,10 +41,13 @@ pub(crate) fn environment(name: &str, packages: &[&str], options: &[&str]) -> Pa
 
 /// What a program prints that must succeed.
 pub(crate) fn done(command: &mut Command) -> String {
-    let output = command.output().unwrap();
+    let output = command
+        .output()
+        .unwrap_or_else(|error| panic!("{command:?}: {error}; `.ci/deps tests` installs it"));
+    let said = String::from_utf8(output.stdout).unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{command:?}: {errors}");
-    String::from_utf8(output.stdout).unwrap()
+    assert!(output.status.success(), "{command:?}: {said}{errors}");
+    said
 }
 
 /// A port of 127.0.0.1 that is free now and was not given out before in this process.
@@ -61,7 +74,7 @@ pub(crate) fn wait_for(server: &mut Child, name: &str, port: u16) {
         let ended = server.try_wait().unwrap();
         assert!(ended.is_none(), "{name} ended: {ended:?}");
         let waited = begun.elapsed();
-        assert!(waited < Duration::from_secs(30), "{name} does not listen");
+        assert!(waited < Duration::from_secs(120), "{name} does not listen");
         std::thread::sleep(Duration::from_millis(20));
     }
 }
