@@ -12,23 +12,19 @@ const WORD_BYTES: usize = 8;
 #[inline]
 pub fn pack<const N: usize>(record: &[u8; N], out: &mut Vec<u8>) {
     const { assert!(N.is_multiple_of(WORD_BYTES) && N <= RECORD_BYTES_MAX) };
-    let mut packed = [0_u8; MASK_BYTES + RECORD_BYTES_MAX + WORD_BYTES];
-    let mut mask = 0_u32;
-    let mut end = MASK_BYTES;
+    const WORDS_MAX: usize = RECORD_BYTES_MAX / WORD_BYTES;
+    let mut words = [[0; WORD_BYTES]; WORDS_MAX];
+    let (mut mask, mut count) = (0_u32, 0_usize);
     for (index, word) in record.as_chunks::<WORD_BYTES>().0.iter().enumerate() {
-        // Written always, kept when not zero: no branch to mispredict.
-        // As an array, not a slice: eight bytes by one store and not by a call.
-        if let Some(place) = packed[end..].first_chunk_mut() {
-            *place = *word;
-        }
-        let some = u32::from(*word != [0; WORD_BYTES]);
-        mask |= some << index;
-        end += WORD_BYTES * some as usize;
+        // Written always, kept when not zero: no branch to mispredict. The count is never above the index; the remainder and the
+        // wrapping sum tell the compiler so, whose checks would cost more than the work.
+        words[count % WORDS_MAX] = *word;
+        let is_kept = *word != [0; WORD_BYTES];
+        mask |= u32::from(is_kept) << index;
+        count = count.wrapping_add(usize::from(is_kept));
     }
-    if let Some(place) = packed.first_chunk_mut() {
-        *place = mask.to_le_bytes();
-    }
-    out.extend_from_slice(&packed[..end]);
+    out.extend_from_slice(&mask.to_le_bytes());
+    out.extend_from_slice(words[..count].as_flattened());
 }
 
 /// Length of the packed record at the start of `bytes`, or `None` when they end before it does.

@@ -76,6 +76,11 @@ impl Keys {
         *self == Self::default()
     }
 
+    /// Of those of round one: false when [`round_two`] will name nothing, so that the entry need not be read again.
+    pub fn lead_to_more(&self) -> bool {
+        !self.pendings.is_empty() || self.due.is_some()
+    }
+
     /// Orders every list and drops repetitions: what a batched lookup wants.
     pub fn sort_dedup(&mut self) {
         fn tidy<T: Ord>(list: &mut Vec<T>) {

@@ -5,9 +5,14 @@
 //! so that `apply` finds every one that was announced; an entry larger than the bound stretches it for a while.
 
 use farthing_ledger::id_index::IdIndex;
-use farthing_ledger::{Account, AccountId};
+use farthing_ledger::{Account, AccountChange, AccountId};
 
 use super::window::KnownRow;
+
+/// Accounts that are brought into the processor's cache together before they are written to.
+const WARM_ACCOUNTS: usize = 32;
+/// Slots for which addresses, not memory, are taken at the start: a list that is aligned is copied to grow, and payments would wait.
+const RESERVED_MAX: usize = 1 << 20;
 
 /// What is known of an account beside its record, so that the next change need not find it out again.
 #[derive(Clone, Copy, Default)]
@@ -18,10 +23,11 @@ pub(crate) struct Memo {
     pub(crate) row: KnownRow,
 }
 
+/// An account in two lines of a processor's cache, which are loaded as a pair; anywhere else it would lie across three.
 #[derive(Clone, Copy)]
+#[repr(align(128))]
 struct Slot {
     account: Account,
-    memo: Memo,
 }
 
 /// What the hand looks at.
@@ -37,9 +43,10 @@ struct Mark {
 pub(crate) struct AccountCache {
     slots: Vec<Slot>,
     /// One for each slot, and apart from them: ids are compared and marks written at every mention of an account, and these
-    /// two fit in a processor's cache.
+    /// fit in a processor's cache.
     ids: Vec<AccountId>,
     marks: Vec<Mark>,
+    memos: Vec<Memo>,
     places: IdIndex,
     accounts_max: usize,
     hand: usize,
@@ -51,9 +58,10 @@ impl AccountCache {
     pub(crate) fn new(accounts_max: usize, seed: u64) -> Self {
         let accounts_max = accounts_max.clamp(16, u32::MAX as usize / 4);
         Self {
-            slots: vec![],
+            slots: Vec::with_capacity(accounts_max.min(RESERVED_MAX)),
             ids: vec![],
             marks: vec![],
+            memos: vec![],
             places: IdIndex::with_capacity(1_024, seed),
             accounts_max,
             hand: 0,
@@ -97,7 +105,9 @@ impl AccountCache {
 
     /// Brings accounts into the processor's cache.
     pub(crate) fn warm(&self, ids: &[AccountId]) {
-        for place in self.places_of(ids).into_iter().flatten() {
+        self.places.warm(ids.iter().map(|id| id.0));
+        // Whether it is the account that is meant does not matter here.
+        for place in ids.iter().filter_map(|id| self.places.get(id.0, |_| true)) {
             self.slots[place as usize].account.warm();
         }
     }
@@ -118,47 +128,66 @@ impl AccountCache {
 
     #[inline]
     pub(crate) fn get(&self, id: AccountId) -> Option<&Account> {
-        self.place(id)
-            .map(|place| &self.slots[place as usize].account)
+        // By the id in the account, which is wanted anyway.
+        let account = |place: u32| &self.slots[place as usize].account;
+        let place = self.places.get(id.0, |place| account(place).id == id);
+        place.map(account)
     }
 
     /// What is known of the account at a place.
     #[inline]
     pub(crate) fn memo(&self, place: u32) -> Memo {
-        self.slots[place as usize].memo
+        self.memos[place as usize]
     }
 
-    /// Keeps an account as it is now, which was at a place before.
-    #[inline]
-    pub(crate) fn replace(&mut self, place: u32, account: Account, memo: Memo) {
-        if self.ids[place as usize] == account.id {
-            self.slots[place as usize] = Slot { account, memo };
-        } else {
-            self.put(account, memo);
+    /// Keeps accounts as an entry has left them; `places` is [`AccountCache::places_of`] of them.
+    pub(crate) fn put_all(
+        &mut self,
+        changes: &[AccountChange],
+        places: &[Option<u32>],
+        memos: &[Memo],
+    ) {
+        for (at, (change, &memo)) in changes.iter().zip(memos).enumerate() {
+            // Stores wait for their lines one after another, loads together.
+            if at.is_multiple_of(WARM_ACCOUNTS) {
+                for &place in places[at..].iter().take(WARM_ACCOUNTS).flatten() {
+                    self.slots[place as usize].account.warm();
+                    std::hint::black_box(self.memos[place as usize].hash);
+                }
+            }
+            match places[at].map(|place| place as usize) {
+                Some(place) if self.slots[place].account.id == change.after.id => {
+                    self.slots[place].account = change.after;
+                    self.memos[place] = memo;
+                }
+                _ => self.put(change.after, memo),
+            }
         }
     }
 
     /// Keeps an account as it is now, for this entry at least.
     #[inline]
     pub(crate) fn put(&mut self, account: Account, memo: Memo) {
-        let (slot, mark) = (Slot { account, memo }, self.mark());
-        if let Some(place) = self.place(account.id) {
-            self.slots[place as usize] = slot;
-            self.marks[place as usize] = mark;
-            return;
-        }
-        let place = self.room();
+        let (slot, mark) = (Slot { account }, self.mark());
+        let known = self.place(account.id);
+        let place = known.map_or_else(|| self.room(), |place| place as usize);
         if place == self.slots.len() {
             self.slots.push(slot);
             self.ids.push(account.id);
             self.marks.push(mark);
+            self.memos.push(memo);
         } else {
             let before = std::mem::replace(&mut self.ids[place], account.id);
-            self.places.remove(before.0, place as u32);
+            if known.is_none() {
+                self.places.remove(before.0, place as u32);
+            }
             self.slots[place] = slot;
             self.marks[place] = mark;
+            self.memos[place] = memo;
         }
-        self.places.add(account.id.0, place as u32);
+        if known.is_none() {
+            self.places.add(account.id.0, place as u32);
+        }
     }
 
     /// A place for one more account: a new one, or that of an account nobody asked for lately.

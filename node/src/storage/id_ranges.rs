@@ -24,6 +24,17 @@ impl IdRanges {
         after != 0 && id <= self.ranges[after - 1].1
     }
 
+    /// Keeps those of ascending ids that may have been used.
+    pub(crate) fn keep_possible(&self, ids: &mut Vec<u128>) {
+        let mut ranges = &self.ranges[..];
+        ids.retain(|&id| {
+            if ranges.first().is_some_and(|&(_, last)| last < id) {
+                ranges = &ranges[ranges.partition_point(|&(_, last)| last < id)..];
+            }
+            ranges.first().is_some_and(|&(first, _)| first <= id)
+        });
+    }
+
     /// Number of ranges.
     pub(crate) fn len(&self) -> usize {
         self.ranges.len()
@@ -206,6 +217,12 @@ mod tests {
             for id in runs.iter().flatten() {
                 prop_assert!(ranges.may_contain(*id));
             }
+            let around = runs.iter().flatten().flat_map(|id| [id.saturating_sub(1), *id, id.saturating_add(1)]);
+            let mut ids: Vec<u128> = around.collect();
+            ids.sort_unstable();
+            let possible: Vec<u128> = ids.iter().copied().filter(|&id| ranges.may_contain(id)).collect();
+            ranges.keep_possible(&mut ids);
+            prop_assert_eq!(ids, possible);
         }
     }
 }

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use farthing_ledger::{Account, Pending, TransferRow};
+use farthing_ledger::{Account, Pending, TransferId, TransferRow};
 use rocksdb::{DBPinnableSlice, DBRawIterator, ReadOptions};
 
 use super::database::Database;
@@ -56,6 +56,17 @@ pub enum Lead {
     Refused,
     /// It is this transfer's.
     Transfer(TransferRow),
+}
+
+impl From<IdEntry> for Lead {
+    fn from(entry: IdEntry) -> Self {
+        match entry {
+            IdEntry::Refused => Self::Refused,
+            IdEntry::Transfer(found) => {
+                Self::Transfer(TransferRow::from_bytes(found.sequence, &found.row))
+            }
+        }
+    }
 }
 
 impl Lookup {
@@ -123,61 +134,50 @@ impl Lookup {
         decode(&rows, "pending", current::read_pending)
     }
 
-    /// Brings what [`Lookup::window_id`] will look at for these ids into the processor's cache.
-    pub(crate) fn warm_ids(&self, ids: impl Iterator<Item = u128>) {
-        let hashes: Vec<u64> = ids.map(|id| self.hash.id(id)).collect();
+    /// Those of the ids that the windows know, in no order, and what they lead to. For many ids of which few are known.
+    pub(crate) fn window_ids(&self, ids: &[TransferId]) -> Vec<(u128, Lead)> {
+        let mut leads = vec![];
         for window in &self.windows {
-            window.warm_ids(&hashes);
+            window.each_of(ids, |id, entry| leads.push((id, entry.into())));
         }
+        leads
     }
 
     /// What the windows know of an id.
     #[inline]
     pub(crate) fn window_id(&self, id: u128) -> Option<Lead> {
         let hash = self.hash.id(id);
-        let entry = self
-            .windows
-            .iter()
-            .rev()
-            .find_map(|window| window.id(id, hash))?;
-        Some(match entry {
-            IdEntry::Refused => Lead::Refused,
-            IdEntry::Transfer(found) => {
-                Lead::Transfer(TransferRow::from_bytes(found.sequence, &found.row))
-            }
-        })
+        let mut newest_first = self.windows.iter().rev();
+        newest_first.find_map(|window| window.id(id, hash).map(Lead::from))
     }
 
-    /// What the disk knows of ids, ascending; those outside every known range are not even looked for. `may_have_row` is false of ids
-    /// that are known to have no row of their own.
+    /// Those of ascending ids that the disk knows, ascending, and what they lead to. `may_have_row` is false of ids that are known to
+    /// have no row of their own.
     pub(crate) fn disk_ids(
         &self,
         database: &Database,
         options: &ReadOptions,
         ids: &[u128],
         mut may_have_row: impl FnMut(u128) -> bool,
-    ) -> Result<Vec<Option<Lead>>, Error> {
-        let mut leads = vec![None; ids.len()];
-        let mut possible = (0..ids.len())
-            .filter(|&at| self.id_ranges.may_contain(ids[at]))
-            .peekable();
-        if possible.peek().is_none() {
+    ) -> Result<Vec<(u128, Lead)>, Error> {
+        let mut leads = vec![];
+        if ids.is_empty() {
             return Ok(leads);
         }
         let (mut places, mut unlisted) = (vec![], vec![]);
         let mut lists = IdLists::new(database)?;
-        for at in possible {
-            match lists.reaching(ids[at])?.and_then(|list| list.find(ids[at])) {
+        for &id in ids {
+            match lists.reaching(id)?.and_then(|list| list.find(id)) {
                 Some(place) if place.sequence <= self.sequence => {
-                    places.push((place.sequence, place, at));
+                    places.push((place.sequence, place, id));
                 }
-                None if may_have_row(ids[at]) => unlisted.push(at),
+                None if may_have_row(id) => unlisted.push(id),
                 _ => {}
             }
         }
-        let keys: Vec<[u8; 16]> = unlisted.iter().map(|&at| ids[at].to_be_bytes()).collect();
+        let keys: Vec<[u8; 16]> = unlisted.iter().map(|id| id.to_be_bytes()).collect();
         let found = database.multi_get(family::IDS, &keys, options)?;
-        for (at, row) in unlisted.into_iter().zip(found) {
+        for (id, row) in unlisted.into_iter().zip(found) {
             let Some(row) = row else { continue };
             let (index, place) =
                 ids::read_value(&row).ok_or_else(|| Error::damaged("ids", "malformed row"))?;
@@ -185,9 +185,9 @@ impl Lookup {
                 continue;
             }
             if place.refused() {
-                leads[at] = Some(Lead::Refused);
+                leads.push((id, Lead::Refused));
             } else {
-                places.push((place.sequence, place, at));
+                places.push((place.sequence, place, id));
             }
         }
         places.sort_unstable_by_key(|&(sequence, ..)| sequence);
@@ -197,7 +197,7 @@ impl Lookup {
             .collect();
         blocks.dedup();
         let values = database.multi_get(family::TRANSFERS, &blocks, options)?;
-        for (sequence, place, at) in places {
+        for (sequence, place, id) in places {
             let block = blocks
                 .binary_search(&place.block_key())
                 .ok()
@@ -206,8 +206,10 @@ impl Lookup {
             let row = row.ok_or_else(|| {
                 Error::damaged("transfers", format!("no row of sequence {sequence}"))
             })?;
-            leads[at] = Some(Lead::Transfer(TransferRow::from_bytes(sequence, &row)));
+            let row = TransferRow::from_bytes(sequence, &row);
+            leads.push((id, Lead::Transfer(row)));
         }
+        leads.sort_unstable_by_key(|&(id, _)| id);
         Ok(leads)
     }
 
@@ -227,9 +229,11 @@ impl Lookup {
             .collect();
         missing.sort_unstable();
         missing.dedup();
+        self.id_ranges.keep_possible(&mut missing);
         let found = self.disk_ids(database, options, &missing, |_| true)?;
         for (lead, id) in leads.iter_mut().zip(ids).filter(|(lead, _)| lead.is_none()) {
-            *lead = missing.binary_search(id).ok().and_then(|at| found[at]);
+            let at = found.binary_search_by_key(id, |&(id, _)| id);
+            *lead = at.ok().map(|at| found[at].1);
         }
         Ok(leads)
     }

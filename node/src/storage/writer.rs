@@ -126,12 +126,7 @@ impl Writer {
         let ids = changes.transfers.iter().map(|row| row.transfer.id.0);
         let ids = ids.chain(changes.refused.iter().map(|id| id.0));
         self.active.push(chunk, ids, &mut memos)?;
-        for ((change, memo), place) in changes.accounts.iter().zip(memos).zip(places) {
-            match place {
-                Some(place) => self.accounts.replace(place, change.after, memo),
-                None => self.accounts.put(change.after, memo),
-            }
-        }
+        self.accounts.put_all(&changes.accounts, &places, &memos);
         if diverges() {
             digest.add(1);
         }

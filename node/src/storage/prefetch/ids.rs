@@ -7,39 +7,29 @@ use farthing_ledger::TransferId;
 use rocksdb::ReadOptions;
 
 use super::Sources;
-use super::gather::tidy;
 use crate::storage::database::Database;
 use crate::storage::error::Error;
 use crate::storage::lookup::Lead;
 use crate::storage::rows::family;
-use crate::storage::rows::ids::NEAR;
+use crate::storage::rows::ids::{NEAR, sort_by_id};
 
-/// Ids whose slots are brought into the processor's cache together, and are still there when their turn comes.
-const WARM_IDS: usize = 128;
 /// Fewer ids ask the files' filters for less than a seek costs.
 const STRETCH_IDS_MIN: usize = 32;
 
 /// Those of the ids that were used, and what they lead to.
 pub(super) fn used(sources: &Sources<'_>, ids: &[TransferId]) -> Result<Vec<(u128, Lead)>, Error> {
     let lookup = sources.lookup;
-    let (mut used, mut open) = (vec![], Vec::with_capacity(ids.len()));
-    for some in ids.chunks(WARM_IDS) {
-        lookup.warm_ids(some.iter().map(|id| id.0));
-        for &TransferId(id) in some {
-            match lookup.window_id(id) {
-                Some(lead) => used.push((id, lead)),
-                None if lookup.id_ranges.may_contain(id) => open.push(id),
-                None => {}
-            }
-        }
-    }
-    tidy(&mut open);
+    let mut used = lookup.window_ids(ids);
+    used.sort_unstable_by_key(|&(id, _)| id);
+    let mut open: Vec<u128> = ids.iter().map(|id| id.0).collect();
+    sort_by_id(&mut open, |&id| id);
+    open.dedup();
+    lookup.id_ranges.keep_possible(&mut open);
+    open.retain(|id| used.binary_search_by_key(id, |&(id, _)| id).is_err());
     let doubtful = without_new_stretches(sources.database, &open)?;
     let may_have_row = |id| doubtful.binary_search(&id).is_ok();
     let options = ReadOptions::default();
-    let leads = lookup.disk_ids(sources.database, &options, &open, may_have_row)?;
-    let leads = open.into_iter().zip(leads);
-    used.extend(leads.filter_map(|(id, lead)| Some((id, lead?))));
+    used.extend(lookup.disk_ids(sources.database, &options, &open, may_have_row)?);
     Ok(used)
 }
 

@@ -9,8 +9,8 @@ mod ids;
 use std::cell::Cell;
 
 use farthing_ledger::{
-    Account, AccountId, Clock, EntryReader, Ledger, NamespaceTotals, Pending, Record, RecordKey,
-    Seen, TransferId, View, round_one, round_two,
+    Account, AccountId, Clock, EntryReader, Keys, Ledger, NamespaceTotals, Pending, Record,
+    RecordKey, Seen, TransferId, View, round_one, round_two,
 };
 
 use super::accounts::AccountCache;
@@ -47,7 +47,9 @@ pub(crate) fn prefetch<'a>(
     accounts.begin_entry();
     let clock = sources.clock;
     let mut gathered = Gathered::default();
-    gathered.add(&mut sources, accounts, round_one(entry, &clock))?;
+    let keys = round_one(entry, &clock);
+    let has_second = keys.lead_to_more();
+    gathered.add(&mut sources, accounts, keys)?;
     // Round two only looks at what round one brought; most entries have none.
     let first = Prefetched {
         clock,
@@ -55,7 +57,10 @@ pub(crate) fn prefetch<'a>(
         gathered,
         unannounced: Cell::new(false),
     };
-    let keys = round_two(entry, &first);
+    let keys = match has_second {
+        true => round_two(entry, &first),
+        false => Keys::default(),
+    };
     let mut gathered = first.gathered;
     if !keys.is_empty() {
         gathered.add(&mut sources, accounts, keys)?;

@@ -8,6 +8,23 @@ const VALUE_BYTES: usize = 17;
 /// Ids that are neighbours are no further apart: a minute, in ids that begin with 48 bits of milliseconds.
 pub(crate) const NEAR: u128 = 1 << 96;
 
+/// Sorts by id. Ids made by time are in order already, but a few others among them keep a sort from noticing: those are sorted apart.
+pub(crate) fn sort_by_id<T>(items: &mut Vec<T>, id: impl Fn(&T) -> u128) {
+    let (mut kept, mut met) = (None, 0);
+    let is_stray = |item: &mut T| {
+        let follows = |before| id(item).wrapping_sub(before) < NEAR;
+        let is_kept = kept.is_some_and(follows) || follows(met);
+        met = id(item);
+        kept = is_kept.then_some(met).or(kept);
+        !is_kept
+    };
+    let mut strays: Vec<T> = items.extract_if(.., is_stray).collect();
+    strays.sort_unstable_by_key(&id);
+    items.append(&mut strays);
+    // It merges stretches that ascend.
+    items.sort_by_key(id);
+}
+
 /// Where a transfer id leads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Place {
@@ -53,6 +70,28 @@ pub(crate) fn read_value(bytes: &[u8]) -> Option<(u64, Place)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    proptest::proptest! {
+        #[test]
+        fn ids_are_sorted_whatever_is_among_them(
+            steps in proptest::collection::vec((0..20_u8, proptest::num::u128::ANY), 0..300),
+        ) {
+            let mut clock = 0;
+            let id = |&(kind, random): &(u8, u128)| match kind {
+                0 => random,
+                1 => clock / 2,
+                _ => {
+                    clock += random >> 48;
+                    clock
+                }
+            };
+            let mut ids: Vec<u128> = steps.iter().map(id).collect();
+            let mut expected = ids.clone();
+            expected.sort_unstable();
+            sort_by_id(&mut ids, |&id| id);
+            proptest::prop_assert_eq!(ids, expected);
+        }
+    }
 
     #[test]
     fn places_come_back_and_nonsense_does_not() {

@@ -102,7 +102,6 @@ fn used(run: &mut Run<'_>) -> Result<Vec<Used>, Error> {
         used.extend(rows.map(|(sequence, offset, row)| of(packed_id(row), sequence, offset)));
         used.extend(chunk.refused().iter().map(|&id| of(id, 0, 0)));
     }
-    // Time-ordered ids are sorted already, which the sort notices.
-    used.sort_unstable_by_key(|it| it.id);
+    ids::sort_by_id(&mut used, |it| it.id);
     Ok(used)
 }

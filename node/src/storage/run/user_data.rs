@@ -62,7 +62,8 @@ fn collect(run: &mut Run<'_>, field: Field) -> Result<Vec<Item>, Error> {
             }
             Ok::<_, Error>(())
         };
-        for (sequence, offset, row) in rows.packed_rows() {
+        let transfers = rows.carries(field).then(|| rows.packed_rows());
+        for (sequence, offset, row) in transfers.into_iter().flatten() {
             if crate::planted::is("user-data-row-lost") && sequence % 16 == 0 {
                 continue;
             }

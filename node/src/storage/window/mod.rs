@@ -11,6 +11,7 @@ mod found;
 pub(crate) mod index;
 mod key_hash;
 mod lists;
+mod prefixes;
 mod tables;
 mod view;
 
@@ -26,6 +27,7 @@ use append::AppendList;
 use chunk::Chunk;
 use index::{CHUNKS_MAX, Index, Locator};
 use lists::Lists;
+use prefixes::Prefixes;
 use tables::Place;
 
 use super::accounts::Memo;
@@ -54,6 +56,7 @@ pub(crate) struct Window {
     hash: KeyHash,
     chunks: AppendList<Chunk>,
     ids: Index,
+    prefixes: Prefixes,
     rows: Index,
     id_count: AtomicUsize,
     row_count: AtomicUsize,
@@ -73,6 +76,7 @@ impl Window {
             hash,
             chunks: AppendList::new(),
             ids: Index::with_capacity(room(|window| &window.id_count)),
+            prefixes: Prefixes::new(hash),
             rows: Index::with_capacity(room(|window| &window.row_count)),
             id_count: AtomicUsize::new(0),
             row_count: AtomicUsize::new(0),
@@ -147,6 +151,7 @@ impl Window {
                 };
             }
         }
+        let new_ids = new_ids.inspect(|&id| self.prefixes.add(id));
         let hashes: Vec<u64> = new_ids.map(|id| self.hash.id(id)).collect();
         ids.warm(hashes.iter().map(|&hash| ids.home(hash)));
         for (position, hash) in hashes.into_iter().enumerate() {

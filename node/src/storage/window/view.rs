@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use farthing_ledger::TransferId;
+
 use super::Window;
 use super::chunk::{Chunk, IdEntry};
 use super::found::Found;
@@ -9,6 +11,9 @@ use super::index::Locator;
 use super::lists::ListKey;
 use super::tables::Tables;
 use crate::storage::error::Error;
+
+/// Ids whose slots are brought into the processor's cache together, and are still there when their turn comes.
+const WARM_IDS: usize = 128;
 
 /// Key and value of a mutable row.
 type Row<'a> = (&'a [u8], &'a [u8]);
@@ -57,14 +62,35 @@ impl WindowView {
         None
     }
 
-    /// Brings the slots of ids into the processor's cache, by their hashes.
-    pub(crate) fn warm_ids(&self, hashes: &[u64]) {
-        self.ids.warm_homes(hashes);
+    /// Tells of those of the ids that were used in this window, and what they lead to.
+    pub(crate) fn each_of(&self, ids: &[TransferId], mut each: impl FnMut(u128, IdEntry)) {
+        let possible = self.window.prefixes.possible(ids.iter().map(|id| id.0));
+        let possible: Vec<u128> = possible.collect();
+        for some in possible.chunks(WARM_IDS) {
+            let mut hashes = [0; WARM_IDS];
+            for (hash, &id) in hashes.iter_mut().zip(some) {
+                *hash = self.window.hash.id(id);
+            }
+            self.ids.warm_homes(&hashes[..some.len()]);
+            for (&id, hash) in some.iter().zip(hashes) {
+                if let Some(locator) = self.locator(id, hash)
+                    && let Some(entry) = self.entry(locator)
+                {
+                    each(id, entry);
+                }
+            }
+        }
     }
 
     /// What an id leads to, if it was used in this window; `hash` is [`KeyHash::id`] of it.
     #[inline]
     pub(crate) fn id(&self, id: u128, hash: u64) -> Option<IdEntry> {
+        self.entry(self.locator(id, hash)?)
+    }
+
+    /// Where an id stands within the cut.
+    #[inline]
+    fn locator(&self, id: u128, hash: u64) -> Option<Locator> {
         let same = |locator: Locator| {
             self.window
                 .chunks
@@ -72,13 +98,12 @@ impl WindowView {
                 .is_some_and(|chunk| chunk.id_is(locator.position(), id))
         };
         let locator = self.ids.find(hash, same)?;
-        if locator.chunk() >= self.chunk_count {
-            return None;
-        }
-        self.window
-            .chunks
-            .get(locator.chunk())?
-            .id(locator.position())
+        (locator.chunk() < self.chunk_count).then_some(locator)
+    }
+
+    fn entry(&self, locator: Locator) -> Option<IdEntry> {
+        let chunk = self.window.chunks.get(locator.chunk())?;
+        chunk.id(locator.position())
     }
 
     /// Newest versions of the mutable rows whose tag is `tag`, by key.

@@ -6,6 +6,7 @@ use super::{Chunk, EventAt, ROW_HEADER_BYTES};
 use crate::storage::accounts::Memo;
 use crate::storage::digest::{self, Digest};
 use crate::storage::error::Error;
+use crate::storage::rows::user_data::Field;
 use crate::storage::rows::{current, events, put, transfers};
 use crate::storage::window::index::POSITIONS_MAX;
 
@@ -22,7 +23,7 @@ impl Chunk {
         let mut bytes = Vec::with_capacity(encoded_estimate(changes));
         let mut blocks =
             Vec::with_capacity(changes.transfers.len() / transfers::BLOCK_ROWS_MAX + 1);
-        let mut sum = *digest;
+        let (mut sum, mut carried) = (*digest, [false; Field::ALL.len()]);
         transfers::write_blocks(
             log_index,
             &changes.transfers,
@@ -30,6 +31,9 @@ impl Chunk {
             &mut blocks,
             |row, encoded| {
                 sum.add(digest::transfer(row.sequence, encoded));
+                for (is_carried, field) in carried.iter_mut().zip(Field::ALL) {
+                    *is_carried |= field.of_transfer(&row.transfer) != 0;
+                }
             },
         );
         for id in &changes.refused {
@@ -62,6 +66,7 @@ impl Chunk {
             refused: changes.refused.iter().map(|id| id.0).collect(),
             rows: rows.into(),
             transfer_count: changes.transfers.len() as u32,
+            carried,
         })
     }
 }

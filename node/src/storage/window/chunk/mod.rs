@@ -9,6 +9,7 @@ use farthing_ledger::TransferRow;
 use super::index::Locator;
 use crate::storage::rows::put;
 use crate::storage::rows::transfers::{self, Block, BlockAt};
+use crate::storage::rows::user_data::Field;
 
 /// Before each mutable row: `previous u64 (locator word), key_length u8, value_length u16`.
 const ROW_HEADER_BYTES: usize = 11;
@@ -32,6 +33,8 @@ pub(crate) struct Chunk {
     /// Starts of the mutable rows.
     rows: Box<[u32]>,
     transfer_count: u32,
+    /// For each of [`Field::ALL`], whether a transfer has a value in it.
+    carried: [bool; Field::ALL.len()],
 }
 
 /// A transfer found in a chunk.
@@ -71,6 +74,12 @@ impl Chunk {
 
     pub(crate) fn row_count(&self) -> usize {
         self.rows.len()
+    }
+
+    /// Whether any of its transfers has a value in this field of user data.
+    pub(crate) fn carries(&self, field: Field) -> bool {
+        let mut all = Field::ALL.into_iter().zip(self.carried);
+        all.any(|(it, is_carried)| it == field && is_carried)
     }
 
     pub(crate) fn refused(&self) -> &[u128] {
