@@ -26,8 +26,11 @@ use crate::output;
 
 /// How long one call to the cluster may take: a change of voters is two entries and their majorities.
 const CALL_DEADLINE: Duration = Duration::from_secs(10);
-/// Time between two looks at how far the new node is, and between two lines about it.
+/// Time between two looks at how far the new node is.
 const LOOK_PERIOD: Duration = Duration::from_millis(100);
+/// To this it grows while the node is far behind: for its status every node walks its directory, beside the payments.
+const LOOK_PERIOD_MAX: Duration = Duration::from_secs(1);
+/// Time between two lines about it.
 const LINE_PERIOD: Duration = Duration::from_secs(2);
 /// How long a node that leaves may take to stop.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
@@ -226,6 +229,7 @@ pub(super) async fn catch_up(
 ) -> Result<(), Failure> {
     let (mut moved_at, mut seen) = (Instant::now(), (0, 0));
     let mut last_line = moved_at;
+    let (mut pause, mut committed_before) = (LOOK_PERIOD, 0);
     loop {
         let statuses = client.statuses().await;
         let committed = statuses
@@ -268,7 +272,12 @@ pub(super) async fn catch_up(
             last_line = Instant::now();
             output::tell(text);
         }
-        sleep(LOOK_PERIOD).await;
+        let is_near = applied >= std::mem::replace(&mut committed_before, committed);
+        pause = match is_near {
+            true => LOOK_PERIOD,
+            false => (pause + pause / 4).min(LOOK_PERIOD_MAX),
+        };
+        sleep(pause).await;
     }
 }
 

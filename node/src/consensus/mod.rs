@@ -7,6 +7,7 @@
 //! delay a heartbeat.
 
 mod appends;
+mod aside;
 mod backing;
 mod begin;
 mod blocking;

@@ -10,6 +10,7 @@ use farthing_proto::peer::v1::peer_client::PeerClient;
 use openraft::RaftNetworkFactory;
 use tonic::Request;
 
+use super::aside;
 use super::backing::Backing;
 use super::channel::{Channel, Dial};
 use super::claims::Claims;
@@ -106,6 +107,7 @@ impl Network {
         if let Some(channel) = channels.get(&(address.to_owned(), purpose)) {
             return Ok(channel.clone());
         }
+        let _entered = (purpose == Purpose::Snapshots).then(aside::enter);
         let channel = self.dial.dial(address)?;
         channels.insert((address.to_owned(), purpose), channel.clone());
         Ok(channel)

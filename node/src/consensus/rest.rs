@@ -14,7 +14,7 @@ use crate::storage::Store;
 
 /// With fewer entries to come it goes at full speed: it is about to be counted on.
 const BEHIND_MIN: u64 = 100;
-/// Longest rest, and longest wait for an append to be applied, should the disk have stood still.
+/// Longest wait for an append to be applied, and longest work that is rested for, should the disk have stood still.
 const REST_MAX: Duration = Duration::from_millis(250);
 /// How often it looks whether an append is applied.
 const APPLIED_LOOK: Duration = Duration::from_millis(1);
@@ -91,9 +91,9 @@ impl<P: Progress> Rest<P> {
     }
 }
 
-/// Rests as long as the work before it took.
+/// Rests half as long as the work before it took.
 pub(super) async fn after(worked: Duration) {
-    sleep(worked.min(REST_MAX)).await;
+    sleep(worked.min(REST_MAX) / 2).await;
 }
 
 #[cfg(test)]
@@ -131,17 +131,17 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_is_far_behind_without_a_vote_works_half_of_the_time_as_long_as_it_gains() {
+    async fn who_is_far_behind_without_a_vote_works_two_thirds_of_the_time_as_long_as_it_gains() {
         let node = Node {
             done_at: Cell::new(Instant::now()),
             votes: Cell::new(false),
         };
         let rest = &mut Rest::new(node, 4);
         assert!(waits(rest, BEHIND_MIN - 1, WORK).await.is_zero(), "close");
-        assert_eq!(waits(rest, 9_000, WORK).await, 2 * WORK);
+        assert_eq!(waits(rest, 9_000, WORK).await, WORK * 3 / 2);
         assert!(waits(rest, 9_500, WORK).await.is_zero(), "it loses ground");
-        assert_eq!(waits(rest, 8_000, WORK).await, 2 * WORK);
-        assert_eq!(waits(rest, 7_000, LOOK).await, 2 * REST_MAX, "a stall");
+        assert_eq!(waits(rest, 8_000, WORK).await, WORK * 3 / 2);
+        assert_eq!(waits(rest, 7_000, LOOK).await, REST_MAX * 3 / 2, "a stall");
         rest.progress.votes.set(true);
         assert!(waits(rest, 6_000, WORK).await.is_zero(), "it is counted on");
     }

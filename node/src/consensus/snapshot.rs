@@ -14,6 +14,7 @@ use tokio::time::{Instant, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
+use super::aside;
 use super::blocking;
 use super::convert;
 use super::identity::speaks_for_itself;
@@ -22,7 +23,7 @@ use super::types::{RaftVote, StoredMembership, TypeConfig, decode_membership, fr
 use crate::log;
 use crate::storage::{self, Manifest, SnapshotSource, Store};
 
-/// Bytes of a file in one message. It is summed and encrypted on the Raft thread, and payments wait meanwhile.
+/// Bytes of a file in one message. A node that receives decrypts it on the Raft thread, and appends wait meanwhile.
 const CHUNK_BYTES: usize = 256 << 10;
 /// Longest silence of a sender. However much there is, it is taken as long as it comes.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
@@ -84,7 +85,7 @@ fn raft_log_id(id: &storage::LogId) -> super::types::RaftLogId {
     })
 }
 
-/// The messages of a snapshot, read off the Raft thread half of the time. The second value resolves
+/// The messages of a snapshot, read off the Raft thread and with rests. The second value resolves
 /// with a reason if reading fails.
 pub(crate) fn send(
     vote: Option<RaftVote>,
@@ -95,7 +96,7 @@ pub(crate) fn send(
 ) {
     let (chunks, receiver) = mpsc::channel(CHUNKS_AHEAD);
     let (failed, failure) = oneshot::channel();
-    tokio::spawn(async move {
+    aside::spawn(async move {
         if let Err(error) = read_files(vote.as_ref(), &files, &chunks).await {
             let _ = failed.send(format!("reading a snapshot: {error}"));
         }
@@ -277,7 +278,7 @@ impl Receiver {
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, storage::Error> + Send + 'static,
 ) -> Result<T, Status> {
-    match blocking::run(work).await {
+    match aside::run(work).await {
         Ok(Ok(value)) => Ok(value),
         Ok(Err(error)) => Err(Status::internal(format!("snapshot: {error}"))),
         Err(error) => Err(Status::internal(format!("snapshot: {error}"))),

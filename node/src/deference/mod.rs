@@ -18,10 +18,11 @@ use crate::consensus::{self, Role};
 use crate::storage;
 
 /// How the names begin of threads that keep the state in order.
-const UPKEEP: [&str; 5] = [
+const UPKEEP: [&str; 6] = [
     "run-writer",
     "event-tree",
     "rocksdb",
+    "snapshots",
     "install-check",
     "scrub",
 ];

@@ -44,6 +44,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod uncached;
 pub mod verify;
 mod window;
 pub mod writer;

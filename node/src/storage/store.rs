@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::scrub::Pace;
 use super::snapshot::{Checkpoint, Incoming, Manifest, SealTicket};
+use super::uncached::Passing;
 use super::{AppliedState, Error, Handle, LogId};
 
 /// Room on the disk that keeps a state, bytes.
@@ -180,7 +181,7 @@ impl SnapshotSource for Checkpoint {
     }
 
     fn open(&self, position: usize) -> Result<Box<dyn Read + Send>, Error> {
-        Ok(Box::new(Self::open(self, position)?))
+        Ok(Box::new(Passing::new(Self::open(self, position)?)))
     }
 }
 

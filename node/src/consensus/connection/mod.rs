@@ -40,6 +40,7 @@ pub(crate) struct Connection {
     client: Result<PeerClient<Channel>, String>,
     /// Only the first try of a snapshot may build one: a learner that is away is tried for ever.
     has_tried_snapshot: bool,
+    streams: notices::Streams,
 }
 
 impl Connection {
@@ -56,6 +57,7 @@ impl Connection {
             purpose,
             client,
             has_tried_snapshot: false,
+            streams: notices::Streams::default(),
         }
     }
 
@@ -179,6 +181,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
             let Some(first) = input.next().await else {
                 return Ok(futures::stream::empty().boxed());
             };
+            self.streams.before(&first).await;
             let vote = first.vote;
             let input = futures::stream::iter([first]).chain(notices::merged(input));
             let mut client = self.client()?;

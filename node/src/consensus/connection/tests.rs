@@ -1,12 +1,15 @@
 #![allow(clippy::unwrap_used)]
 
+use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use openraft::network::RPCOption;
-use openraft::raft::VoteRequest;
+use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use openraft::{RaftNetworkFactory as _, RaftNetworkV2 as _};
+use tokio::net::TcpListener;
 
+use super::Connection;
 use crate::consensus::backing::Backing;
 use crate::consensus::channel::Tcp;
 use crate::consensus::claims::Claims;
@@ -15,10 +18,8 @@ use crate::consensus::identity::Identity;
 use crate::consensus::network::Network;
 use crate::consensus::types::{Member, RaftVote};
 
-/// Whether node 1, about to stand for election, calls a voter.
-async fn calls_the_voter(backing: Backing) -> bool {
-    let dir = tempfile::tempdir().unwrap();
-    let voter = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+/// The connection of node 1 to a voter.
+async fn connection(voter: &TcpListener, dir: &Path, backing: Backing) -> Connection {
     let member = Member {
         client_address: String::new(),
         peer_address: voter.local_addr().unwrap().to_string(),
@@ -31,11 +32,18 @@ async fn calls_the_voter(backing: Backing) -> bool {
         identity,
         Arc::new(SystemClock),
         Arc::default(),
-        Claims::open(dir.path()).unwrap(),
+        Claims::open(dir).unwrap(),
         backing,
         Arc::new(Tcp { tls: None }),
     );
-    let mut connection = network.new_client(2, &member).await;
+    network.new_client(2, &member).await
+}
+
+/// Whether node 1, about to stand for election, calls a voter.
+async fn calls_the_voter(backing: Backing) -> bool {
+    let dir = tempfile::tempdir().unwrap();
+    let voter = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut connection = connection(&voter, dir.path(), backing).await;
     let stands = VoteRequest::new(RaftVote::new(2, 1), None);
     tokio::select! {
         _ = voter.accept() => true,
@@ -50,4 +58,26 @@ async fn who_backs_another_candidate_asks_nobody_for_a_pre_vote() {
     let for_another = backing();
     assert!(for_another.backs(3, None));
     assert!(!calls_the_voter(for_another).await);
+}
+
+#[tokio::test]
+async fn streams_of_nothing_but_a_notice_are_opened_twenty_times_a_second_at_most() {
+    let dir = tempfile::tempdir().unwrap();
+    let voter = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut connection = connection(&voter, dir.path(), Backing::new(1, Duration::ZERO)).await;
+    // Refused at once, so that all the time is that of waiting.
+    drop(voter);
+    let began = Instant::now();
+    for _ in 0..11 {
+        let notice = AppendEntriesRequest {
+            vote: RaftVote::new(1, 1),
+            prev_log_id: None,
+            leader_commit: None,
+            entries: vec![],
+        };
+        let option = RPCOption::new(Duration::from_secs(1));
+        let opened = connection.stream_append(futures::stream::iter([notice]), option);
+        assert!(opened.await.is_err());
+    }
+    assert!(began.elapsed() >= Duration::from_millis(500));
 }

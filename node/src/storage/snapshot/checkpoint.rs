@@ -10,6 +10,7 @@ use super::manifest::{MANIFEST_NAME, Manifest, ManifestFile};
 use super::ticket::{SealTicket, TicketState};
 use crate::cold;
 use crate::storage::config::Config;
+use crate::storage::courtesy::behind_others;
 use crate::storage::error::{Error, step};
 use crate::storage::files;
 use crate::storage::generation::Layout;
@@ -114,11 +115,13 @@ pub(crate) fn take(shared: &Shared, ticket: &SealTicket) -> Result<(), Error> {
     Ok(())
 }
 
-/// Waits for the checkpoint of `ticket` and makes it the current snapshot. The caller's thread reads the files that
-/// are new since the last one, for their checksums.
+/// Waits for the checkpoint of `ticket` and makes it the current snapshot. The caller waits while the files that
+/// are new since the last one are read, for their checksums.
 pub(crate) fn build(shared: &Shared, ticket: &SealTicket) -> Result<Arc<Checkpoint>, Error> {
     let dir = ticket.wait(shared)?;
-    finish(shared, &dir, ticket.applied(), &[]).inspect_err(|error| shared.damage.note(error))
+    let built = behind_others("snapshots", || finish(shared, &dir, ticket.applied(), &[]));
+    let built = built.map_err(|error| Error::io("start a thread for", &dir, error))?;
+    built.inspect_err(|error| shared.damage.note(error))
 }
 
 /// Gives a linked directory its manifest and its name.

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::manifest::{Manifest, ManifestFile};
 use crate::storage::error::Error;
-use crate::storage::files;
+use crate::storage::{files, uncached};
 
 /// Bytes of a file after which they are synced: one burst at its end would make every log on the same disk wait.
 const SYNC_BYTES: u64 = 256 << 10;
@@ -112,6 +112,7 @@ impl Incoming {
             open.file
                 .sync_data()
                 .map_err(|error| Error::io("sync", &path, error))?;
+            uncached::forget(&open.file);
         }
         if open.length == file.length {
             self.close()?;

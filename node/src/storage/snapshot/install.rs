@@ -11,7 +11,7 @@ use super::checkpoint;
 use super::incoming::Incoming;
 use super::manifest::Manifest;
 use crate::storage::config::Config;
-use crate::storage::courtesy::Courtesy;
+use crate::storage::courtesy::{Courtesy, behind_others};
 use crate::storage::database::Database;
 use crate::storage::digest::Digest;
 use crate::storage::error::{Error, step};
@@ -22,7 +22,10 @@ use crate::storage::reader::Reader;
 use crate::storage::run::Job;
 use crate::storage::shared::{Published, Shared};
 use crate::storage::window::KeyHash;
-use crate::storage::{AppliedState, load, verify};
+use crate::storage::{AppliedState, load, uncached, verify};
+
+/// Bytes of rows after which a check lets the system forget what it has read.
+const CACHED_BYTES_MAX: u64 = 64 << 20;
 
 /// Replaces the running state. Apply thread only.
 pub(crate) fn install(
@@ -80,7 +83,7 @@ fn check(
             "its commit record is not what its manifest says".into(),
         ));
     }
-    if config.verify_snapshots && recomputed(config, published)? != manifest.digest {
+    if config.verify_snapshots && recomputed(published, incoming)? != manifest.digest {
         return Err(Error::Snapshot(
             "its rows do not have the digest of its manifest".into(),
         ));
@@ -88,25 +91,22 @@ fn check(
     Ok(())
 }
 
-/// The digest of all rows, on a thread that comes after everybody else on this machine: whoever installs a snapshot serves
-/// nobody meanwhile, and the nodes or clients beside it do. Where the lower priority is refused, it merely competes.
-fn recomputed(config: &Config, published: Published) -> Result<Digest, Error> {
+/// The digest of all rows. Whoever installs a snapshot serves nobody meanwhile, and the nodes or clients beside it do.
+fn recomputed(published: Published, dir: &Path) -> Result<Digest, Error> {
     let reader = Reader::of(Arc::new(published), KeyHash::random())?;
-    std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().name("install-check".into());
-        let thread = thread.spawn_scoped(scope, || {
-            let _ = rustix::process::nice(10);
-            let mut courtesy = Courtesy::new();
-            verify::digest(&reader, &mut |bytes| {
-                courtesy.after(bytes);
-                Ok(())
-            })
-        });
-        let thread = thread.map_err(|error| Error::io("start a thread for", &config.dir, error))?;
-        thread
-            .join()
-            .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-    })
+    let digest = behind_others("install-check", || {
+        let (mut courtesy, mut cached) = (Courtesy::new(), 0);
+        verify::digest(&reader, &mut |bytes| {
+            courtesy.after(bytes);
+            cached += bytes;
+            if cached >= CACHED_BYTES_MAX {
+                uncached::forget_all(dir);
+                cached = 0;
+            }
+            Ok(())
+        })
+    });
+    digest.map_err(|error| Error::io("start a thread for", dir, error))?
 }
 
 /// Makes a checked directory the generation in use and returns its number.

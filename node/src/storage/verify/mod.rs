@@ -12,7 +12,7 @@ mod tree;
 use std::collections::BTreeMap;
 
 use farthing_ledger::invariants::{self, Violation};
-use farthing_ledger::{Account, Pending, TransferId, TransferRow};
+use farthing_ledger::{Account, KIND_TRANSFER, Pending, TransferId, TransferRow, packed};
 
 use super::digest::{self, Digest};
 use super::error::Error;
@@ -78,14 +78,24 @@ pub(crate) fn digest(reader: &Reader, pace: Pace<'_>) -> Result<Digest, Error> {
         pace(Pending::BYTES as u64)?;
     }
     let mut tree = Regrown::new(reader);
-    for change in reader.changes(1)? {
-        let change = change?;
-        tree.add(&change)?;
-        if let Change::Transfer(row) = change {
-            digest.add(digest::transfer(row.sequence, &row.to_bytes()));
-            pace(TransferRow::BYTES as u64)?;
+    // As they are stored: to read each change and write it again for the tree takes as long as all the hashing.
+    let mut add = |sequence, kind, body: &[u8]| {
+        let malformed = || Error::damaged("state", format!("change {sequence} is malformed"));
+        if kind == KIND_TRANSFER {
+            let row = packed::unpack_all(body).ok_or_else(malformed)?;
+            digest.add(digest::transfer(sequence, &row));
+        } else {
+            Change::from_body(sequence, kind, body).ok_or_else(malformed)?;
         }
-    }
+        tree.add_stored(sequence, kind, body)?;
+        pace(TransferRow::BYTES as u64)
+    };
+    let mut added = Ok(());
+    reader.each_body(0, &mut |sequence, kind, body| {
+        added = add(sequence, kind, body);
+        added.is_ok()
+    })?;
+    added?;
     if let Some(finding) = tree.finding()? {
         return Err(Error::damaged("state", finding));
     }

@@ -1,6 +1,6 @@
 //! The rows of the tree against the changes that they were hashed from.
 
-use farthing_proofs::{Change, Frontier, Leaves};
+use farthing_proofs::{Change, Frontier, Leaves, change};
 
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
@@ -27,7 +27,16 @@ impl<'a> Regrown<'a> {
 
     /// Takes the next change.
     pub(super) fn add(&mut self, change: &Change) -> Result<(), Error> {
-        self.leaves.push(|out| change.write_to(out));
+        self.add_leaf(|out| change.write_to(out))
+    }
+
+    /// The same of one that was not read.
+    pub(super) fn add_stored(&mut self, sequence: u64, kind: u8, body: &[u8]) -> Result<(), Error> {
+        self.add_leaf(|out| change::write(sequence, kind, body, out))
+    }
+
+    fn add_leaf(&mut self, write: impl FnOnce(&mut Vec<u8>)) -> Result<(), Error> {
+        self.leaves.push(write);
         match self.leaves.is_full() {
             true => self.compare(),
             false => Ok(()),
