@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::courtesy::Courtesy;
 use super::error::Error;
+use super::uncached::Passing;
 
 /// Makes a directory and all above it.
 pub(crate) fn create_dir(path: &Path) -> Result<(), Error> {
@@ -100,7 +101,8 @@ pub(crate) fn list(path: &Path) -> Result<Vec<(String, PathBuf)>, Error> {
 
 /// Length in bytes and crc32c of a file.
 pub(crate) fn checksum(path: &Path) -> Result<(u64, u32), Error> {
-    let mut file = File::open(path).map_err(|error| Error::io("open", path, error))?;
+    let file = File::open(path).map_err(|error| Error::io("open", path, error))?;
+    let mut file = Passing::new(file);
     let mut buffer = vec![0; 128 << 10];
     let mut courtesy = Courtesy::new();
     let (mut length, mut crc) = (0, 0);
