@@ -3,30 +3,54 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use farthing_client::{Account, AccountId, Client, Ledger, Transfer, TransferId};
+use farthing_client::{Account, AccountId, Client, Ledger, Transfer, TransferId, ids};
 use tokio::runtime::Runtime;
 
 use super::payments::write_file;
 use super::support::{Cluster, finished, nodes, succeeded};
 
 const LEDGER: u32 = 3;
+/// Payments in a request of those that are offered by the clock.
+const BATCH: u32 = 100;
+
+fn payment(id: u128) -> Transfer {
+    Transfer {
+        id: TransferId(id),
+        debit_account_id: AccountId(1),
+        credit_account_id: AccountId(2),
+        amount: 1,
+        ledger: LEDGER,
+        code: 1,
+        ..Transfer::default()
+    }
+}
+
+/// Offers `FARTHING_OFFERED` payments a second (1,000), whatever the answers take: how many were made, and the longest wait of one.
+async fn offer(client: &Client, stop: &AtomicBool) -> (u128, Duration) {
+    let rate = std::env::var("FARTHING_OFFERED").map_or(1_000, |rate| rate.parse().unwrap());
+    let mut clock = tokio::time::interval(Duration::from_secs(1) * BATCH / rate);
+    let mut calls = vec![];
+    while !stop.load(Ordering::Relaxed) {
+        let (due, client) = (clock.tick().await, client.clone());
+        calls.push(tokio::spawn(async move {
+            let batch = (0..BATCH).map(|_| payment(ids::new())).collect();
+            let outcomes = client.create_transfers(batch).await.unwrap();
+            assert!(outcomes.iter().all(|it| it.is_success()), "{outcomes:?}");
+            due.elapsed()
+        }));
+    }
+    let count = calls.len() as u128 * u128::from(BATCH);
+    let waits = futures::future::try_join_all(calls).await.unwrap();
+    (count, waits.into_iter().max().unwrap())
+}
 
 /// Pays one by one until told to stop: how often, and the longest time between two answers.
 async fn pay(client: &Client, stop: &AtomicBool) -> (u128, Duration) {
     let (mut count, mut longest, mut last) = (0, Duration::ZERO, Instant::now());
     while !stop.load(Ordering::Relaxed) {
         count += 1;
-        let payment = Transfer {
-            id: TransferId(count),
-            debit_account_id: AccountId(1),
-            credit_account_id: AccountId(2),
-            amount: 1,
-            ledger: LEDGER,
-            code: 1,
-            ..Transfer::default()
-        };
         // An error would end the test: the SDK goes on at another node by itself.
-        let outcomes = client.create_transfers(vec![payment]).await.unwrap();
+        let outcomes = client.create_transfers(vec![payment(count)]).await.unwrap();
         assert!(outcomes[0].is_success(), "{outcomes:?}");
         longest = longest.max(last.elapsed());
         last = Instant::now();
@@ -111,7 +135,7 @@ fn an_upgrade_fails_nobodys_payment() {
     let before = cluster.status();
     let stop = AtomicBool::new(false);
     let (count, longest) = std::thread::scope(|scope| {
-        let paying = scope.spawn(|| runtime.block_on(pay(&client, &stop)));
+        let paying = scope.spawn(|| runtime.block_on(offer(&client, &stop)));
         let report = cluster.json(["cluster", "upgrade"]);
         assert_eq!(report["nodes"].as_array().unwrap().len(), 3);
         let led = before["leader"].as_u64();
