@@ -7,10 +7,14 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 
 use super::courtesy::Courtesy;
 use super::error::Error;
 use super::uncached::Passing;
+
+/// Longest rest after a piece of a file: who waited for a processor has rested already.
+const REST_MAX: Duration = Duration::from_millis(5);
 
 /// Makes a directory and all above it.
 pub(crate) fn create_dir(path: &Path) -> Result<(), Error> {
@@ -101,10 +105,24 @@ pub(crate) fn list(path: &Path) -> Result<Vec<(String, PathBuf)>, Error> {
 
 /// Length in bytes and crc32c of a file.
 pub(crate) fn checksum(path: &Path) -> Result<(u64, u32), Error> {
+    let mut courtesy = Courtesy::new();
+    checksum_with(path, |bytes| courtesy.after(bytes))
+}
+
+/// The same beside payments: it leaves the disk alone for half of the time, since the log's syncs wait behind what is read.
+pub(crate) fn checksum_at_leisure(path: &Path) -> Result<(u64, u32), Error> {
+    let mut rested = Instant::now();
+    checksum_with(path, |_| {
+        std::thread::sleep(rested.elapsed().min(REST_MAX));
+        rested = Instant::now();
+    })
+}
+
+/// `after` is told the bytes of each piece.
+fn checksum_with(path: &Path, mut after: impl FnMut(u64)) -> Result<(u64, u32), Error> {
     let file = File::open(path).map_err(|error| Error::io("open", path, error))?;
     let mut file = Passing::new(file);
     let mut buffer = vec![0; 128 << 10];
-    let mut courtesy = Courtesy::new();
     let (mut length, mut crc) = (0, 0);
     loop {
         let count = file
@@ -115,7 +133,7 @@ pub(crate) fn checksum(path: &Path) -> Result<(u64, u32), Error> {
         }
         length += count as u64;
         crc = crc32c::crc32c_append(crc, &buffer[..count]);
-        courtesy.after(count as u64);
+        after(count as u64);
     }
 }
 

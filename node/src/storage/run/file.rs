@@ -91,7 +91,8 @@ impl<'a> Pace<'a> {
             return Ok(());
         }
         self.check()?;
-        if self.began.elapsed() < self.leisure && lock(&self.shared.queue).jobs.is_empty() {
+        // A checkpoint can wait so long; behind another window, payments would.
+        if self.began.elapsed() < self.leisure && lock(&self.shared.queue).unwritten < 2 {
             std::thread::sleep((3 * worked).min(SLEEP_MAX));
         }
         self.breathed = Instant::now();

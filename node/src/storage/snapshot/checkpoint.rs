@@ -184,7 +184,7 @@ pub(super) fn finish(
         }
         let (length, crc32c) = match known {
             Some(file) => (file.length, file.crc32c),
-            None => files::checksum(&path)?,
+            None => files::checksum_at_leisure(&path)?,
         };
         list.push(ManifestFile {
             name,
