@@ -2,7 +2,7 @@
 
 use farthing_ledger::CreateTransferStatus as S;
 use farthing_proto::convert::id::parse_id;
-use farthing_proto::v1::{AccountFlag, Transfer};
+use farthing_proto::v1::{AccountFlag, CreateTransferStatus, Transfer};
 
 use super::table::{Table, amount};
 use crate::support::{eventually, fresh_id, pending, post, transfer, uuid, void};
@@ -47,7 +47,7 @@ pub(crate) async fn accounts(table: &mut Table, a: u128, b: u128) {
 }
 
 /// Posts and voids of what is pending and of what is not.
-pub(crate) async fn second_phase(table: &mut Table, a: u128, b: u128, expiring: u128) {
+pub(crate) async fn second_phase(table: &mut Table, a: u128, b: u128) {
     let (usd, eur) = (table.usd, table.eur);
     let held = || pending(fresh_id(), a, b, "2", usd);
     let id = |item: &Transfer| parse_id(&item.id).unwrap();
@@ -130,6 +130,14 @@ pub(crate) async fn second_phase(table: &mut Table, a: u128, b: u128, expiring: 
             (S::PendingTransferAlreadyVoided, void(id(&voided))),
         ])
         .await;
+    // Nothing else is asked until it has expired: that changes balances, which a refusal must not.
+    let item = Transfer {
+        timeout_s: 1,
+        ..held()
+    };
+    let expiring = id(&item);
+    let created = table.client.create_transfers(&[item]).await.unwrap();
+    assert_eq!(created[0].status(), CreateTransferStatus::Created);
     eventually("the expiry of a pending transfer", || async {
         let row = table.client.pending(expiring).await.unwrap();
         (row.status == farthing_ledger::PendingStatus::Expired).then_some(())
