@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use farthing_client::{Account, AccountId, Client, Transfer, TransferId};
+use farthing_client::{Account, AccountId, Client};
 use farthing_cluster::connect::Way;
 use tokio::runtime::Runtime;
 
 use super::edge::process::{Edge, prepared};
-use super::support::{Cluster, one_at_a_time, succeeded};
+use super::support::{Cluster, one_at_a_time, payment, succeeded};
 
 const LEDGER: u32 = 9;
 
@@ -32,15 +32,7 @@ async fn pay(
 ) -> Result<u128, farthing_client::Error> {
     let mut count = 0;
     while !stop.load(Ordering::Relaxed) {
-        let transfer = Transfer {
-            id: TransferId(from + count),
-            debit_account_id: AccountId(1),
-            credit_account_id: AccountId(2),
-            amount: 1,
-            ledger: LEDGER,
-            code: 1,
-            ..Transfer::default()
-        };
+        let transfer = payment(LEDGER, from + count);
         let outcomes = client.create_transfers(vec![transfer]).await?;
         assert!(outcomes[0].is_success(), "{outcomes:?}");
         count += 1;

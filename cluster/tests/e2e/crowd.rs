@@ -7,13 +7,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use farthing_client::{Account, AccountId, Client, Error, Transfer, TransferId, ids};
+use farthing_client::{Account, AccountId, Client, Error, Transfer, ids};
 use futures::future::join_all;
 use tokio::runtime::Runtime;
 use tokio::time::interval;
 
 use super::certificates::as_client;
-use super::support::{Cluster, nodes};
+use super::support::{Cluster, nodes, payment};
 
 const LEDGER: u32 = 5;
 /// What the modest one offers in a second, and for how long.
@@ -28,15 +28,7 @@ fn connections() -> Option<u64> {
 }
 
 fn transfer() -> Transfer {
-    Transfer {
-        id: TransferId(ids::new()),
-        debit_account_id: AccountId(1),
-        credit_account_id: AccountId(2),
-        amount: 1,
-        ledger: LEDGER,
-        code: 1,
-        ..Transfer::default()
-    }
+    payment(LEDGER, ids::new())
 }
 
 /// Single payments by the clock, whatever the answers take: how many were made in time, and the latency that one of a hundred exceeds.

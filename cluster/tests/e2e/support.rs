@@ -6,6 +6,7 @@ use std::process::{Child, Command, Output, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use farthing_client::{AccountId, Transfer, TransferId};
 use farthing_cluster::connect::Way;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -218,4 +219,17 @@ pub(crate) fn succeeded(output: Output) -> String {
 /// The report of an import that was begun.
 pub(crate) fn finished(import: Child) -> Value {
     serde_json::from_str(&succeeded(import.wait_with_output().unwrap())).unwrap()
+}
+
+/// The smallest payment from account 1 to account 2.
+pub(crate) fn payment(ledger: u32, id: u128) -> Transfer {
+    Transfer {
+        id: TransferId(id),
+        debit_account_id: AccountId(1),
+        credit_account_id: AccountId(2),
+        amount: 1,
+        ledger,
+        code: 1,
+        ..Transfer::default()
+    }
 }

@@ -3,27 +3,15 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use farthing_client::{Account, AccountId, Client, Ledger, Transfer, TransferId, ids};
+use farthing_client::{Account, AccountId, Client, Ledger, ids};
 use tokio::runtime::Runtime;
 
 use super::payments::write_file;
-use super::support::{Cluster, finished, nodes, succeeded};
+use super::support::{Cluster, finished, nodes, payment, succeeded};
 
 const LEDGER: u32 = 3;
 /// Payments in a request of those that are offered by the clock.
 const BATCH: u32 = 100;
-
-fn payment(id: u128) -> Transfer {
-    Transfer {
-        id: TransferId(id),
-        debit_account_id: AccountId(1),
-        credit_account_id: AccountId(2),
-        amount: 1,
-        ledger: LEDGER,
-        code: 1,
-        ..Transfer::default()
-    }
-}
 
 /// Offers `FARTHING_OFFERED` payments a second (1,000), whatever the answers take: how many were made, and the longest wait of one.
 async fn offer(client: &Client, stop: &AtomicBool) -> (u128, Duration) {
@@ -33,7 +21,7 @@ async fn offer(client: &Client, stop: &AtomicBool) -> (u128, Duration) {
     while !stop.load(Ordering::Relaxed) {
         let (due, client) = (clock.tick().await, client.clone());
         calls.push(tokio::spawn(async move {
-            let batch = (0..BATCH).map(|_| payment(ids::new())).collect();
+            let batch = (0..BATCH).map(|_| payment(LEDGER, ids::new())).collect();
             let outcomes = client.create_transfers(batch).await.unwrap();
             assert!(outcomes.iter().all(|it| it.is_success()), "{outcomes:?}");
             due.elapsed()
@@ -50,7 +38,10 @@ async fn pay(client: &Client, stop: &AtomicBool) -> (u128, Duration) {
     while !stop.load(Ordering::Relaxed) {
         count += 1;
         // An error would end the test: the SDK goes on at another node by itself.
-        let outcomes = client.create_transfers(vec![payment(count)]).await.unwrap();
+        let outcomes = client
+            .create_transfers(vec![payment(LEDGER, count)])
+            .await
+            .unwrap();
         assert!(outcomes[0].is_success(), "{outcomes:?}");
         longest = longest.max(last.elapsed());
         last = Instant::now();
