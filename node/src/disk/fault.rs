@@ -205,4 +205,8 @@ impl DiskFile for FaultFile {
     fn length(&self) -> io::Result<u64> {
         self.inner.length()
     }
+
+    fn forget_before(&self, end: u64) {
+        self.inner.forget_before(end);
+    }
 }

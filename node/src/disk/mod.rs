@@ -83,4 +83,7 @@ pub trait DiskFile: Debug + Send + Sync + 'static {
 
     /// Length of the file.
     fn length(&self) -> io::Result<u64>;
+
+    /// Advice that the synced bytes before `end` need not be kept in memory. Nothing that is read or durable depends on it.
+    fn forget_before(&self, _end: u64) {}
 }

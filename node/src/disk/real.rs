@@ -113,4 +113,12 @@ impl DiskFile for RealFile {
     fn length(&self) -> io::Result<u64> {
         Ok(self.0.metadata()?.len())
     }
+
+    #[cfg(target_os = "linux")]
+    fn forget_before(&self, end: u64) {
+        // To the system a length of nothing is the whole file.
+        if let Some(length) = std::num::NonZeroU64::new(end) {
+            let _ = rustix::fs::fadvise(&self.0, 0, Some(length), rustix::fs::Advice::DontNeed);
+        }
+    }
 }

@@ -3,6 +3,9 @@
 //! A recycled segment keeps its old bytes. They do no harm, because every record names the use of the segment it
 //! belongs to; and overwriting blocks that were written before leaves the file's metadata alone, so that a sync costs
 //! one write to the medium and not a commit of the file system's journal.
+//!
+//! The same thread takes what is synced out of the system's cache, a little at a time. Readers find the newest entries in the log's
+//! own memory; a second copy would push out the state, and hide from a scrub what the medium holds.
 
 use std::collections::VecDeque;
 use std::io;
@@ -55,6 +58,8 @@ struct PoolState {
     spares: Vec<Spare>,
     /// Purged segments, oldest first. They leave in this order: a hole between segments would be damage.
     retired: VecDeque<Arc<SegmentFile>>,
+    /// A segment, and the end of what the system may forget of it.
+    synced: Option<(Arc<dyn DiskFile>, u64)>,
     filling: bool,
     /// The log waits for the one that is being filled.
     hurried: bool,
@@ -103,6 +108,7 @@ impl Pool {
         let state = PoolState {
             spares,
             retired: VecDeque::new(),
+            synced: None,
             filling: false,
             hurried: false,
             failure: None,
@@ -161,6 +167,19 @@ impl Pool {
         }
     }
 
+    /// Has the system forget a segment up to `end`. Not on the log's thread: the system may wait for other processors meanwhile.
+    pub(super) fn forget(&self, segment: &SegmentFile, end: u64) {
+        self.lock().synced = Some((Arc::clone(&segment.file), end));
+        self.changed.notify_all();
+    }
+
+    fn forget_now(&self) {
+        let synced = self.lock().synced.take();
+        if let Some((file, end)) = synced {
+            file.forget_before(end);
+        }
+    }
+
     /// Bytes of spare and retired segments, number of spares, and why the last fill failed.
     pub(super) fn figures(&self) -> (u64, u64, Option<String>) {
         let state = self.lock();
@@ -182,13 +201,17 @@ impl Pool {
     /// which names are durable.
     pub(super) fn run(&self) -> io::Result<()> {
         loop {
+            self.forget_now();
             let after = self.round(true)?;
             let state = self.lock();
             match after {
                 _ if state.closing => return Ok(()),
-                Round::FillFailed => drop(self.changed.wait_timeout(state, RETRY_FILL)),
+                Round::FillFailed => {
+                    let is_idle = |state: &mut PoolState| !state.closing && !state.can_recycle();
+                    drop(self.changed.wait_timeout_while(state, RETRY_FILL, is_idle));
+                }
                 // What was retired or taken since the round is for the next one, at once.
-                _ if state.has_work(self.target) => {}
+                _ if state.synced.is_some() || state.has_work(self.target) => {}
                 _ if state.retired.is_empty() => drop(self.changed.wait(state)),
                 _ => drop(self.changed.wait_timeout(state, RETRY_READER)),
             }
@@ -236,7 +259,9 @@ impl Pool {
                 let began = Instant::now();
                 file.write_zeros(offset, FILL_BYTES.min(self.segment_bytes - offset))?;
                 file.sync_data()?;
+                file.forget_before(offset + FILL_BYTES);
                 if at_leisure {
+                    self.forget_now();
                     self.rest(began.elapsed());
                 }
             }
@@ -290,10 +315,13 @@ impl Pool {
 }
 
 impl PoolState {
-    fn has_work(&self, target: usize) -> bool {
+    fn can_recycle(&self) -> bool {
         let retired = self.retired.front();
         retired.is_some_and(|segment| Arc::strong_count(segment) == 1)
-            || (self.spares.len() < target && !self.filling)
+    }
+
+    fn has_work(&self, target: usize) -> bool {
+        self.can_recycle() || (self.spares.len() < target && !self.filling)
     }
 
     fn take_name(&mut self) -> u64 {

@@ -155,10 +155,10 @@ fn read_chunk(group: &[Place]) -> io::Result<Bytes> {
         length = length.min(record_bytes(payload_length));
     }
     let mut buffer = vec![0u8; length];
-    first
-        .segment
-        .file
-        .read_at(u64::from(first.offset), &mut buffer)?;
+    let (file, offset) = (&first.segment.file, u64::from(first.offset));
+    file.read_at(offset, &mut buffer)?;
+    // Whoever reads so far back goes forward and does not come again.
+    file.forget_before(offset);
     Ok(buffer.into())
 }
 

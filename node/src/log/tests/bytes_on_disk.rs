@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::disk::{Disk, MemoryDisk, OpenMode};
+use crate::disk::{Disk, MemoryDisk, OpenMode, Operation};
 
 use super::super::record::{Header, Invalid, Kind, decode, fields};
 use super::super::segment::SegmentHeader;
@@ -151,4 +151,31 @@ fn a_segment_of_version_1_is_read_and_written_as_ever() {
     let log = open(&disk);
     assert_eq!(view(&log), golden_view());
     assert_eq!(log.committed(), Some(id(1, 2)));
+}
+
+#[test]
+fn a_write_that_begins_a_page_ends_it_and_no_other_is_longer_than_its_records() {
+    let disk = MemoryDisk::new();
+    let log = open(&disk);
+    let before = disk.position();
+    let written = entries(1, 1..=12, 700);
+    for entry in &written {
+        append(&log, vec![entry.clone()]);
+    }
+    log.close();
+    let mut begun = 0;
+    for operation in &disk.history()[before..] {
+        let Operation::Write { offset, bytes, .. } = operation else {
+            continue;
+        };
+        let end = offset + bytes.len();
+        if offset.next_multiple_of(4096) < end {
+            assert!(end.is_multiple_of(4096), "{offset} to {end}");
+            begun += 1;
+        } else {
+            assert!(bytes.len() < 1_000, "{offset} to {end}");
+        }
+    }
+    assert_eq!(begun, 2);
+    assert_eq!(read_all(&open(&disk)), written);
 }

@@ -55,6 +55,58 @@ fn a_log_on_the_real_disk_is_written_recycled_and_opened_again() {
     assert_eq!(view(&log), before);
 }
 
+/// Whether the page at `offset` is in the system's cache; `None` where that cannot be asked. Asking may bring it there.
+#[cfg(target_os = "linux")]
+fn is_cached(path: &std::path::Path, offset: u64) -> Option<bool> {
+    use rustix::io::{Errno, ReadWriteFlags, preadv2};
+    let file = std::fs::File::open(path).unwrap();
+    let mut byte = [0];
+    let buffers = &mut [io::IoSliceMut::new(&mut byte)];
+    match preadv2(file, buffers, offset, ReadWriteFlags::NOWAIT) {
+        Ok(_) => Some(true),
+        Err(error) => (error == Errno::AGAIN).then_some(false),
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn neither_spares_nor_what_is_synced_stay_in_the_systems_cache() {
+    let dir = Directory::new();
+    let path = dir.0.join("probe");
+    let probe = std::fs::File::create(&path).unwrap();
+    io::Write::write_all(&mut &probe, &[1; 4096]).unwrap();
+    probe.sync_all().unwrap();
+    rustix::fs::fadvise(&probe, 0, None, rustix::fs::Advice::DontNeed).unwrap();
+    if is_cached(&path, 0) != Some(false) {
+        eprintln!("not tested: this file system keeps its files in memory, or does not tell");
+        return;
+    }
+    let config = Config {
+        dir: dir.0.join("log"),
+        segment_bytes: 16 << 20,
+        ..config()
+    };
+    let log = Log::open(Arc::new(RealDisk), config).unwrap();
+    let segment = dir.0.join("log/0000000000000001.log");
+    // A read that was not to wait may have ended all the same.
+    let is_any_gone = |from: u64| {
+        let mut offsets = (0..3).map(|step| (from + 2 * step) << 20);
+        offsets.any(|offset| is_cached(&segment, offset) == Some(false))
+    };
+    assert!(is_any_gone(11), "zeros");
+    let written = entries(1, 1..=100, 100_000);
+    for entry in &written {
+        append(&log, vec![entry.clone()]);
+    }
+    let began = std::time::Instant::now();
+    while !is_any_gone(1) {
+        assert!(began.elapsed() < Duration::from_secs(5), "entries");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    assert!(read_all(&log) == written);
+    assert!(is_any_gone(1), "what was read");
+}
+
 #[test]
 fn the_real_disk_does_what_the_trait_says() {
     let dir = Directory::new();

@@ -40,6 +40,8 @@ pub(super) struct Writer {
     segment: Arc<SegmentFile>,
     /// Where the batch will be written.
     position: u64,
+    /// Up to where the system was told to forget the segment.
+    forgotten: u64,
     batch: Batch,
     changes: Vec<Change>,
     /// Highest record number known durable, and the last entry then.
@@ -70,6 +72,7 @@ impl Writer {
             stream,
             segment,
             position,
+            forgotten: 0,
             batch: Batch::default(),
             changes: Vec::new(),
             unsynced: false,
@@ -101,6 +104,7 @@ impl Writer {
             Work::Batch { ops, committed } => match self.write(&ops, committed) {
                 Ok(()) => {
                     self.acknowledge(ops);
+                    self.forget_synced();
                     if shared.queue_is_empty()
                         && let Err(error) = self.mark()
                     {

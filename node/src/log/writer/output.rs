@@ -1,6 +1,6 @@
 //! Records into a batch, the batch into the segment, the segment to the medium, and on to the next segment.
 
-use std::io;
+use std::io::{self, IoSlice};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -10,6 +10,11 @@ use super::{Change, Writer};
 use crate::log::record::{Header, Kind, RECORD_HEADER_BYTES, fields, record_bytes};
 use crate::log::start::{next_use, start_segment};
 use crate::telemetry::times::{self, Stage};
+
+/// What the system reads and writes at least.
+const PAGE_BYTES: u64 = 4096;
+/// The system is told to forget what is synced in steps of so many bytes.
+const FORGET_BYTES: u64 = 1 << 20;
 
 /// A named point where a test delays the thread, ends the process, or makes the operation fail.
 macro_rules! failpoint {
@@ -55,9 +60,9 @@ impl Writer {
             return Ok(());
         }
         failpoint!("log.append.before_write");
-        self.segment
-            .file
-            .write_at(self.position, &self.batch.slices())?;
+        let mut slices = self.batch.slices();
+        slices.extend(self.rest_of_page());
+        self.segment.file.write_at(self.position, &slices)?;
         failpoint!("log.append.after_write");
         self.unsynced = true;
         self.position += self.batch.bytes() as u64;
@@ -73,6 +78,25 @@ impl Writer {
             }
         }
         Ok(())
+    }
+
+    /// Zeros from the end of the batch to the end of a page that it begins. A page that is written in part would be read from the
+    /// medium first, while an acknowledgement waits.
+    fn rest_of_page(&self) -> Option<IoSlice<'static>> {
+        static ZEROS: [u8; PAGE_BYTES as usize] = [0; PAGE_BYTES as usize];
+        let end = self.position + self.batch.bytes() as u64;
+        let rest = end.next_multiple_of(PAGE_BYTES).min(self.segment.bytes) - end;
+        let is_begun = self.position.next_multiple_of(PAGE_BYTES) < end;
+        (is_begun && rest > 0).then(|| IoSlice::new(&ZEROS[..rest as usize]))
+    }
+
+    /// Lets the system forget what is synced, but for the page that is written next.
+    pub(super) fn forget_synced(&mut self) {
+        let end = self.position - self.position % FORGET_BYTES;
+        if end > self.forgotten && !self.unsynced {
+            self.pool.forget(&self.segment, end);
+            self.forgotten = end;
+        }
     }
 
     /// Makes everything put so far durable. Without anything put it does nothing: a mark waits for company.
@@ -143,8 +167,10 @@ impl Writer {
             &mut self.stream,
         )?;
         failpoint!("log.roll.after_start");
+        self.pool.forget(&self.segment, self.segment.bytes);
         self.segment = segment;
         self.position = position;
+        self.forgotten = 0;
         self.durable_record = self.stream.next_record - 1;
         self.shared
             .lock()
