@@ -22,6 +22,8 @@ use crate::telemetry::times::{self, Stage};
 pub(super) const ENTRY_BYTES_TARGET: usize = 1_000_000;
 /// No entry is larger, so that the smallest log segment holds it; a full request and the target fit.
 pub(super) const ENTRY_BYTES_MAX: usize = 6 << 20;
+/// Bytes of small requests that a full entry takes along.
+pub(super) const ALONG_BYTES: usize = 16 << 10;
 /// Entries under way at once. With twice as many no more is carried out, and whoever pays beside a client that sends full requests waits
 /// twice as long.
 const ENTRIES_MAX: u32 = 4;
@@ -64,6 +66,9 @@ pub(super) async fn run(mut queue: Receiver, consensus: consensus::Handle) {
         if carried.is_none() {
             gather(&mut queue, &mut gathered, &mut bytes, &mut carried);
         }
+        if carried.is_none() {
+            take_along(&mut queue, &mut gathered, &mut bytes);
+        }
         let Some((entry, answers)) = build(gathered, bytes, time_ns) else {
             continue;
         };
@@ -96,6 +101,16 @@ pub(super) fn gather(
             *carried = Some(next);
             return;
         }
+        *bytes += next.request.len();
+        gathered.push(next);
+    }
+}
+
+/// Adds small requests to an entry that is full and about to leave. They cost it next to nothing, and would wait for two or three more
+/// that are full.
+pub(super) fn take_along(queue: &mut Receiver, gathered: &mut Vec<Waiting>, bytes: &mut usize) {
+    let bytes_max = (*bytes + ALONG_BYTES).min(ENTRY_BYTES_MAX);
+    while let Some(next) = queue.try_recv_small(bytes_max.saturating_sub(*bytes)) {
         *bytes += next.request.len();
         gathered.push(next);
     }

@@ -114,6 +114,30 @@ impl Receiver {
         Some(next)
     }
 
+    /// The first request of a line that has at most `bytes_max`, whoever has the turn.
+    pub(super) fn try_recv_small(&mut self, bytes_max: usize) -> Option<Waiting> {
+        let mut lines = self.0.lock();
+        let lines = &mut *lines;
+        let is_small = |who| {
+            let first = lines.by.get(who).and_then(VecDeque::front);
+            first.is_some_and(|first| first.request.len() <= bytes_max)
+        };
+        let at = lines.turns.iter().position(is_small)?;
+        let who = lines.turns.remove(at)?;
+        if at == 0 {
+            lines.taken = 0;
+        }
+        let line = lines.by.get_mut(&who)?;
+        let next = line.pop_front()?;
+        lines.count -= 1;
+        if line.is_empty() {
+            lines.by.remove(&who);
+        } else {
+            lines.turns.push_back(who);
+        }
+        Some(next)
+    }
+
     /// The next request; `None` when none will come any more.
     pub(super) async fn recv(&mut self) -> Option<Waiting> {
         loop {

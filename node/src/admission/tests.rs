@@ -10,7 +10,9 @@ use farthing_ledger::{
 };
 use tokio::sync::oneshot;
 
-use super::batcher::{Answers, ENTRY_BYTES_MAX, ENTRY_BYTES_TARGET, build, gather, settle};
+use super::batcher::{
+    ALONG_BYTES, Answers, ENTRY_BYTES_MAX, ENTRY_BYTES_TARGET, build, gather, settle, take_along,
+};
 use super::queue;
 use super::room::{REQUEST_OVERHEAD_BYTES, Room};
 use super::{Answer, Refusal, Waiting};
@@ -191,6 +193,30 @@ fn an_entry_is_closed_at_its_target_and_never_over_its_maximum() {
     assert_eq!(lengths_gathered(&[1, max - 1, 1]), (vec![1, max - 1], None));
     // What does not fit opens the next entry instead of being lost.
     assert_eq!(lengths_gathered(&[1, max]), (vec![1], Some(max)));
+}
+
+#[test]
+fn a_full_entry_takes_a_few_small_requests_along_each_line_in_its_order() {
+    let room = Room::new(64 << 20);
+    let (queue, mut waits) = queue::channel(16);
+    let (full, half) = (ENTRY_BYTES_TARGET, ALONG_BYTES / 2);
+    let greedy = [("greedy", full), ("greedy", 1)];
+    let others = [("a", 2), ("a", half), ("a", half), ("b", 3)];
+    for (who, length) in greedy.into_iter().chain(others) {
+        let until = Instant::now() + LATER;
+        assert!(queue.send(waiting_of(&room, who, vec![0; length], until).0));
+    }
+    let mut along = |mut bytes| {
+        let mut gathered = Vec::new();
+        take_along(&mut waits, &mut gathered, &mut bytes);
+        let lengths = gathered.iter().map(|each| each.request.len());
+        lengths.collect::<Vec<_>>()
+    };
+    assert_eq!(along(ENTRY_BYTES_MAX - 1), [0; 0], "there is no room");
+    assert_eq!(along(full), [2, 3, half]);
+    assert_eq!(queue.count(), 3);
+    let left = std::iter::from_fn(|| waits.try_recv()).map(|it| it.request.len());
+    assert_eq!(left.collect::<Vec<_>>(), [full, half, 1]);
 }
 
 #[test]
