@@ -18,8 +18,20 @@ const BEHIND_MIN: u64 = 100;
 const REST_MAX: Duration = Duration::from_millis(250);
 /// How often it looks whether an append is applied.
 const APPLIED_LOOK: Duration = Duration::from_millis(1);
-/// Time after which it is looked at again whether the node catches up in spite of its rests.
-const LOOK: Duration = Duration::from_secs(1);
+/// Time after which it is looked at again whether the node catches up in spite of its rests; longer than a run or a merge holds it up.
+const LOOK: Duration = Duration::from_secs(3);
+
+/// How appends are taken. Whoever loses ground goes one step up, whoever gains one down: without a brake the leader sends all that is
+/// missing at once, and payments take three times as long for seconds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pace {
+    /// When the one before is applied, and after a rest.
+    Resting,
+    /// When the one before is applied.
+    Steady,
+    /// As they come.
+    Unbraked,
+}
 
 /// What rests depend on.
 pub(super) trait Progress {
@@ -50,7 +62,7 @@ pub(super) struct Rest<P = Arc<dyn Store>> {
     taken: Option<(Instant, u64)>,
     /// When it was last decided whether to rest, and how many entries were to come.
     looked: Option<(Instant, u64)>,
-    is_due: bool,
+    pace: Pace,
 }
 
 impl<P: Progress> Rest<P> {
@@ -60,34 +72,42 @@ impl<P: Progress> Rest<P> {
             node_id,
             taken: None,
             looked: None,
-            is_due: false,
+            pace: Pace::Resting,
         }
     }
 
     /// Returns when an append that ends with entry `last` may be taken; the leader has committed up to `committed`.
     pub(super) async fn before(&mut self, last: u64, committed: u64) {
-        if self.is_due(committed.saturating_sub(last))
+        let pace = self.pace(committed.saturating_sub(last));
+        if pace != Pace::Unbraked
             && let Some((at, index)) = self.taken
         {
             while self.progress.applied_index() < index && at.elapsed() < REST_MAX {
                 sleep(APPLIED_LOOK).await;
             }
-            after(at.elapsed()).await;
+            if pace == Pace::Resting {
+                after(at.elapsed()).await;
+            }
         }
         self.taken = Some((Instant::now(), last.min(committed)));
     }
 
-    /// Whether to rest with so many entries to come. Whoever loses ground does not.
-    fn is_due(&mut self, behind: u64) -> bool {
+    /// The pace with so many entries to come.
+    fn pace(&mut self, behind: u64) -> Pace {
         if behind < BEHIND_MIN {
-            return false;
+            return Pace::Unbraked;
         }
         if self.looked.is_none_or(|(at, _)| at.elapsed() >= LOOK) {
             let gains = self.looked.is_none_or(|(_, before)| behind < before);
-            self.is_due = gains && !self.progress.has_vote(self.node_id);
+            self.pace = match (gains, self.pace) {
+                _ if self.progress.has_vote(self.node_id) => Pace::Unbraked,
+                (true, Pace::Unbraked) | (false, Pace::Resting) => Pace::Steady,
+                (true, _) => Pace::Resting,
+                (false, _) => Pace::Unbraked,
+            };
             self.looked = Some((Instant::now(), behind));
         }
-        self.is_due
+        self.pace
     }
 }
 
@@ -139,7 +159,9 @@ mod tests {
         let rest = &mut Rest::new(node, 4);
         assert!(waits(rest, BEHIND_MIN - 1, WORK).await.is_zero(), "close");
         assert_eq!(waits(rest, 9_000, WORK).await, WORK * 3 / 2);
-        assert!(waits(rest, 9_500, WORK).await.is_zero(), "it loses ground");
+        assert_eq!(waits(rest, 9_500, WORK).await, WORK, "it loses ground");
+        assert!(waits(rest, 9_600, WORK).await.is_zero(), "and more");
+        assert_eq!(waits(rest, 8_500, WORK).await, WORK, "it gains again");
         assert_eq!(waits(rest, 8_000, WORK).await, WORK * 3 / 2);
         assert_eq!(waits(rest, 7_000, LOOK).await, REST_MAX * 3 / 2, "a stall");
         rest.progress.votes.set(true);
