@@ -13,6 +13,8 @@ const LAG_LOOKS: usize = 4;
 const SPARE_PERCENT: u64 = 10;
 /// A node without a vote works for at least so much of a second on a machine without time to spare, in ticks of 10 ms.
 const LEARNER_TICKS_MIN: u64 = 20;
+/// When it had less, so many looks pass before it tries again.
+const LEARNER_BACK_LOOKS: usize = 3 * LOOKS;
 
 /// Which threads get a processor only when nobody else wants it.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -54,12 +56,18 @@ pub(super) struct Rule {
     /// Since the work last had to be brought back, and of the last second; oldest first.
     looks: VecDeque<Look>,
     deferred: Deferred,
+    /// Looks since anything deferred.
+    back_looks: usize,
 }
 
 impl Rule {
     /// What defers until the next look.
     pub(super) fn after(&mut self, now: Look) -> Deferred {
         self.looks.push_back(now);
+        self.back_looks = match self.deferred {
+            Deferred::Nothing => self.back_looks + 1,
+            _ => 0,
+        };
         if self.looks.len() <= LOOKS {
             return self.deferred;
         }
@@ -77,8 +85,9 @@ impl Rule {
             // It is behind by its nature.
             has_spare || since(|it| it.worked_ticks) >= LEARNER_TICKS_MIN
         };
-        // Once deferred, the work itself may take all that is spare.
-        let defers = keeps_up && (has_spare || self.deferred != Deferred::Nothing);
+        // The work itself may take all that is spare: once it is deferred, and always that of a node without a vote.
+        let tries_again = !now.votes && self.back_looks >= LEARNER_BACK_LOOKS;
+        let defers = keeps_up && (has_spare || tries_again || self.deferred != Deferred::Nothing);
         if !defers && self.deferred != Deferred::Nothing {
             self.looks.clear();
         }
@@ -196,5 +205,8 @@ mod tests {
         assert_eq!(node.until(Deferred::Nothing, works), None);
         let looks = node.until(Deferred::Nothing, starves);
         assert!(looks.is_some_and(|looks| looks <= LOOKS), "{looks:?}");
+        // It may be its own work that fills the machine.
+        let looks = node.until(Deferred::UpkeepAndApply, works);
+        assert_eq!(looks, Some(LEARNER_BACK_LOOKS));
     }
 }
