@@ -14,6 +14,7 @@ use rocksdb::{
 use super::error::Error;
 use super::families::Resources;
 use super::files;
+use super::leisure::Leisure;
 use super::rows::family;
 
 /// So many small files of a family in log order are merged.
@@ -179,7 +180,7 @@ impl Database {
 
     /// Merges the newest files of the families in log order when many are small. They never overlap, so RocksDB would
     /// leave each as its run wrote it: within weeks there would be more than a snapshot's manifest can name.
-    pub(crate) fn merge_newest(&self) -> Result<(), Error> {
+    pub(crate) fn merge_newest(&self, leisure: &Leisure) -> Result<(), Error> {
         if !self.is_merging() {
             return Ok(());
         }
@@ -199,6 +200,8 @@ impl Database {
             if let [newest, .., oldest] = small[..]
                 && small.len() >= SMALL_FILES
             {
+                // It waits for a merge that is under way, and the next run for it.
+                leisure.end();
                 let (from, to) = (oldest.start_key.as_ref(), newest.end_key.as_ref());
                 self.db()?
                     .compact_range_cf_opt(self.family(name)?, from, to, &options);

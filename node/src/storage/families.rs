@@ -7,6 +7,7 @@ use rocksdb::{
 
 use super::config::Config;
 use super::error::Error;
+use super::leisure::Leisure;
 use super::rows::family;
 
 /// What all families and generations share: one cache, one set of background threads, one ceiling on writing.
@@ -14,6 +15,7 @@ pub(crate) struct Resources {
     cache: Cache,
     env: Env,
     config: Config,
+    pub(crate) leisure: Leisure,
 }
 
 impl Resources {
@@ -26,6 +28,7 @@ impl Resources {
             cache: Cache::new_lru_cache(config.block_cache_bytes),
             env,
             config: config.clone(),
+            leisure: Leisure::default(),
         })
     }
 
@@ -87,13 +90,13 @@ impl Resources {
                 table.set_partition_filters(true);
                 table.set_metadata_block_size(16 << 10);
                 table.set_pin_top_level_index_and_filter(true);
-                universal(&mut options);
+                self.universal(&mut options);
             }
             // Sought, never probed: no filter. A list is a third of a block.
             family::ID_LISTS => {
                 table.set_block_size(4 << 10);
                 options.set_level_zero_file_num_compaction_trigger(8);
-                universal(&mut options);
+                self.universal(&mut options);
             }
             // Every run touches keys all over: fewer, larger rewrites.
             family::HISTORY
@@ -103,24 +106,25 @@ impl Resources {
                 table.set_block_size(16 << 10);
                 // Read in stretches and seldom: more files at a time, each row rewritten less often.
                 options.set_level_zero_file_num_compaction_trigger(8);
-                universal(&mut options);
+                self.universal(&mut options);
             }
             _ => {
                 table.set_block_size(8 << 10);
                 table.set_bloom_filter(10.0, false);
-                universal(&mut options);
+                self.universal(&mut options);
             }
         }
         options.set_block_based_table_factory(&table);
         options
     }
-}
 
-/// Universal compaction: each row is rewritten a few times over its life instead of ten times a level.
-fn universal(options: &mut Options) {
-    options.set_compaction_style(DBCompactionStyle::Universal);
-    let mut universal = UniversalCompactOptions::default();
-    universal.set_max_size_amplification_percent(200);
-    universal.set_size_ratio(10);
-    options.set_universal_compaction_options(&universal);
+    /// Universal compaction: each row is rewritten a few times over its life instead of ten times a level.
+    fn universal(&self, options: &mut Options) {
+        options.set_compaction_style(DBCompactionStyle::Universal);
+        let mut universal = UniversalCompactOptions::default();
+        universal.set_max_size_amplification_percent(200);
+        universal.set_size_ratio(10);
+        options.set_universal_compaction_options(&universal);
+        options.set_compaction_filter_factory(self.leisure.clone());
+    }
 }

@@ -226,6 +226,8 @@ impl Handle {
     /// # Errors
     /// When the disk fails or is damaged.
     pub fn compact(&self) -> Result<(), Error> {
+        // It would wait for those under way.
+        self.shared.resources.leisure.end();
         self.shared.published().database.compact()
     }
 

@@ -29,6 +29,7 @@ mod handle;
 mod id_lists;
 mod id_ranges;
 pub mod inspect;
+mod leisure;
 mod lookup;
 mod prefetch;
 pub mod query;

@@ -14,6 +14,8 @@ use super::Sealed;
 
 /// Longest that a run takes its time. What it writes has to be replayed when the node dies before its end.
 const LEISURE_MAX: Duration = Duration::from_secs(10);
+/// A run that is behind its plan still breathes, for twice that long at most, until so long before the next window should be full.
+const HURRY_BEFORE_NEXT: Duration = Duration::from_secs(5);
 /// Bytes between two looks at the time: less than a millisecond's work, after which others may go on.
 const LOOK_BYTES: u64 = 32 << 10;
 /// Work is done for so long before others may go on, for three times as long.
@@ -34,6 +36,8 @@ pub(crate) struct Pace<'a> {
     /// How long the run may take when nobody waits for it, and what it will then have written.
     leisure: Duration,
     expected_bytes: u64,
+    /// For how long it lets others go on between parts of its work.
+    breathing: Duration,
     bytes: u64,
     checked: u64,
     breathed: Instant,
@@ -41,11 +45,14 @@ pub(crate) struct Pace<'a> {
 
 impl<'a> Pace<'a> {
     pub(crate) fn new(shared: &'a Shared, sealed: &Sealed) -> Self {
+        let leisure = (sealed.filled_in / 2).min(LEISURE_MAX);
+        let breathing = sealed.filled_in.saturating_sub(HURRY_BEFORE_NEXT);
         Self {
             shared,
             cancellations: shared.cancellations(),
             began: Instant::now(),
-            leisure: (sealed.filled_in / 2).min(LEISURE_MAX),
+            leisure,
+            breathing: breathing.clamp(leisure, 2 * LEISURE_MAX),
             expected_bytes: sealed.window.memory_bytes() as u64,
             bytes: 0,
             checked: 0,
@@ -92,7 +99,7 @@ impl<'a> Pace<'a> {
         }
         self.check()?;
         // A checkpoint can wait so long; behind another window, payments would.
-        if self.began.elapsed() < self.leisure && lock(&self.shared.queue).unwritten < 2 {
+        if self.began.elapsed() < self.breathing && lock(&self.shared.queue).unwritten < 2 {
             std::thread::sleep((3 * worked).min(SLEEP_MAX));
         }
         self.breathed = Instant::now();

@@ -88,7 +88,10 @@ fn perform(shared: &Shared, job: Job) -> Result<(), Error> {
     match job {
         Job::Run(sealed) => {
             write::write(shared, &sealed)?;
-            shared.published().database.merge_newest()
+            shared
+                .published()
+                .database
+                .merge_newest(&shared.resources.leisure)
         }
         Job::Checkpoint(ticket) => snapshot::take(shared, &ticket),
     }

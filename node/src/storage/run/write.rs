@@ -111,6 +111,8 @@ fn wait_for_compaction(run: &Run<'_>) -> Result<(), Error> {
     let files_max = run.shared.config.first_level_files_max;
     loop {
         let files = run.database.first_level_files()?;
+        let leisure = &run.shared.resources.leisure;
+        leisure.decide(run.sealed.filled_in, files, files_max);
         if files >= files_max / 2 && !run.database.is_merging() {
             // It writes at once, and RocksDB must never meet a full disk.
             wait_for_space(run)?;
