@@ -31,8 +31,8 @@ fn transfer() -> Transfer {
     payment(LEDGER, ids::new())
 }
 
-/// Single payments by the clock, whatever the answers take: how many were made in time, and the latency that one of a hundred exceeds.
-async fn modest(client: &Client) -> (u64, Duration) {
+/// Single payments by the clock, whatever the answers take: how many were made in time, and p50 and p99 of all, late ones too.
+async fn modest(client: &Client) -> (u64, [Duration; 2]) {
     let mut due = interval(Duration::from_secs(1) / OFFERED as u32);
     let mut paying = Vec::new();
     for _ in 0..OFFERED * SECONDS {
@@ -41,16 +41,16 @@ async fn modest(client: &Client) -> (u64, Duration) {
         paying.push(tokio::spawn(async move {
             let begun = Instant::now();
             let made = client.create_transfers(vec![transfer()]).await;
-            made.is_ok_and(|made| made[0].is_success())
-                .then(|| begun.elapsed())
-                .filter(|took| connections().is_none() || *took <= IN_TIME)
+            (begun.elapsed(), made.is_ok_and(|made| made[0].is_success()))
         }));
     }
     let took = join_all(paying).await;
-    let mut took: Vec<_> = took.into_iter().filter_map(|it| it.unwrap()).collect();
+    let mut took: Vec<_> = took.into_iter().map(Result::unwrap).collect();
     took.sort_unstable();
-    let late = took.get(took.len() * 99 / 100).copied();
-    (took.len() as u64, late.unwrap_or(Duration::MAX))
+    let counts =
+        |(took, made): &&(Duration, bool)| *made && (connections().is_none() || *took <= IN_TIME);
+    let percentiles = [50, 99].map(|percent| took[took.len() * percent / 100].0);
+    (took.iter().filter(counts).count() as u64, percentiles)
 }
 
 /// Full batches, as many at a time as it can.

@@ -1,8 +1,7 @@
 //! Whatever waits becomes the next entry.
 //!
-//! There is no timer: an idle node proposes at once, a busy one gathers while earlier entries are under way. Small
-//! entries are limited to [`SMALL_ENTRIES_MAX`] under way, because each costs every node the same whether it holds one
-//! request or a hundred; large ones may overlap more, to keep disk and network busy together.
+//! There is no timer: an idle node proposes at once, a busy one gathers while earlier entries are under way. How
+//! many those may be is decided in `share`.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -13,6 +12,7 @@ use tokio::sync::{Semaphore, oneshot};
 
 use super::queue::Receiver;
 use super::room::Permit;
+use super::share::{ENTRIES_MAX, Shares};
 use super::{Answer, Refusal, Waiting};
 use crate::consensus;
 use crate::consensus::Committed;
@@ -24,17 +24,11 @@ pub(super) const ENTRY_BYTES_TARGET: usize = 1_000_000;
 pub(super) const ENTRY_BYTES_MAX: usize = 6 << 20;
 /// Bytes of small requests that a full entry takes along.
 pub(super) const ALONG_BYTES: usize = 16 << 10;
-/// Entries under way at once. With twice as many no more is carried out, and whoever pays beside a client that sends full requests waits
-/// twice as long.
-const ENTRIES_MAX: u32 = 4;
-/// Entries under way at once when they are small.
-const SMALL_ENTRIES_MAX: u32 = 2;
-/// A small entry takes a share of the room that lets no more than [`SMALL_ENTRIES_MAX`] be under way.
-const SMALL_BYTES: usize = 128 << 10;
 
 pub(super) async fn run(mut queue: Receiver, consensus: consensus::Handle) {
     let room = Arc::new(Semaphore::new(ENTRIES_MAX as usize));
     let mut carried: Option<Waiting> = None;
+    let mut shares = Shares::default();
     loop {
         let first = match carried.take() {
             Some(waiting) => waiting,
@@ -48,11 +42,7 @@ pub(super) async fn run(mut queue: Receiver, consensus: consensus::Handle) {
         let mut bytes = first.request.len();
         gathered.push(first);
         gather(&mut queue, &mut gathered, &mut bytes, &mut carried);
-        let share = if bytes < SMALL_BYTES {
-            ENTRIES_MAX / SMALL_ENTRIES_MAX
-        } else {
-            1
-        };
+        let share = shares.of(bytes);
         let Ok(permit) = Arc::clone(&room).acquire_many_owned(share).await else {
             return;
         };
@@ -69,6 +59,7 @@ pub(super) async fn run(mut queue: Receiver, consensus: consensus::Handle) {
         if carried.is_none() {
             take_along(&mut queue, &mut gathered, &mut bytes);
         }
+        shares.note(&gathered);
         let Some((entry, answers)) = build(gathered, bytes, time_ns) else {
             continue;
         };

@@ -9,6 +9,7 @@ mod batcher;
 mod pulse;
 mod queue;
 mod room;
+mod share;
 mod work;
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use super::batcher::{
 };
 use super::queue;
 use super::room::{REQUEST_OVERHEAD_BYTES, Room};
+use super::share::{ENTRIES_MAX, EXPECTED_FOR, SMALL_BYTES, Shares};
 use super::{Answer, Refusal, Waiting};
 use crate::consensus::{self, Committed};
 use crate::state::Outcome;
@@ -217,6 +218,28 @@ fn a_full_entry_takes_a_few_small_requests_along_each_line_in_its_order() {
     assert_eq!(queue.count(), 3);
     let left = std::iter::from_fn(|| waits.try_recv()).map(|it| it.request.len());
     assert_eq!(left.collect::<Vec<_>>(), [full, half, 1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn large_entries_go_one_by_one_while_somebody_else_sends_small_requests() {
+    let room = Room::new(64 << 20);
+    let mut shares = Shares::default();
+    let mut at_once_after = |requests: &[(&str, usize)]| {
+        let until = Instant::now() + LATER;
+        let each = |&(who, length)| waiting_of(&room, who, vec![0; length], until).0;
+        shares.note(&requests.iter().map(each).collect::<Vec<_>>());
+        assert_eq!(ENTRIES_MAX / shares.of(SMALL_BYTES - 1), 2);
+        ENTRIES_MAX / shares.of(SMALL_BYTES)
+    };
+    let large = SMALL_BYTES;
+    assert_eq!(at_once_after(&[("a", large), ("a", 1)]), 4, "its own");
+    assert_eq!(at_once_after(&[("a", large), ("b", large)]), 4);
+    assert_eq!(at_once_after(&[("a", large - 1), ("b", 1)]), 4);
+    assert_eq!(at_once_after(&[("b", 1), ("a", large)]), 1);
+    tokio::time::sleep(EXPECTED_FOR / 2).await;
+    assert_eq!(at_once_after(&[("a", large)]), 1);
+    tokio::time::sleep(EXPECTED_FOR / 2).await;
+    assert_eq!(at_once_after(&[("a", large)]), 4, "the other has left");
 }
 
 #[test]

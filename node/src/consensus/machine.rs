@@ -168,10 +168,13 @@ impl RaftStateMachine<TypeConfig> for Machine {
     ) -> io::Result<()> {
         match snapshot {
             SnapshotFiles::Received { dir, manifest } => {
+                let index = manifest.log_id.index;
+                tracing::info!(index, "a snapshot has arrived: checking it");
                 self.state
                     .install(dir, manifest)
                     .await
                     .map_err(|error| stopped(&error))?;
+                tracing::info!(index, "the snapshot is installed");
                 // Raft takes for granted that this node can now send what it has received.
                 self.get_snapshot_builder()
                     .await

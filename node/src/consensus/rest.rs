@@ -1,7 +1,7 @@
 //! Rests of a node that has no vote yet and is far behind: nobody waits for it, but nodes and clients beside it do, and what it
 //! writes delays the syncs of their logs.
 //!
-//! It takes an append when it has applied the one before and rested. That one brake holds back all that follows from an append: the
+//! It takes an append when it has applied the one before and rested, if it has the time. That one brake holds back all that follows from an append: the
 //! leader's reading and sending, this node's log, its applying and its runs.
 
 use std::sync::Arc;
@@ -20,17 +20,27 @@ const REST_MAX: Duration = Duration::from_millis(250);
 const APPLIED_LOOK: Duration = Duration::from_millis(1);
 /// Time after which it is looked at again whether the node catches up in spite of its rests; longer than a run or a merge holds it up.
 const LOOK: Duration = Duration::from_secs(3);
+/// It rests only while it takes so many entries for each that the leader adds: what it missed in a minute then takes half of one.
+const RESTING_TIMES_MIN: u64 = 3;
 
-/// How appends are taken. Whoever loses ground goes one step up, whoever gains one down: without a brake the leader sends all that is
+/// How appends are taken. Whoever loses ground goes one step up, whoever gains fast one down: without a brake the leader sends all that is
 /// missing at once, and payments take three times as long for seconds.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Pace {
     /// When the one before is applied, and after a rest.
     Resting,
-    /// When the one before is applied.
+    /// While the one before is being applied.
     Steady,
     /// As they come.
     Unbraked,
+}
+
+/// Where the node and the leader were at some moment.
+#[derive(Clone, Copy)]
+struct Look {
+    at: Instant,
+    last: u64,
+    committed: u64,
 }
 
 /// What rests depend on.
@@ -58,10 +68,10 @@ impl Progress for Arc<dyn Store> {
 pub(super) struct Rest<P = Arc<dyn Store>> {
     progress: P,
     node_id: u64,
-    /// When the last append was let in, and what could be applied with it.
-    taken: Option<(Instant, u64)>,
-    /// When it was last decided whether to rest, and how many entries were to come.
-    looked: Option<(Instant, u64)>,
+    /// When the last append and the one before it were let in, and what could be applied with each.
+    taken: [Option<(Instant, u64)>; 2],
+    /// When the pace was last decided.
+    looked: Option<Look>,
     pace: Pace,
 }
 
@@ -70,7 +80,7 @@ impl<P: Progress> Rest<P> {
         Self {
             progress,
             node_id,
-            taken: None,
+            taken: [None; 2],
             looked: None,
             pace: Pace::Resting,
         }
@@ -78,10 +88,13 @@ impl<P: Progress> Rest<P> {
 
     /// Returns when an append that ends with entry `last` may be taken; the leader has committed up to `committed`.
     pub(super) async fn before(&mut self, last: u64, committed: u64) {
-        let pace = self.pace(committed.saturating_sub(last));
-        if pace != Pace::Unbraked
-            && let Some((at, index)) = self.taken
-        {
+        let pace = self.pace(last, committed);
+        let awaited = match pace {
+            Pace::Resting => self.taken[0],
+            Pace::Steady => self.taken[1],
+            Pace::Unbraked => None,
+        };
+        if let Some((at, index)) = awaited {
             while self.progress.applied_index() < index && at.elapsed() < REST_MAX {
                 sleep(APPLIED_LOOK).await;
             }
@@ -89,23 +102,34 @@ impl<P: Progress> Rest<P> {
                 after(at.elapsed()).await;
             }
         }
-        self.taken = Some((Instant::now(), last.min(committed)));
+        self.taken = [Some((Instant::now(), last.min(committed))), self.taken[0]];
     }
 
-    /// The pace with so many entries to come.
-    fn pace(&mut self, behind: u64) -> Pace {
+    fn pace(&mut self, last: u64, committed: u64) -> Pace {
+        let behind = committed.saturating_sub(last);
         if behind < BEHIND_MIN {
             return Pace::Unbraked;
         }
-        if self.looked.is_none_or(|(at, _)| at.elapsed() >= LOOK) {
-            let gains = self.looked.is_none_or(|(_, before)| behind < before);
-            self.pace = match (gains, self.pace) {
-                _ if self.progress.has_vote(self.node_id) => Pace::Unbraked,
-                (true, Pace::Unbraked) | (false, Pace::Resting) => Pace::Steady,
-                (true, _) => Pace::Resting,
-                (false, _) => Pace::Unbraked,
+        if self.looked.is_some_and(|then| then.at.elapsed() < LOOK) {
+            return self.pace;
+        }
+        let now = Look {
+            at: Instant::now(),
+            last,
+            committed,
+        };
+        let then = self.looked.replace(now);
+        if self.progress.has_vote(self.node_id) {
+            self.pace = Pace::Unbraked;
+        } else if let Some(then) = then {
+            let took = last.saturating_sub(then.last);
+            let added = committed.saturating_sub(then.committed);
+            self.pace = match self.pace {
+                Pace::Steady | Pace::Unbraked if took <= added => Pace::Unbraked,
+                Pace::Resting | Pace::Steady if took / RESTING_TIMES_MIN > added => Pace::Resting,
+                _ => Pace::Steady,
             };
-            self.looked = Some((Instant::now(), behind));
+            tracing::debug!(behind, took, added, pace = ?self.pace, "catching up");
         }
         self.pace
     }
@@ -124,15 +148,18 @@ mod tests {
 
     const WORK: Duration = Duration::from_millis(10);
 
-    /// A node that has applied everything from some moment on.
+    /// A node that has applied up to one entry until some moment, and everything from then on.
     struct Node {
-        done_at: Cell<Instant>,
+        applied: Cell<(u64, Instant)>,
         votes: Cell<bool>,
     }
 
     impl Progress for Node {
         fn applied_index(&self) -> u64 {
-            u64::from(Instant::now() >= self.done_at.get())
+            match self.applied.get() {
+                (index, until) if Instant::now() < until => index,
+                _ => u64::MAX,
+            }
         }
 
         fn has_vote(&self, _: u64) -> bool {
@@ -140,31 +167,71 @@ mod tests {
         }
     }
 
-    /// How long an append waits behind one that takes `work`, a while after the last.
-    async fn waits(rest: &mut Rest<Node>, behind: u64, work: Duration) -> Duration {
-        sleep(LOOK).await;
-        rest.before(1, 1 + behind).await;
-        let began = Instant::now();
-        rest.progress.done_at.set(began + work);
-        rest.before(1, 1 + behind).await;
-        began.elapsed()
+    struct Stream {
+        rest: Rest<Node>,
+        last: u64,
+        committed: u64,
+    }
+
+    impl Stream {
+        fn behind(committed: u64) -> Self {
+            let node = Node {
+                applied: Cell::new((0, Instant::now())),
+                votes: Cell::new(false),
+            };
+            Self {
+                rest: Rest::new(node, 4),
+                last: 1,
+                committed,
+            }
+        }
+
+        /// After a while in which the node took some entries and the leader added 100: how long the two appends wait that follow one
+        /// that takes `work`.
+        async fn waits(&mut self, took: u64, work: Duration) -> [Duration; 2] {
+            sleep(LOOK).await;
+            (self.last, self.committed) = (self.last + took, self.committed + 100);
+            self.rest.before(self.last, self.committed).await;
+            let applied = (self.last - 1, Instant::now() + work);
+            self.rest.progress.applied.set(applied);
+            let mut waits = [Duration::ZERO; 2];
+            for wait in &mut waits {
+                let began = Instant::now();
+                self.rest.before(self.last, self.committed).await;
+                *wait = began.elapsed();
+            }
+            waits
+        }
+    }
+
+    const NONE: Duration = Duration::ZERO;
+
+    #[tokio::test(start_paused = true)]
+    async fn who_is_far_behind_without_a_vote_rests_as_long_as_it_gains_fast() {
+        let (resting, steady, unbraked) = ([WORK * 3 / 2, NONE], [NONE, WORK], [NONE; 2]);
+        let mut stream = Stream::behind(9_000);
+        for (took, waits, why) in [
+            (0, resting, "at first"),
+            (400, resting, "it gains fast"),
+            (250, steady, "it gains slowly"),
+            (250, steady, "and still does"),
+            (400, resting, "fast again"),
+            (50, steady, "it loses ground"),
+            (50, unbraked, "and more"),
+            (400, steady, "it gains again"),
+            (400, resting, "and fast"),
+        ] {
+            assert_eq!(stream.waits(took, WORK).await, waits, "{why}");
+        }
+        let stalled = stream.waits(400, LOOK).await;
+        assert_eq!(stalled[0], REST_MAX * 3 / 2);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_is_far_behind_without_a_vote_works_two_thirds_of_the_time_as_long_as_it_gains() {
-        let node = Node {
-            done_at: Cell::new(Instant::now()),
-            votes: Cell::new(false),
-        };
-        let rest = &mut Rest::new(node, 4);
-        assert!(waits(rest, BEHIND_MIN - 1, WORK).await.is_zero(), "close");
-        assert_eq!(waits(rest, 9_000, WORK).await, WORK * 3 / 2);
-        assert_eq!(waits(rest, 9_500, WORK).await, WORK, "it loses ground");
-        assert!(waits(rest, 9_600, WORK).await.is_zero(), "and more");
-        assert_eq!(waits(rest, 8_500, WORK).await, WORK, "it gains again");
-        assert_eq!(waits(rest, 8_000, WORK).await, WORK * 3 / 2);
-        assert_eq!(waits(rest, 7_000, LOOK).await, REST_MAX * 3 / 2, "a stall");
-        rest.progress.votes.set(true);
-        assert!(waits(rest, 6_000, WORK).await.is_zero(), "it is counted on");
+    async fn who_is_close_or_is_counted_on_does_not_wait() {
+        assert_eq!(Stream::behind(0).waits(0, WORK).await, [NONE; 2]);
+        let mut stream = Stream::behind(9_000);
+        stream.rest.progress.votes.set(true);
+        assert_eq!(stream.waits(400, WORK).await, [NONE; 2]);
     }
 }

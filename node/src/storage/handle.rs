@@ -17,7 +17,7 @@ use super::{AppliedState, LogId};
 /// Reads, snapshots and gauges; cheap to clone.
 #[derive(Clone)]
 pub struct Handle {
-    shared: Arc<Shared>,
+    pub(super) shared: Arc<Shared>,
     threads: Arc<Mutex<Vec<JoinHandle<()>>>>,
 }
 

@@ -84,6 +84,8 @@ impl CompactionFilter for Merge {
         if let Some(sleep) = self.sleep_after(key.len() + value.len()) {
             std::thread::sleep(sleep);
             self.woke = Instant::now();
+            #[cfg(test)]
+            tests::SLEEPS.fetch_add(1, Ordering::Relaxed);
         }
         Decision::Keep
     }
@@ -95,7 +97,48 @@ impl CompactionFilter for Merge {
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
+    use std::sync::atomic::AtomicUsize;
+
+    use rocksdb::{IteratorMode, SstFileWriter};
+
     use super::*;
+    use crate::storage::Config;
+    use crate::storage::database::Database;
+    use crate::storage::families::Resources;
+    use crate::storage::rows::family::HISTORY;
+
+    /// Sleeps of all merges of this process; no other test lets a window fill for so long.
+    pub(super) static SLEEPS: AtomicUsize = AtomicUsize::new(0);
+
+    #[test]
+    fn a_real_merge_is_slowed_down_and_keeps_every_row() {
+        const FILES: u8 = 8;
+        const ROWS: u8 = 64;
+        let dir = tempfile::tempdir().unwrap();
+        let resources = Resources::new(&Config::new(dir.path())).unwrap();
+        let database = Database::open(&dir.path().join("state"), &resources, true).unwrap();
+        resources.leisure.decide(FILLED_IN_MIN, 0, 24);
+        let options = resources.family(HISTORY);
+        for file in 0..FILES {
+            let path = dir.path().join(format!("{file}.sst"));
+            let mut writer = SstFileWriter::create(&options);
+            writer.open(&path).unwrap();
+            (0..ROWS).for_each(|row| writer.put([row, file], [row; 1 << 10]).unwrap());
+            writer.finish().unwrap();
+            database.ingest(HISTORY, &[path]).unwrap();
+        }
+        let db = database.db().unwrap();
+        let began = Instant::now();
+        while db.live_files().unwrap().len() >= FILES.into() {
+            assert!(began.elapsed() < Duration::from_secs(60), "no merge");
+            std::thread::sleep(Duration::from_millis(5));
+        }
+        let sleeps = SLEEPS.load(Ordering::Relaxed);
+        assert!(sleeps >= 8, "{sleeps} sleeps");
+        let rows = db.iterator_cf(database.family(HISTORY).unwrap(), IteratorMode::Start);
+        assert_eq!(rows.count(), usize::from(FILES) * usize::from(ROWS));
+    }
 
     #[test]
     fn a_merge_sleeps_only_while_windows_fill_slowly_files_are_few_and_nobody_waits() {

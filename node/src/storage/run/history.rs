@@ -12,8 +12,9 @@ use super::super::rows::postings::{ITEMS_MAX, Posting, write_value};
 use super::super::rows::transfers::packed_accounts;
 use super::super::rows::{events, family};
 use super::super::window::chunk::Chunk;
-use super::file::{Pace, RunFile, ingest, warm};
+use super::file::{RunFile, ingest, warm};
 use super::leftovers::Leftovers;
+use super::pace::Pace;
 use super::write::Run;
 
 /// Touches in a row. Runs of tests are small, and shall have several rows for an account too.

@@ -5,6 +5,7 @@ mod file;
 mod history;
 mod ids;
 mod leftovers;
+mod pace;
 mod user_data;
 mod write;
 

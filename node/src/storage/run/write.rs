@@ -18,8 +18,9 @@ use super::super::rows::{account_times, commit, current, events, family, merkle}
 use super::super::shared::Shared;
 use super::super::window::WindowView;
 use super::Sealed;
-use super::file::{Pace, RunFile, ingest, warm};
+use super::file::{RunFile, ingest, warm};
 use super::leftovers::Leftovers;
+use super::pace::Pace;
 use super::{history, ids, user_data};
 
 /// Files of families in log order, which never overlap, are cut at this size, so that each is synced soon.

@@ -7,11 +7,13 @@
 //! The same thread takes what is synced out of the system's cache, a little at a time. Readers find the newest entries in the log's
 //! own memory; a second copy would push out the state, and hide from a scrub what the medium holds.
 
+mod spares;
+
 use std::collections::VecDeque;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::disk::{Disk, DiskFile, OpenMode};
 
@@ -22,12 +24,6 @@ use super::segment::SegmentFile;
 const RETRY_READER: Duration = Duration::from_millis(100);
 /// How long after a failure, usually a full disk, the next attempt to fill a segment is made.
 const RETRY_FILL: Duration = Duration::from_secs(1);
-/// Bytes filled between two syncs, so that a sync of the log waits behind little.
-const FILL_BYTES: u64 = 1 << 20;
-/// Rest after each of them, in times that it took, with a spare at hand and without. The nodes of a cluster come to need a segment
-/// at the same entry: filled without rest, it would take processors and disks from all of them at once, for hundreds of
-/// milliseconds.
-const RESTS: [u32; 2] = [4, 1];
 /// Recycled segments kept above the configured number before files are removed instead.
 const SPARES_EXTRA: usize = 2;
 
@@ -247,70 +243,6 @@ impl Pool {
         }
         self.changed.notify_all();
         Ok(Round::Worked)
-    }
-
-    fn fill(&self, name: u64, at_leisure: bool) -> io::Result<Spare> {
-        fail::fail_point!("log.pool.before_fill");
-        let temporary = self.pool_dir.join(format!("{name:016x}.tmp"));
-        let path = self.pool_dir.join(format!("{name:016x}.spare"));
-        let filled = (|| {
-            let file = self.disk.open(&temporary, OpenMode::CreateNew)?;
-            for offset in (0..self.segment_bytes).step_by(FILL_BYTES as usize) {
-                let began = Instant::now();
-                file.write_zeros(offset, FILL_BYTES.min(self.segment_bytes - offset))?;
-                file.sync_data()?;
-                file.forget_before(offset + FILL_BYTES);
-                if at_leisure {
-                    self.forget_now();
-                    self.rest(began.elapsed());
-                }
-            }
-            self.disk.rename(&temporary, &path)?;
-            self.disk.sync_dir(&self.pool_dir)?;
-            Ok(Spare {
-                path: path.clone(),
-                file,
-            })
-        })();
-        if let Err(error) = &filled {
-            tracing::warn!(%error, path = %path.display(), "no spare log segment could be made");
-            // Gives back what was taken of a full disk. If that fails too, the next start removes it.
-            let _ = self.disk.remove(&temporary);
-        }
-        filled
-    }
-
-    /// Lets others at the processor and the disk after so much work, unless the log waits for it.
-    fn rest(&self, worked: Duration) {
-        let mut state = self.lock();
-        let rests = RESTS[usize::from(state.spares.is_empty())];
-        let until = Instant::now() + rests * worked;
-        while !state.hurried && !state.closing {
-            let Some(left) = until.checked_duration_since(Instant::now()) else {
-                return;
-            };
-            let waited = self.changed.wait_timeout(state, left);
-            state = waited.unwrap_or_else(PoisonError::into_inner).0;
-        }
-    }
-
-    /// Moves a purged segment to the pool, or removes it. The names must be durable before the file is used again:
-    /// otherwise a crash could bring the old name back with the new contents.
-    fn recycle(&self, segment: &SegmentFile, name: u64, room: bool) -> io::Result<Option<Spare>> {
-        fail::fail_point!("log.purge.before_recycle");
-        if !room || segment.file.length()? != self.segment_bytes {
-            self.disk.remove(&segment.path)?;
-            self.disk.sync_dir(&self.log_dir)?;
-            return Ok(None);
-        }
-        let path = self.pool_dir.join(format!("{name:016x}.spare"));
-        self.disk.rename(&segment.path, &path)?;
-        self.disk.sync_dir(&self.log_dir)?;
-        self.disk.sync_dir(&self.pool_dir)?;
-        Ok(Some(Spare {
-            path,
-            file: Arc::clone(&segment.file),
-        }))
     }
 }
 
