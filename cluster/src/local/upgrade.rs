@@ -17,6 +17,9 @@ use crate::output;
 
 /// Between two looks at a node that catches up.
 const LOOK_PERIOD: Duration = Duration::from_millis(50);
+/// A node is level when it has gained in so many looks what was committed before them; after so many rounds it is taken to be.
+const LEVEL_LOOKS: u32 = 3;
+const ROUNDS_MAX: u32 = 10;
 
 /// Stops and starts every node, the leader last; each has caught up before the next one stops. Then entries of the log may use what all
 /// of them know.
@@ -38,12 +41,12 @@ pub async fn upgrade(layout: &Layout, options: &UpOptions) -> Result<Actions, Fa
     }
     let mut ids: Vec<u64> = description.nodes.iter().map(|node| node.id).collect();
     ids.sort_by_key(|id| (health.leader == Some(*id), *id));
-    // Who has just come back knows the leader long before it has what it lacks: until then the others are all needed.
-    for id in &ids {
-        catch_up(layout, &description, &asker, *id, options.wait).await?;
-    }
     let mut actions = Actions::default();
-    for id in ids {
+    for &id in &ids {
+        // Who has just come back knows the leader long before it has what it lacks; and whoever leads next answers nobody until it has.
+        for &other in &ids {
+            catch_up(layout, &description, &asker, other, options.wait).await?;
+        }
         output::tell(format!(
             "node {id}: stopping, then starting {}",
             program.display()
@@ -64,7 +67,7 @@ pub async fn upgrade(layout: &Layout, options: &UpOptions) -> Result<Actions, Fa
     Ok(actions)
 }
 
-/// Waits until a node has applied what was committed when it came back.
+/// Waits until a node is level. While it catches up more is committed, so that takes rounds (Ongaro's thesis, 4.2.1).
 async fn catch_up(
     layout: &Layout,
     description: &Description,
@@ -72,19 +75,37 @@ async fn catch_up(
     id: u64,
     wait: Duration,
 ) -> Result<(), Failure> {
+    for _ in 0..ROUNDS_MAX {
+        if round(layout, description, asker, id, wait).await? <= LEVEL_LOOKS {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// Waits until a node has applied what is committed now; how many looks that took.
+async fn round(
+    layout: &Layout,
+    description: &Description,
+    asker: &Asker,
+    id: u64,
+    wait: Duration,
+) -> Result<u32, Failure> {
     let committed = |health: &ClusterHealth| {
         let indexes = health.nodes.iter().map(|node| node.committed_index);
         indexes.max().unwrap_or(0)
     };
     let begun = Instant::now();
     let goal = committed(&asker.local(layout, description).await);
+    let mut looks = 0;
     loop {
+        looks += 1;
         let health = asker.local(layout, description).await;
         let node = health.node(id).filter(|node| node.reachable);
         let applied = node.map_or(0, |node| node.applied_index);
         // One that has lost a part of its log does not vote before that is refilled, whatever it has applied.
         if applied >= goal && node.is_some_and(|node| node.suspect.is_empty()) {
-            return Ok(());
+            return Ok(looks);
         }
         if begun.elapsed() >= wait {
             let what = format!("node {id} has not caught up: it has applied {applied} of {goal}");
