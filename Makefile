@@ -26,7 +26,7 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 FARTHING := $(TARGET)/dist/farthing
 # The simulator is a workspace of its own with flags of its own (see sim/.cargo/config.toml); it shares the directory of
 # build products, and ccache its share of RocksDB.
-SIM_CARGO = cd sim && CARGO_TARGET_DIR="$(abspath $(TARGET))" RUSTFLAGS="--cfg tokio_unstable" $(CARGO)
+SIM_CARGO = cd sim && CARGO_TARGET_DIR="$(abspath $(TARGET))" $(if $(RUSTFLAGS),RUSTFLAGS="$(RUSTFLAGS) --cfg tokio_unstable") $(CARGO)
 SIM := $(abspath $(TARGET))/release/farthing-sim
 BENCH_DIR ?= $(DIR)-bench
 # Python in an environment of its own beside the build products; the packages come from PyPI the first time.

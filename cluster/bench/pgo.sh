@@ -21,9 +21,9 @@ if ! command -v gdb > /dev/null; then
   exit 1
 fi
 
-# With --target, flags are for the node alone and not for what runs while it is built.
+# With --target, flags are for the node alone and not for what runs while it is built. They are added to those of .cargo/config.toml.
 build() {
-  CARGO_TARGET_DIR=$out/build RUSTFLAGS=$1 "${CARGO:-cargo}" build --profile dist --locked --target "$host" -p farthing-node --bin farthing-node
+  CARGO_TARGET_DIR=$out/build "${CARGO:-cargo}" build --config "target.$host.rustflags=['$1']" --profile dist --locked --target "$host" -p farthing-node --bin farthing-node
   cp "$out/build/$host/dist/farthing-node" "$2"
 }
 
