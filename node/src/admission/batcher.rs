@@ -42,6 +42,14 @@ pub(super) async fn run(mut queue: Receiver, consensus: consensus::Handle) {
         let mut bytes = first.request.len();
         gathered.push(first);
         gather(&mut queue, &mut gathered, &mut bytes, &mut carried);
+        while carried.is_none()
+            && shares.wants_more(gathered.len(), bytes)
+            && let Some(next) = while_under_way(&mut queue, &room).await
+        {
+            bytes += next.request.len();
+            gathered.push(next);
+            gather(&mut queue, &mut gathered, &mut bytes, &mut carried);
+        }
         let share = shares.of(bytes);
         let Ok(permit) = Arc::clone(&room).acquire_many_owned(share).await else {
             return;
@@ -76,6 +84,15 @@ pub(super) async fn run(mut queue: Receiver, consensus: consensus::Handle) {
             drop(permit);
             settle(result, answers);
         });
+    }
+}
+
+/// The next request; `None` as soon as no entry is under way.
+pub(super) async fn while_under_way(queue: &mut Receiver, room: &Semaphore) -> Option<Waiting> {
+    tokio::select! {
+        biased;
+        _ = room.acquire_many(ENTRIES_MAX) => None,
+        next = queue.recv() => next,
     }
 }
 

@@ -1,6 +1,7 @@
 //! How many entries are under way at once.
 //!
-//! Small entries are few, because each costs every node the same whether it holds one request or a hundred. Large ones overlap more, to keep
+//! Small entries are few, because each costs every node the same whether it holds one request or a hundred; for the same reason one that
+//! would be the second waits until it holds as many requests as the first. Large ones overlap more, to keep
 //! disk and network busy together; but whoever pays beside them waits for all that are ahead, so they go one by one while somebody does.
 
 use std::time::Duration;
@@ -23,6 +24,8 @@ pub(super) const EXPECTED_FOR: Duration = Duration::from_secs(1);
 pub(super) struct Shares {
     /// When a small request last went with a large one of another principal.
     met: Option<Instant>,
+    /// Requests in the last entry if that was small, or none.
+    requests_before: usize,
 }
 
 impl Shares {
@@ -37,8 +40,19 @@ impl Shares {
         }
     }
 
+    /// Whether an entry of so many requests and bytes waits for more while another is under way.
+    pub(super) fn wants_more(&self, requests: usize, bytes: usize) -> bool {
+        bytes < SMALL_BYTES && requests < self.requests_before
+    }
+
     /// These requests leave as one entry.
     pub(super) fn note(&mut self, gathered: &[Waiting]) {
+        let bytes: usize = gathered.iter().map(|it| it.request.len()).sum();
+        self.requests_before = if bytes < SMALL_BYTES {
+            gathered.len()
+        } else {
+            0
+        };
         let is_small = |it: &&Waiting| it.request.len() < SMALL_BYTES;
         let small = || gathered.iter().filter(is_small);
         let mut large = gathered.iter().filter(|it| !is_small(it));

@@ -12,6 +12,7 @@ use tokio::sync::oneshot;
 
 use super::batcher::{
     ALONG_BYTES, Answers, ENTRY_BYTES_MAX, ENTRY_BYTES_TARGET, build, gather, settle, take_along,
+    while_under_way,
 };
 use super::queue;
 use super::room::{REQUEST_OVERHEAD_BYTES, Room};
@@ -240,6 +241,40 @@ async fn large_entries_go_one_by_one_while_somebody_else_sends_small_requests() 
     assert_eq!(at_once_after(&[("a", large)]), 1);
     tokio::time::sleep(EXPECTED_FOR / 2).await;
     assert_eq!(at_once_after(&[("a", large)]), 4, "the other has left");
+}
+
+#[test]
+fn a_small_entry_wants_as_many_requests_as_the_small_one_before_it() {
+    let room = Room::new(64 << 20);
+    let mut shares = Shares::default();
+    let requests = |count, length| {
+        let each = |_| waiting(&room, vec![0; length], Instant::now() + LATER).0;
+        (0..count).map(each).collect::<Vec<_>>()
+    };
+    shares.note(&requests(1, 100));
+    assert!(!shares.wants_more(1, 100), "two callers overlap");
+    shares.note(&requests(16, 100));
+    assert!(shares.wants_more(15, 1_500) && !shares.wants_more(16, 1_600));
+    assert!(!shares.wants_more(1, SMALL_BYTES));
+    shares.note(&requests(16, SMALL_BYTES / 16));
+    assert!(!shares.wants_more(1, 100), "nobody waits out a large one");
+}
+
+#[tokio::test(start_paused = true)]
+async fn nobody_waits_for_more_when_no_entry_is_under_way() {
+    let (room, (queue, mut waits)) = (Room::new(1 << 20), queue::channel(10));
+    let entries = tokio::sync::Semaphore::new(ENTRIES_MAX as usize);
+    let under_way = entries.try_acquire().unwrap();
+    let mut next = async || {
+        let next = tokio::time::timeout(LATER, while_under_way(&mut waits, &entries));
+        next.await.map(|next| next.is_some()).ok()
+    };
+    assert_eq!(next().await, None, "it waits");
+    assert!(queue.send(waiting(&room, request(1), Instant::now()).0));
+    assert_eq!(next().await, Some(true));
+    let ends = async { drop(under_way) };
+    assert_eq!(tokio::join!(biased; next(), ends).0, Some(false));
+    assert_eq!(entries.available_permits(), ENTRIES_MAX as usize);
 }
 
 #[test]

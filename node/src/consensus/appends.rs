@@ -9,10 +9,12 @@ use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
 use tonic::{Status, Streaming};
 
 use super::clocks::Clock;
+use super::commits::Commits;
 use super::identity::speaks_for_itself;
 use super::rest::Rest;
 use super::types::TypeConfig;
 use super::{Suspicion, convert};
+use crate::state;
 use crate::vitals::{self, Level};
 
 /// What the leader said with an append: its term, and up to where it has committed.
@@ -72,6 +74,8 @@ pub(super) struct Requests {
     pub(super) vitals: vitals::Handle,
     pub(super) heard: Heard,
     pub(super) rest: Rest,
+    pub(super) state: state::Handle,
+    pub(super) commits: Commits,
 }
 
 impl Requests {
@@ -81,11 +85,14 @@ impl Requests {
         self,
     ) -> impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + 'static {
         futures::stream::unfold(self, |mut requests| async move {
-            let request = requests.next().await?;
+            let mut request = requests.next().await?;
             if let (Some(last), Some(committed)) = (request.entries.last(), &request.leader_commit)
             {
                 requests.rest.before(last.index(), committed.index).await;
             }
+            // Last: who asks whether this node has everything goes by what the leader said.
+            let asked_count = requests.state.asked_count();
+            requests.commits.hold_back(&mut request, asked_count);
             Some((request, requests))
         })
     }

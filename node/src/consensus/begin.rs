@@ -203,14 +203,12 @@ async fn claim_own(log: Log, claims: Claims, node_id: u64, incarnation: u64) {
 
 /// Passes on that Raft has ended by itself.
 async fn watch_end(raft: Raft, ending: watch::Sender<Option<Ended>>) {
-    let mut metrics = raft.metrics();
-    let why = loop {
-        if let Err(fatal) = &metrics.borrow_watched().running_state {
-            break fatal.to_string();
-        }
-        if metrics.changed().await.is_err() {
-            break "raft has stopped".into();
-        }
+    // These seldom change, and end with Raft. The others would wake this several times for each entry.
+    let mut seldom = raft.server_metrics();
+    while seldom.changed().await.is_ok() {}
+    let why = match &raft.metrics().borrow_watched().running_state {
+        Err(fatal) => fatal.to_string(),
+        Ok(()) => "raft has stopped".into(),
     };
     ending.send_if_modified(|ended| {
         let first = ended.is_none();

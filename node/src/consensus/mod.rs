@@ -14,6 +14,7 @@ mod blocking;
 pub mod channel;
 mod claims;
 pub mod clocks;
+mod commits;
 mod connection;
 mod convert;
 mod exchange;

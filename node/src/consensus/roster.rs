@@ -69,7 +69,7 @@ pub fn has_others(dir: &Path, founders: &BTreeMap<u64, Member>, own: u64) -> boo
 
 /// Keeps the file at the membership that Raft goes by, until Raft ends.
 pub(super) async fn keep_saved(raft: Raft, dir: PathBuf) {
-    let mut metrics = raft.metrics();
+    let mut metrics = raft.server_metrics();
     let mut written = None;
     loop {
         let found = metrics.borrow_watched().membership_config.clone();

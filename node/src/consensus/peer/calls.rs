@@ -11,6 +11,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::{PeerService, fatal, malformed};
 use crate::consensus::appends::{Heard, Requests, check_room, leader_of, lock};
+use crate::consensus::commits::Commits;
 use crate::consensus::identity::speaks_for_itself;
 use crate::consensus::rest::Rest;
 use crate::consensus::snapshot::{Receiver, SnapshotFiles};
@@ -39,6 +40,8 @@ impl Peer for PeerService {
             vitals: self.vitals.clone(),
             heard: Arc::clone(&heard),
             rest: Rest::new(Arc::clone(&self.storage), self.identity.node_id),
+            state: self.state.clone(),
+            commits: Commits::default(),
         };
         let replies = raft
             .stream_append(requests.accepted())
