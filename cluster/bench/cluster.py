@@ -53,10 +53,9 @@ class Cluster:
         """A run of `farthing bench`."""
         return self.call("bench", *flags)
 
-    def hold(self, transfers: int) -> None:
-        """Gives the cluster a history."""
-        if transfers > 0:
-            self.bench("--transfer-count", str(transfers))
+    def hold(self, transfers: int) -> dict[str, Any]:
+        """Gives the cluster a history, and returns the report of that."""
+        return self.bench("--transfer-count", str(transfers)) if transfers > 0 else {}
 
     def status(self) -> dict[int, dict[str, Any]]:
         """The nodes by id."""

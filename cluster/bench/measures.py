@@ -39,6 +39,10 @@ class Measure:
     aims: tuple[Aim, ...] = ()
     # Transfers that the cluster holds before.
     held: int = 0
+    # Whether it waits until the new nodes have filled their spare segments: a measure of seconds would be one of that.
+    is_settled: bool = False
+    # Figures without an aim that the table shows too.
+    shown: tuple[str, ...] = ()
     # How it is run: a function of run.py.
     kind: str = "bench"
     # The figure whose median run is drawn.
@@ -46,6 +50,8 @@ class Measure:
 
 
 RATE, P50, P99 = "transfers_per_second", "latency_us.p50", "latency_us.p99"
+# What a history costs; `restart`, `batches` and `growth` have them at 4, 10 and 30 million.
+SIZES = ("restart.restart_s", "sizes.rss_mib", "sizes.disk_bytes_per_transfer")
 
 MEASURES = [
     Measure(
@@ -53,6 +59,8 @@ MEASURES = [
         "batches of 8,189, 10 million, 1 % random ids",
         "--transfer-count 10000000 --random-id-percent 1",
         (Aim(RATE, least=200_000),),
+        shown=SIZES,
+        kind="growth",
     ),
     Measure(
         "batches-random-ids",
@@ -72,6 +80,7 @@ MEASURES = [
         "single transfers, one caller",
         "--callers 1 --transfer-count 10000 --warmup 500",
         (Aim(P50, most=900), Aim(P99, most=2_500)),
+        is_settled=True,
         main=P50,
     ),
     Measure(
@@ -97,6 +106,7 @@ MEASURES = [
         "single transfers, 1,000/s offered",
         "--callers 100 --rate 1000 --transfer-count 20000 --warmup 1000",
         (Aim(P99, most=2_000), Aim("over_floor_us.p99", most=1_000)),
+        is_settled=True,
         main=P99,
     ),
     Measure(
@@ -128,6 +138,7 @@ MEASURES = [
         "30 million in batches: the last 3 million against the first; a restart then",
         "--shape soak --transfer-count 30000000",
         (Aim("finding.last_of_first_percent", least=80),),
+        shown=SIZES,
         kind="growth",
     ),
     Measure(
@@ -171,6 +182,7 @@ MEASURES = [
         "a follower killed (SIGKILL) as 4 million end, started again",
         aims=(Aim("replayed_per_second", least=500_000),),
         held=4_000_000,
+        shown=("restart_s", *SIZES[1:]),
         kind="restart",
         main="replayed_per_second",
     ),
@@ -209,6 +221,7 @@ MEASURES = [
         "the state of one node alone, 100 million transfers",
         "-p farthing-node --bench state -- 100000000",
         (Aim("last_of_first_percent", least=80),),
+        shown=SIZES[1:],
         kind="state",
     ),
 ]

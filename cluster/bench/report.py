@@ -104,7 +104,7 @@ def rows(samples: Samples) -> list[dict[str, Any]]:
     table = []
     for measure in MEASURES:
         aims = {aim.figure: aim for aim in measure.aims}
-        for path in dict.fromkeys([*USUAL, measure.main, *aims]):
+        for path in dict.fromkeys([*USUAL, measure.main, *aims, *measure.shown]):
             table.append(row(samples, measure, path, aims.get(path)))
     return [line for line in table if line]
 

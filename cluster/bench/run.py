@@ -23,6 +23,8 @@ CALM_S = 60
 BEGUN_S = 1
 # Seconds until the files of what was brought before are merged: the load would be compared with that.
 MERGED_S = 20
+# Seconds until new nodes have filled their spare segments, and the device has taken those 576 MiB in.
+SETTLED_S = 12
 LONGEST_S = 600
 
 
@@ -53,19 +55,20 @@ class Runner:
         """A run of `farthing bench`."""
         with self.cluster() as cluster:
             cluster.hold(measure.held)
+            time.sleep(SETTLED_S if measure.is_settled else 0)
             return cluster.bench(*measure.flags.split())
 
     def growth(self, measure: Measure) -> dict[str, Any]:
         """The same, and a restart of a node that holds all of it."""
         with self.cluster() as cluster:
             report = cluster.bench(*measure.flags.split())
-            return report | {"restart": restart(cluster)}
+            return report | {"restart": restart(cluster), "sizes": sizes(report)}
 
     def restart(self, measure: Measure) -> dict[str, Any]:
         """A node is killed while its newest transfers are in its log alone."""
         with self.cluster() as cluster:
-            cluster.hold(measure.held)
-            return restart(cluster)
+            report = cluster.hold(measure.held)
+            return restart(cluster) | {"sizes": sizes(report)}
 
     def catch_up(self, measure: Measure) -> dict[str, Any]:
         """A new node learns everything while load is offered."""
@@ -102,19 +105,28 @@ class Runner:
         return state_report(done.stdout)
 
 
+def sizes(report: dict[str, Any]) -> dict[str, float]:
+    """Memory, and bytes on disk without the log, of the node that has most at the end of a run."""
+    return {
+        "rss_mib": max(node["rss_bytes"] for node in report["nodes"]) >> 20,
+        "disk_bytes_per_transfer": max(node["disk_bytes_per_transfer"] for node in report["nodes"]),
+    }
+
+
 def state_report(text: str) -> dict[str, Any]:
     """What the benchmark of the state prints, as figures."""
     rates = [int(rate) for rate in re.findall(r"^ +\d+: +(\d+)/s,", text, re.MULTILINE)]
     whole = re.search(r"^rate (\d+)/s while applying", text, re.MULTILINE)
     memory = re.search(r"^memory: (\d+) MiB", text, re.MULTILINE)
-    if not rates or whole is None or memory is None:
+    families = re.findall(r"^  \w+: ([\d.]+) B per transfer", text, re.MULTILINE)
+    if not rates or not families or whole is None or memory is None:
         raise Failed(f"the benchmark of the state says something else now:\n{text[-500:]}")
     tenth = max(1, len(rates) // 10)
     first, last = (statistics.mean(part) for part in (rates[:tenth], rates[-tenth:]))
     return {
         "transfers_per_second": int(whole[1]),
         "last_of_first_percent": round(100 * last / first),
-        "rss_bytes": int(memory[1]) << 20,
+        "sizes": {"rss_mib": int(memory[1]), "disk_bytes_per_transfer": round(sum(map(float, families)), 1)},
         "text": text,
     }
 

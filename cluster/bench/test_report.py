@@ -47,7 +47,8 @@ def test_aims_name_figures_and_measures_that_there_are() -> None:
 def test_the_benchmark_of_the_state_is_read() -> None:
     lines = [f"  {number * 1000:>10}: {rate:>8}/s, 1 MiB in windows" for number, rate in enumerate([400, 300, 200])]
     text = "\n".join([*lines, "rate 333/s while applying, 300/s until all is committed", "memory: 64 MiB at most"])
-    report = state_report(text)
+    report = state_report(f"{text}\nwritten: 99 B per transfer\n  transfers: 50.5 B per transfer\n  id_lists: 7.0 B per transfer")
+    assert report["sizes"] == {"rss_mib": 64, "disk_bytes_per_transfer": 57.5}
     assert (report["transfers_per_second"], report["last_of_first_percent"]) == (333, 50)
     with pytest.raises(Failed):
         state_report("nothing of the kind")
