@@ -149,3 +149,14 @@ fn what_is_damaged_beside_log_and_state_is_told() {
     assert_eq!(report.put_aside, ["state.damaged.1"]);
     assert_eq!(report.identity.unwrap().node_id, NODE, "the copy tells");
 }
+
+#[test]
+fn a_snapshot_that_was_being_built_is_no_damage() {
+    let dir = tempfile::tempdir().unwrap();
+    made(dir.path(), 1);
+    std::fs::create_dir_all(dir.path().join("snapshots/building-1-1032-0")).unwrap();
+    let report = inspect(dir.path(), true).unwrap();
+    assert!(report.ok, "{:?}", report.problems);
+    std::fs::create_dir(dir.path().join("snapshots/1-1032")).unwrap();
+    assert!(!inspect(dir.path(), true).unwrap().ok, "one that was built");
+}

@@ -10,7 +10,7 @@ use super::error::Error;
 use super::families::Resources;
 use super::reader::Reader;
 use super::rows::family;
-use super::snapshot::{MANIFEST_NAME, Manifest};
+use super::snapshot::{BUILDING, MANIFEST_NAME, Manifest};
 use super::window::KeyHash;
 use super::{AppliedState, files, generation, load, verify};
 use crate::cold;
@@ -210,7 +210,8 @@ pub fn snapshots(dir: &Path, everything: bool) -> Result<Vec<Snapshot>, Error> {
     }
     let mut found = vec![];
     for (name, path) in files::list(&root)? {
-        if !path.is_dir() {
+        // What was being built when the node ended is no snapshot and no damage: its next start removes it.
+        if !path.is_dir() || name.starts_with(BUILDING) {
             continue;
         }
         let manifest = manifest(&path);

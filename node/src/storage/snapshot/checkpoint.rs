@@ -17,7 +17,7 @@ use crate::storage::generation::Layout;
 use crate::storage::shared::{Shared, lock};
 use crate::storage::{AppliedState, LogId};
 
-const BUILDING: &str = "building-";
+pub(crate) const BUILDING: &str = "building-";
 
 /// A complete snapshot on disk. Its directory goes when a newer one has replaced it and nobody holds this any more.
 #[derive(Debug)]

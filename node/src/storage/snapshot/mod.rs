@@ -16,5 +16,5 @@ pub use install::Repair;
 pub use manifest::{MANIFEST_NAME, Manifest, ManifestFile};
 pub use ticket::SealTicket;
 
-pub(crate) use checkpoint::{build, newest, take};
+pub(crate) use checkpoint::{BUILDING, build, newest, take};
 pub(crate) use install::install;
