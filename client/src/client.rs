@@ -164,7 +164,8 @@ impl Client {
         } else {
             &self.inner.submits
         };
-        let delivered = batcher.call(part.clone(), deadline).await?;
+        let part = Arc::new(part);
+        let delivered = batcher.call(Arc::clone(&part), deadline).await?;
         let log_index = delivered.answer.log_index;
         let results = settle(self, &part, delivered, deadline).await?;
         Ok(Settled { results, log_index })
@@ -176,7 +177,12 @@ impl Client {
         deadline: Instant,
     ) -> Result<LookupAnswer, Error> {
         if part.consistency() == Consistency::Linearizable {
-            return Ok(self.inner.lookups.call(part, deadline).await?.answer);
+            return Ok(self
+                .inner
+                .lookups
+                .call(Arc::new(part), deadline)
+                .await?
+                .answer);
         }
         // Any node may answer, so the leader need not, and need not even be known.
         let left = deadline.saturating_duration_since(Instant::now());

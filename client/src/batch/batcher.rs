@@ -7,7 +7,7 @@ use std::sync::Arc;
 use farthing_proto::limits::{ITEMS_MAX, REQUEST_BYTES_MAX};
 use futures::stream::{FuturesUnordered, StreamExt};
 use tokio::sync::{Semaphore, mpsc};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
 use super::attempt;
 use super::call::{Call, Delivered, call};
@@ -56,7 +56,7 @@ impl<L: Load> Batcher<L> {
     /// Sends a part, alone or in company, and waits for its answer until the deadline.
     pub(crate) async fn call(
         &self,
-        part: L::Part,
+        part: Arc<L::Part>,
         deadline: Instant,
     ) -> Result<Delivered<L::Answer>, Error> {
         let full = || Error::Deadline {
@@ -64,16 +64,20 @@ impl<L: Load> Batcher<L> {
         };
         let bytes = L::size(&part).bytes + CALL_BYTES;
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
-        let room = Arc::clone(&self.room).acquire_many_owned(bytes);
-        let room = tokio::time::timeout_at(deadline, room)
-            .await
-            .map_err(|_| full())?
-            .map_err(|_| Error::Closed)?;
+        // There is nearly always room. Timers and places in line are made only when there is none, and boxed: every call would carry them.
+        let room = match Arc::clone(&self.room).try_acquire_many_owned(bytes) {
+            Ok(room) => room,
+            Err(_) => {
+                let room = Arc::clone(&self.room).acquire_many_owned(bytes);
+                let room = Box::pin(timeout_at(deadline, room)).await;
+                room.map_err(|_| full())?.map_err(|_| Error::Closed)?
+            }
+        };
         let (call, ticket) = call::<L>(part, deadline, room);
-        tokio::time::timeout_at(deadline, self.queue.send(call))
-            .await
-            .map_err(|_| full())?
-            .map_err(|_| Error::Closed)?;
+        if let Err(refused) = self.queue.try_send(call) {
+            let sent = Box::pin(timeout_at(deadline, self.queue.send(refused.into_inner()))).await;
+            sent.map_err(|_| full())?.map_err(|_| Error::Closed)?;
+        }
         ticket.wait().await
     }
 }

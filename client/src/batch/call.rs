@@ -60,12 +60,11 @@ pub(crate) struct Ticket<L: Load> {
 
 /// Both ends of a call.
 pub(crate) fn call<L: Load>(
-    part: L::Part,
+    part: Arc<L::Part>,
     deadline: Instant,
     room: OwnedSemaphorePermit,
 ) -> (Call<L>, Ticket<L>) {
     let (sender, receiver) = oneshot::channel();
-    let part = Arc::new(part);
     let progress = Arc::new(Mutex::new(Progress::default()));
     let call = Call {
         part: Arc::clone(&part),

@@ -74,7 +74,8 @@ pub(crate) async fn settle(
         match doubt(chain, results) {
             Doubt::None => {}
             Doubt::OwnDoing => own_doing(results, None),
-            Doubt::Standing => match proof::of_chain(client, chain, deadline).await {
+            // Boxed: it is rare, and every call would carry its kilobytes.
+            Doubt::Standing => match Box::pin(proof::of_chain(client, chain, deadline)).await {
                 Ok(proof::Verdict::Applied(timestamps)) => own_doing(results, Some(&timestamps)),
                 Ok(proof::Verdict::NotApplied) => {}
                 Ok(proof::Verdict::CannotTell) => {
