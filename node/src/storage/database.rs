@@ -3,6 +3,7 @@
 //! Nothing is ever written through RocksDB's log or memtables: rows arrive as finished files.
 
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rocksdb::checkpoint::Checkpoint;
@@ -14,6 +15,7 @@ use rocksdb::{
 use super::error::Error;
 use super::families::Resources;
 use super::files;
+use super::id_filter::IdFilter;
 use super::leisure::Leisure;
 use super::rows::family;
 
@@ -30,6 +32,8 @@ pub(crate) struct Database {
     dir: PathBuf,
     doomed: AtomicBool,
     merges: AtomicBool,
+    /// Of this generation's rows, once there is a use for one.
+    pub(crate) id_filter: OnceLock<IdFilter>,
 }
 
 impl Database {
@@ -67,6 +71,7 @@ impl Database {
             dir: dir.to_owned(),
             doomed: AtomicBool::new(false),
             merges: AtomicBool::new(merges),
+            id_filter: OnceLock::new(),
         })
     }
 
@@ -81,6 +86,7 @@ impl Database {
             dir: dir.to_owned(),
             doomed: AtomicBool::new(false),
             merges: AtomicBool::new(false),
+            id_filter: OnceLock::new(),
         })
     }
 

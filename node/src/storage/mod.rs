@@ -26,6 +26,7 @@ mod files;
 mod gauges;
 mod generation;
 mod handle;
+mod id_filter;
 mod id_lists;
 mod id_ranges;
 pub mod inspect;

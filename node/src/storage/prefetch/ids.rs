@@ -1,7 +1,8 @@
 //! Which transfer ids of an entry were used before. Nearly none was, and that is what has to be found out cheaply.
 //!
 //! Ranges of ids spare the disk only while all ids are made by time: a few random ones make ranges that cover everything. Ids made
-//! by time still lie close together and above their older neighbours, which one seek shows for all of them.
+//! by time still lie close together and above their older neighbours, which one seek shows for all of them. Where most are random, a
+//! filter in memory answers for them.
 
 use farthing_ledger::TransferId;
 use rocksdb::ReadOptions;
@@ -26,7 +27,10 @@ pub(super) fn used(sources: &Sources<'_>, ids: &[TransferId]) -> Result<Vec<(u12
     open.dedup();
     lookup.id_ranges.keep_possible(&mut open);
     open.retain(|id| used.binary_search_by_key(id, |&(id, _)| id).is_err());
-    let doubtful = without_new_stretches(sources.database, &open)?;
+    let mut doubtful = without_new_stretches(sources.database, &open)?;
+    if let Some(filter) = sources.database.id_filter.get() {
+        filter.keep_possible(&mut doubtful);
+    }
     let may_have_row = |id| doubtful.binary_search(&id).is_ok();
     let options = ReadOptions::default();
     used.extend(lookup.disk_ids(sources.database, &options, &open, may_have_row)?);

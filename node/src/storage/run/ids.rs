@@ -4,6 +4,7 @@
 //! new id between its first and its last has to read it. Lists are therefore only made where no more ids are likely to come.
 
 use super::super::error::{Error, step};
+use super::super::id_filter::IdFilter;
 use super::super::id_lists::IdLists;
 use super::super::id_ranges::IdRanges;
 use super::super::rows::ids::{self, NEAR, Place};
@@ -16,6 +17,8 @@ use super::write::Run;
 const ITEMS_MIN: usize = 16;
 /// Ids arrived together when no more than one such part of the run lies between them, or than fit into a list.
 const RUN_PARTS: u64 = 16;
+/// A filter is worth its memory when one such part of a full run has rows of its own.
+const FILTERED_PART: usize = 16;
 
 /// An id that the run has used.
 #[derive(Clone, Copy)]
@@ -72,7 +75,9 @@ pub(super) fn write(
         rest = others;
     }
     let lists = lists.finish()?;
+    drop(older);
 
+    filter(run, &alone)?;
     // Two ascending stretches, which this sort merges.
     alone.sort_by_key(|it| it.id);
     let options = run.shared.resources.family(family::IDS);
@@ -86,6 +91,18 @@ pub(super) fn write(
     step("storage.run.ids.written")?;
     ingest(&run.database, family::IDS, &rows)?;
     Ok(ranges)
+}
+
+/// Tells the filter of ids that are about to get rows. Once there is one, it has to hear of all.
+fn filter(run: &mut Run<'_>, alone: &[Used]) -> Result<(), Error> {
+    let (known, transfers_max) = (&run.database.id_filter, run.shared.config.run_transfers_max);
+    if known.get().is_none() && alone.len() <= transfers_max / FILTERED_PART {
+        return Ok(());
+    }
+    let filter = known.get_or_init(|| IdFilter::new(run.shared.hash, transfers_max));
+    let mut breathe = || run.pace.breathe();
+    filter.add(alone.iter().map(|it| it.id), &mut breathe)?;
+    filter.read_on(&run.database, &mut breathe)
 }
 
 /// Ascending.

@@ -142,3 +142,40 @@ fn a_used_id_is_found_wherever_it_stands_among_new_neighbours() {
     assert_eq!(handle.verify().unwrap().findings, Vec::<String>::new());
     handle.shutdown();
 }
+
+/// After a start the filter knows the rows part by part, and is never wrong meanwhile.
+#[test]
+fn the_filter_hides_no_used_id_and_spares_the_disk_most_new_ones() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut random = Random::new(11);
+    let mut new_ids = |count| -> Vec<u128> {
+        let id = |_| u128::from(random.next()) << 64 | u128::from(random.next());
+        (0..count).map(id).collect()
+    };
+    let (mut used, mut index) = (vec![], 0);
+    // The second filter has 512 words, so that it takes four runs to read what the first start left.
+    for (transfers_max, runs, count) in [(10_000, 1, 1_600), (128, 5, 60)] {
+        let (mut writer, handle) = open(config(dir.path(), transfers_max));
+        let mut passed = vec![];
+        for _ in 0..runs {
+            let ids = new_ids(count);
+            apply_entry(&mut writer, index, &Entry::Normal(entry_of(&ids))).unwrap();
+            drop(writer.seal().unwrap());
+            wait_for_runs(&handle);
+            used.extend(ids);
+            index += 1;
+
+            let entry = entry_of(&used);
+            let view = writer.prefetch(&EntryReader::new(&entry).unwrap()).unwrap();
+            let is_found = |id: &u128| view.transfer(TransferId(*id)).is_some();
+            assert!(used.iter().all(is_found), "after entry {index}");
+            let (published, mut new) = (handle.shared().published(), new_ids(1_000));
+            let filter = published.database.id_filter.get().unwrap();
+            filter.keep_possible(&mut new);
+            passed.push(new.len());
+        }
+        assert!(passed[runs - 1] < 30, "{passed:?}");
+        assert!(runs == 1 || passed[0] > 500, "{passed:?}");
+        handle.shutdown();
+    }
+}
