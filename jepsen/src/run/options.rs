@@ -234,6 +234,10 @@ impl Options {
         if self.overloads() {
             flags.push(("--admission-bytes", "65536"));
         }
+        // A node makes its filter of ids when they are many for the size of a run, and a wrong "new" from it would double a transfer.
+        if self.workloads.contains(&Workload::Idempotence) {
+            flags.push(("--run-transfers", "64"));
+        }
         let flags = flags.into_iter();
         flags
             .flat_map(|(name, value)| [name.to_owned(), value.to_owned()])
