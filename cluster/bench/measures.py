@@ -105,8 +105,9 @@ MEASURES = [
         "single-offered",
         "single transfers, 1,000/s offered",
         "--callers 100 --rate 1000 --transfer-count 20000 --warmup 1000",
-        (Aim(P99, most=2_000), Aim("over_floor_us.p99", most=1_000)),
-        is_settled=True,
+        (Aim(P99, most=2_000), Aim("over_bare_us.p99", most=1_000)),
+        shown=("bare_us.p50", "bare_us.p99", "over_bare_us.p50", "over_floor_us.p99"),
+        kind="offered",
         main=P99,
     ),
     Measure(

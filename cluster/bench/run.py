@@ -13,6 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from bare import bare
 from cluster import Cluster, Failed
 from floor import floor, steal_percent, ticks
 from measures import Measure
@@ -58,8 +59,20 @@ class Runner:
             time.sleep(SETTLED_S if measure.is_settled else 0)
             return cluster.bench(*measure.flags.split())
 
+    def offered(self, measure: Measure) -> dict[str, Any]:
+        """The same at a fixed rate, and then as many writes at that rate to a quorum with nothing in it."""
+        words = measure.flags.split()
+        rate, count = (int(words[words.index(flag) + 1]) for flag in ("--rate", "--transfer-count"))
+        with self.cluster() as cluster:
+            time.sleep(SETTLED_S)
+            report = cluster.bench(*words)
+            # Before the nodes' files are deleted, which would keep the device busy.
+            cluster.call("cluster", "down")
+            least = bare(self.dir, rate, count)
+        return report | {"bare_us": least, "over_bare_us": {name: report["latency_us"][name] - us for name, us in least.items()}}
+
     def growth(self, measure: Measure) -> dict[str, Any]:
-        """The same, and a restart of a node that holds all of it."""
+        """A run of `farthing bench`, and a restart of a node that holds all of it."""
         with self.cluster() as cluster:
             report = cluster.bench(*measure.flags.split())
             return report | {"restart": restart(cluster), "sizes": sizes(report)}

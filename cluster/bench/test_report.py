@@ -1,10 +1,12 @@
 """What the table says of samples: `python3 -m pytest cluster/bench`."""
 
 import os
+import time
 from pathlib import Path
 
 import pytest
 
+from bare import bare
 from cluster import Failed
 from floor import steal_percent, ticks
 from measures import MEASURES, Aim, Measure, chosen
@@ -61,6 +63,17 @@ def test_steal_time_is_a_part_of_all_time(tmp_path: Path) -> None:
     stat.write_text("cpu  200 0 100 845 10 0 0 45 170 0\ncpu0 1 2 3\n")
     assert steal_percent(before, ticks(stat)) == 2.5
     assert steal_percent(ticks(tmp_path / "none"), []) is None
+
+
+def test_the_bare_quorum_waits_for_two_logs_of_three(tmp_path: Path) -> None:
+    def slow(_: int) -> None:
+        time.sleep(0.05)
+
+    def never(_: int) -> None:
+        time.sleep(3_600)
+
+    assert bare(tmp_path, 1_000, 20, (os.fdatasync, slow, never))["p50"] >= 50_000
+    assert not list(tmp_path.iterdir())
 
 
 @pytest.mark.skipif("FARTHING_BIN" not in os.environ, reason="FARTHING_BIN names the program `farthing`")
