@@ -220,7 +220,7 @@ MEASURES = [
     Measure(
         "state-100m",
         "the state of one node alone, 100 million transfers",
-        "-p farthing-node --bench state -- 100000000",
+        "-p farthing-node --bench state -- 100000000 10000",
         (Aim("last_of_first_percent", least=80),),
         shown=SIZES[1:],
         kind="state",

@@ -48,7 +48,7 @@ def over_time(runs: Runs) -> Any:
         windows = run["timeline"]["windows"][:-1]
         seconds = [number * step for number in range(len(windows))]
         axes.plot(seconds, [window["transfers"] / step for window in windows], color="tab:blue")
-        axes.set(ylim=0, xlim=(0, max(seconds[-1], 1)), ylabel="a second")
+        axes.set(ylim=(0, 1.05 * max(axes.get_ylim()[1], 1)), xlim=(0, max(seconds[-1], 1)), ylabel="a second")
         axes.yaxis.set_major_formatter(FuncFormatter(thousands))
         axes.set_title(measure.what, fontsize=9, loc="left")
         latency = axes.twinx()
