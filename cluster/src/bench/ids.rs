@@ -12,14 +12,18 @@ pub(super) struct TransferIds {
     random_percent: u8,
     /// Upper 64 bits of ids that are counted.
     base: u128,
+    /// Mixed into random ids: the seed alone would give every run the same ones, and a cluster refuses those of the second.
+    salt: u128,
 }
 
 impl TransferIds {
     pub(super) fn new(order: IdOrder, random_percent: u8) -> Self {
+        let salt = ids::new();
         Self {
             order,
             random_percent,
-            base: ids::new() >> 64 << 64,
+            base: salt >> 64 << 64,
+            salt,
         }
     }
 
@@ -27,18 +31,18 @@ impl TransferIds {
     pub(super) fn id(&self, number: u64, rng: &mut impl Rng) -> u128 {
         let is_random = self.random_percent > 0 && rng.random_range(0..100) < self.random_percent;
         match self.order {
-            _ if is_random => random(rng),
-            IdOrder::Random => random(rng),
+            _ if is_random => self.random(rng),
+            IdOrder::Random => self.random(rng),
             IdOrder::Sequential => self.base | u128::from(number),
             IdOrder::Reversed => self.base | u128::from(u64::MAX - number),
             IdOrder::Time => ids::new(),
         }
     }
-}
 
-/// Neither zero nor the largest number, which are not ids.
-fn random(rng: &mut impl Rng) -> u128 {
-    rng.random_range(1..u128::MAX)
+    /// Neither zero nor the largest number, which are not ids.
+    fn random(&self, rng: &mut impl Rng) -> u128 {
+        (rng.random::<u128>() ^ self.salt).clamp(1, u128::MAX - 1)
+    }
 }
 
 #[cfg(test)]
@@ -79,6 +83,12 @@ mod tests {
             ids.dedup();
             assert_eq!(ids.len(), 1_000);
         }
+    }
+
+    #[test]
+    fn a_second_run_with_the_same_seed_has_other_random_ids() {
+        let (first, second) = (made(IdOrder::Random, 0), made(IdOrder::Random, 0));
+        assert!(!first.iter().any(|id| second.contains(id)));
     }
 
     #[test]
