@@ -12,6 +12,7 @@ import argparse
 import hashlib
 import shutil
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -45,7 +46,14 @@ def same_build(out: Path, farthing: Path) -> None:
     path.write_text(digest + "\n")
 
 
-def measure_all(options: argparse.Namespace, samples: Samples) -> bool:
+def copied(farthing: Path, folder: Path) -> Path:
+    """The tool and its node, out of cargo's reach: the benchmark of the state builds another node in the same place."""
+    for program in (farthing, farthing.with_name("farthing-node")):
+        shutil.copy(program, folder)
+    return folder / farthing.name
+
+
+def measure_all(options: argparse.Namespace, farthing: Path, samples: Samples) -> bool:
     """Runs what is missing, every measure once before any is run again, so that a machine whose speed drifts is fair."""
     done = True
     for number in range(1, options.runs + 1):
@@ -55,7 +63,7 @@ def measure_all(options: argparse.Namespace, samples: Samples) -> bool:
             begun = time.monotonic()
             print(f"{measure.name}, run {number} of {options.runs}: {measure.what}", flush=True)
             logs = options.out / "logs" / f"{time.strftime('%Y%m%d-%H%M%S')}-{measure.name}.{number}"
-            runner = Runner(options.farthing.resolve(), options.out.resolve() / "running", logs, options.cargo)
+            runner = Runner(farthing, options.out.resolve() / "running", logs, options.cargo)
             try:
                 report = runner.run(measure)
             except Failed as failed:
@@ -79,7 +87,8 @@ def main() -> int:
     done = True
     if not options.report:
         same_build(options.out, options.farthing)
-        done = measure_all(options, samples)
+        with tempfile.TemporaryDirectory(prefix="programs-", dir=options.out.resolve()) as folder:
+            done = measure_all(options, copied(options.farthing, Path(folder)), samples)
     print(write(options.out, samples))
     return 0 if done else 1
 
