@@ -40,7 +40,7 @@ deps: ## install missing system packages, or say exactly what to install
 	@.ci/deps
 
 build: deps ## build farthing, farthing-node and farthing-edge (the first time takes long: RocksDB)
-	$(CARGO) build --profile dist --locked -p farthing-cluster -p farthing-node -p farthing-proofs -p farthing-edge --bins
+	CARGO="$(CARGO)" cluster/pgo/build.sh
 
 up: build ## start three nodes, import payments (FARTHING_PAYMENTS=FILE), check the books
 	@$(FARTHING) --dir $(DIR) cluster up $(if $(NODES),--nodes $(NODES))
@@ -103,8 +103,8 @@ bench: build ## measure everything RUNS=5 times, or ONLY="batches single-1"; goe
 	@"$(PYTHON_ENV)/bin/pip" install --quiet --disable-pip-version-check -r cluster/bench/requirements.txt
 	@$(BENCH) $(if $(filter list,$(ONLY)),--list,$(ONLY))
 
-pgo: build ## build a node laid out by a profile of its own work (half an hour; needs gdb and llvm-tools)
-	@CARGO="$(CARGO)" cluster/bench/pgo.sh $(FARTHING) "$(TARGET)"
+pgo: deps ## renew the counts by which `make build` lays out machine code (half an hour; needs gdb and llvm-tools)
+	@CARGO="$(CARGO)" cluster/pgo/train.sh
 
 soak: build ## ten minutes of full load on a fresh cluster: elections, memory, bytes on disk
 	@rm -rf "$(BENCH_DIR)-soak"

@@ -9,7 +9,7 @@ COPY . .
 # The image's own toolchain is the one that rust-toolchain.toml names.
 ENV RUSTUP_TOOLCHAIN=1.95.0
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/src/target \
-    cargo build --profile dist --locked -p farthing-node -p farthing-cluster -p farthing-proofs -p farthing-edge --bins \
+    cluster/pgo/build.sh \
  && install -D -t /out target/dist/farthing target/dist/farthing-node target/dist/farthing-verify target/dist/farthing-edge
 
 FROM debian:bookworm-slim
