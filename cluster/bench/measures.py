@@ -98,7 +98,8 @@ MEASURES = [
     Measure(
         "single-1000",
         "single transfers, 1,000 callers in one client",
-        "--callers 1000 --transfer-count 1500000 --warmup 50000",
+        # So many that several runs are written: in its first 12 s a node takes new memory from the system all the time.
+        "--callers 1000 --transfer-count 6000000 --warmup 50000",
         (Aim(RATE, least=120_000), Aim(P99, most=30_000)),
     ),
     Measure(
