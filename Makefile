@@ -103,7 +103,7 @@ bench: build ## measure everything RUNS=5 times, or ONLY="batches single-1"; goe
 	@"$(PYTHON_ENV)/bin/pip" install --quiet --disable-pip-version-check -r cluster/bench/requirements.txt
 	@$(BENCH) $(if $(filter list,$(ONLY)),--list,$(ONLY))
 
-pgo: deps ## renew the counts by which `make build` lays out machine code (half an hour; needs gdb and llvm-tools)
+pgo: deps ## renew the profile for the profile-guided optimisation of `make build` (half an hour; needs gdb and llvm-tools)
 	@CARGO="$(CARGO)" cluster/pgo/train.sh
 
 soak: build ## ten minutes of full load on a fresh cluster: elections, memory, bytes on disk
