@@ -3,7 +3,7 @@
 //! Packages come from PyPI, into a directory beside the build products. Versions are named, so that a test means the same tomorrow.
 
 use std::fs::{self, File};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -54,6 +54,9 @@ pub(crate) fn done(command: &mut Command) -> String {
 ///
 /// Port 0 will not do: until the server listens, the system may give the same port to a test beside this one, and both then
 /// speak to one server. These are below the ports that the system gives out.
+///
+/// Nor may it be tried by listening: a program that another test starts at that moment holds a copy of the socket until its
+/// `exec`, and [`wait_for`] would take that copy for the server.
 pub(crate) fn free_port() -> u16 {
     const FIRST: u32 = 10_000;
     const COUNT: u32 = 22_000;
@@ -63,7 +66,7 @@ pub(crate) fn free_port() -> u16 {
     (0..COUNT)
         .map(|_| FIRST + (begin + GIVEN.fetch_add(1, Ordering::Relaxed)) % COUNT)
         .map(|port| u16::try_from(port).unwrap())
-        .find(|&port| TcpListener::bind(("127.0.0.1", port)).is_ok())
+        .find(|&port| TcpStream::connect(("127.0.0.1", port)).is_err())
         .unwrap()
 }
 
