@@ -15,6 +15,13 @@ use farthing_node::{inspect, restore, telemetry};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
+/// Threads that serve clients. A second one is woken for most calls only to find nothing to do; on a machine of two
+/// processors that takes the turn of Raft, the log or the apply thread.
+fn client_threads() -> usize {
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    if processors > 2 { 2 } else { 1 }
+}
+
 fn main() -> ExitCode {
     let matches = Flags::command().get_matches();
     let flags = match Flags::from_arg_matches(&matches) {
@@ -63,7 +70,7 @@ fn main() -> ExitCode {
         std::process::abort();
     }));
     let runtime = match tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
+        .worker_threads(client_threads())
         .enable_all()
         .build()
     {

@@ -251,9 +251,12 @@ fn run(matches: &ArgMatches) -> Result<ExitCode, Failure> {
     let internal =
         |error: &dyn std::fmt::Display| Failure::new(Code::Internal, "cannot start").because(error);
     let cli = Cli::from_arg_matches(matches).map_err(|error| internal(&error))?;
+    // A load on two processors shares them with the nodes, and a second thread would mostly be woken in vain.
+    let is_load = matches!(cli.command, Subcommands::Everyday(Everyday::Bench(_)));
+    let is_small = std::thread::available_parallelism().is_ok_and(|count| count.get() <= 2);
     let runtime = || {
         tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(2)
+            .worker_threads(if is_load && is_small { 1 } else { 2 })
             .enable_all()
             .build()
             .map_err(|error| internal(&error))

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::types::{RaftLogId, TypeConfig};
 
 /// Between two commits that Raft is told of, while entries keep coming.
-const APART: Duration = Duration::from_millis(4);
+const APART: Duration = Duration::from_millis(10);
 /// Whoever has waited for an entry to be applied here is expected again for so long.
 const EXPECTED_FOR: Duration = Duration::from_secs(1);
 
@@ -73,13 +73,13 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn commits_are_told_together_and_the_last_one_at_once() {
         let (mut commits, mut all) = (Commits::default(), vec![]);
-        for committed in 1..=10 {
+        for committed in 1..=12 {
             all.push(told(&mut commits, Some(committed + 1), committed, 0).await);
         }
-        assert_eq!(all, [1, 1, 1, 1, 5, 5, 5, 5, 9, 9]);
-        assert_eq!(told(&mut commits, None, 11, 0).await, 11, "a notice");
-        let late = told(&mut commits, Some(12), 12, 0).await;
-        assert_eq!(late, 12, "no notice follows what is committed already");
+        assert_eq!(all, [1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 11, 11]);
+        assert_eq!(told(&mut commits, None, 13, 0).await, 13, "a notice");
+        let late = told(&mut commits, Some(14), 14, 0).await;
+        assert_eq!(late, 14, "no notice follows what is committed already");
     }
 
     #[tokio::test(start_paused = true)]

@@ -68,7 +68,11 @@ impl Resources {
         options.set_arena_block_size(8 << 10);
         options.set_target_file_size_base(64 << 20);
         options.set_level_zero_file_num_compaction_trigger(4);
-        options.set_compression_type(DBCompressionType::Lz4);
+        // Sequences and hashes shrink by a tenth or not at all, and would be packed again at every merge.
+        options.set_compression_type(match name {
+            family::HISTORY | family::MERKLE => DBCompressionType::None,
+            _ => DBCompressionType::Lz4,
+        });
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&self.cache);
         table.set_cache_index_and_filter_blocks(true);

@@ -13,8 +13,9 @@ use crate::storage::rows::merkle;
 use crate::storage::shared::{Published, Shared};
 use crate::storage::window::chunk::Chunk;
 
-/// Between two looks at what is applied: what comes meanwhile is hashed together, and the thread is woken no oftener.
-const PAUSE: Duration = Duration::from_millis(2);
+/// Between two looks at what is applied: what comes meanwhile is hashed together, and the thread is woken no oftener,
+/// unless a run waits for it.
+const PAUSE: Duration = Duration::from_millis(10);
 /// Longest sleep when nothing comes, to see that storage stops.
 const SLEEP_MAX: Duration = Duration::from_millis(200);
 
@@ -24,6 +25,7 @@ pub(crate) fn start(shared: Arc<Shared>) -> Result<JoinHandle<()>, Error> {
     let handle = std::thread::Builder::new()
         .name("event-tree".into())
         .spawn(move || {
+            let _ = shared.tree.thread.set(std::thread::current());
             let mut growing = Growing::default();
             while !shared.is_stopping() {
                 if let Err(error) = growing.catch_up(&shared) {
@@ -31,7 +33,7 @@ pub(crate) fn start(shared: Arc<Shared>) -> Result<JoinHandle<()>, Error> {
                     shared.fail(&error);
                     return;
                 }
-                std::thread::sleep(PAUSE);
+                std::thread::park_timeout(PAUSE);
                 sleep(&shared, &growing);
             }
         })
@@ -42,7 +44,6 @@ pub(crate) fn start(shared: Arc<Shared>) -> Result<JoinHandle<()>, Error> {
 /// Until something is published.
 fn sleep(shared: &Shared, growing: &Growing) {
     let tree = &shared.tree;
-    let _ = tree.thread.set(std::thread::current());
     tree.asleep.store(true, Ordering::Release);
     // Whatever is published from here on wakes; what was published before is seen now.
     if growing.is_at_the_end(&shared.published()) {

@@ -165,7 +165,7 @@ impl Handle {
         self.shared().tree.edge().1
     }
 
-    /// The tree as it has grown by now: at most a few ms behind what is applied.
+    /// The tree as it has grown by now: about 10 ms behind what is applied.
     ///
     /// # Errors
     /// When the disk fails or is damaged.

@@ -67,10 +67,14 @@ impl Tree {
     /// Something was published.
     #[inline]
     pub(crate) fn wake(&self) {
-        if self.asleep.load(Ordering::Acquire)
-            && self.asleep.swap(false, Ordering::AcqRel)
-            && let Some(thread) = self.thread.get()
-        {
+        if self.asleep.load(Ordering::Acquire) && self.asleep.swap(false, Ordering::AcqRel) {
+            self.hurry();
+        }
+    }
+
+    /// Ends the thread's pause as well as its sleep.
+    fn hurry(&self) {
+        if let Some(thread) = self.thread.get() {
             thread.unpark();
         }
     }
@@ -106,7 +110,7 @@ impl Tree {
         let mut grown = lock(&self.grown);
         while grown.generation != Some(generation) || grown.frontier.size() < sequence {
             go_on()?;
-            self.wake();
+            self.hurry();
             let look_again = Duration::from_millis(50);
             grown = self
                 .grew
