@@ -42,7 +42,6 @@ impl Identity {
     fn of(pid: i32) -> Option<(Self, Activity)> {
         let (started, state) = observe(pid)?;
         let activity = match state {
-            'Z' if has_threads(pid) => Activity::Running,
             'Z' | 'X' | 'x' => return None,
             'T' | 't' => Activity::Stopped,
             _ => Activity::Running,
@@ -91,12 +90,6 @@ impl Identity {
     }
 }
 
-/// Whether a process whose first thread has ended still has others. Killed in the middle of a sync, they may take a
-/// while to end, and as long the process keeps its files open and its directory locked.
-fn has_threads(pid: i32) -> bool {
-    fs::read_dir(format!("/proc/{pid}/task")).is_ok_and(|threads| threads.count() > 1)
-}
-
 /// Start time and state letter of a process: from `/proc` where there is one, else from `ps`.
 fn observe(pid: i32) -> Option<(String, char)> {
     if Path::new("/proc/self/stat").exists() {
@@ -105,8 +98,16 @@ fn observe(pid: i32) -> Option<(String, char)> {
         let after_name = stat.rsplit_once(')')?.1;
         let mut fields = after_name.split_ascii_whitespace();
         let state = fields.next()?.chars().next()?;
-        // Field 22 of the line, ticks since boot; the state was field 3.
-        let ticks = fields.nth(18)?;
+        // Fields 20 and 22 of the line; the state was field 3.
+        let threads: u32 = fields.nth(16)?.parse().ok()?;
+        let ticks = fields.nth(1)?;
+        // The letter is the first thread's. The others may take a while to end, and as long the process keeps its
+        // directory locked. A listing of `task` would not do: it is cut short by a thread that ends meanwhile.
+        let state = if state == 'Z' && threads > 1 {
+            'R'
+        } else {
+            state
+        };
         let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
         return Some((format!("{} {ticks}", boot.trim()), state));
     }
@@ -249,6 +250,36 @@ mod tests {
         child.wait().unwrap();
         assert_eq!(identity.activity(), None);
         assert!(!identity.signal(Signal::KILL).unwrap());
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_process_lives_as_long_as_its_last_thread() {
+        let script = "import ctypes, threading, time
+threading.Thread(target=time.sleep, args=[60]).start()
+ctypes.CDLL(None).pthread_exit(0)";
+        let mut child = Command::new("python3")
+            .args(["-c", script])
+            .spawn()
+            .unwrap();
+        let (identity, _) = Identity::of(pid(&child)).unwrap();
+        let wait_for = |what: &str, so: &dyn Fn() -> bool| {
+            let came = (0..3_000).any(|_| {
+                std::thread::sleep(std::time::Duration::from_millis(10));
+                so()
+            });
+            assert!(came, "{what} never ended");
+        };
+        let stat = format!("/proc/{}/stat", child.id());
+        wait_for("the first thread", &|| {
+            fs::read_to_string(&stat).unwrap().contains(") Z ")
+        });
+        let activity = identity.activity();
+        child.kill().unwrap();
+        assert_eq!(activity, Some(Activity::Running));
+        // Before it is waited for: then there would be nothing left to read.
+        wait_for("the last thread", &|| identity.activity().is_none());
+        child.wait().unwrap();
     }
 
     #[test]
