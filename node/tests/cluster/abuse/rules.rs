@@ -1,5 +1,9 @@
 //! Rules of RFC 9113 broken one at a time: what each costs, on either listener.
 
+use std::time::Duration;
+
+use tokio::time::sleep;
+
 use crate::abuse::honest::Attacked;
 use crate::abuse::wire::{
     CONTINUATION, DATA, END_HEADERS, END_STREAM, End, GOAWAY, HEADERS, PADDED, PING, PUSH_PROMISE,
@@ -173,8 +177,8 @@ fn costs_the_stream() -> Vec<Case> {
     ]
 }
 
-/// Connections that ignore windows before one of them must have been ended for it.
-const OUTRUN_WITHIN: usize = 10;
+/// For a node to stop, and then for a socket to fill; far above what either takes.
+const PILE_UP: Duration = Duration::from_millis(500);
 
 /// How a connection ended that sent this and was to be ended for it.
 async fn end_of(address: &str, bytes: &[u8]) -> End {
@@ -194,13 +198,19 @@ async fn flow_control_ignored() {
     let attacked = Attacked::start().await;
     let bytes = more_than_a_window();
     for address in attacked.addresses() {
-        let mut ends = Vec::new();
-        // A window is 65,535 bytes until the node has said more, and its word is behind what it reads in one go. Now and
-        // then a busy machine lets it say so in time, and give back what it takes: then nothing was broken.
-        while ends.len() < OUTRUN_WITHIN && ends.iter().copied().all(is_fine) {
-            ends.push(end_of(&address, &bytes).await);
-        }
-        assert!(!ends.iter().copied().all(is_fine), "{address}: {ends:?}");
+        // A window is 65,535 bytes until the node has said more, and its word is behind what it reads in one go. A node that
+        // keeps up says so in time and gives back what it takes, and nothing is broken: so it sleeps while the bytes pile up.
+        attacked.node().pause();
+        let sends = async {
+            sleep(PILE_UP).await;
+            end_of(&address, &bytes).await
+        };
+        let wakes = async {
+            sleep(PILE_UP * 2).await;
+            attacked.node().resume();
+        };
+        let (end, ()) = tokio::join!(sends, wakes);
+        assert!(!is_fine(end), "{address}: {end:?}");
     }
     attacked.ends_well().await;
 }
