@@ -54,13 +54,19 @@ pub(super) struct Excuse {
     is_wanted: bool,
     /// One that is over may be felt until then, whatever later ones do.
     felt_until: Option<Instant>,
+    /// What was expected when it was first seen to end. By that it is judged: until it is gone an excuse may run out, or
+    /// a later fault bring one.
+    at_its_end: Option<Expected>,
 }
 
 impl Excuse {
     fn expected(self, now: Instant) -> Expected {
-        if self.is_wanted {
+        let is_felt = self.felt_until.is_some_and(|end| now < end);
+        if self.at_its_end == Some(Expected::ToRun) {
+            Expected::ToRun
+        } else if self.is_wanted {
             Expected::ToEnd
-        } else if self.felt_until.is_some_and(|end| now < end) {
+        } else if is_felt || self.at_its_end.is_some() {
             Expected::MayEnd
         } else {
             Expected::ToRun
@@ -154,10 +160,9 @@ impl Node {
 
     /// From then on it must not end by itself: what the nemesis did may take that long to be felt.
     pub fn expect_after(&self, time: Duration) {
-        self.state().excuse = Excuse {
-            is_wanted: false,
-            felt_until: Some(Instant::now() + time),
-        };
+        let excuse = &mut self.state().excuse;
+        excuse.is_wanted = false;
+        excuse.felt_until = Some(Instant::now() + time);
     }
 
     /// Sends a signal, if it runs.
@@ -173,9 +178,12 @@ impl Node {
         self.state().process.as_ref().map(NodeProcess::pid)
     }
 
-    /// How it ended by itself, once, and what was expected of it.
+    /// How it ended by itself, once, and what was expected of it when it began to; to be asked often.
     pub fn ended(&self) -> Option<(Exit, Expected)> {
         let mut state = self.state();
+        if state.excuse.at_its_end.is_none() && state.process.as_ref()?.is_ending() {
+            state.excuse.at_its_end = Some(state.excuse.expected(Instant::now()));
+        }
         let exit = state.process.as_mut()?.ended()?;
         state.process = None;
         Some((exit, state.excuse.expected(Instant::now())))
@@ -212,10 +220,9 @@ fn joining(founder: &[String], member: u64) -> Vec<String> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_fault_that_is_not_felt_leaves_the_excuse_of_one_that_was() {
+    fn node() -> Node {
         let nowhere = SocketAddr::from(([127, 0, 0, 1], 0));
-        let node = Node {
+        Node {
             id: 1,
             direct: nowhere,
             through: nowhere,
@@ -226,7 +233,43 @@ mod tests {
             arguments: Vec::new(),
             state: Mutex::default(),
             disk: None,
-        };
+        }
+    }
+
+    /// The judgement of a process whose last thread outlives its first, by what happens before and between the two.
+    #[cfg(target_os = "linux")]
+    fn judged(before: impl Fn(&Node), between: impl Fn(&Node)) -> Expected {
+        let script = "import ctypes, threading, time
+threading.Thread(target=time.sleep, args=[60]).start()
+ctypes.CDLL(None).pthread_exit(0)";
+        let dir = tempfile::tempdir().unwrap();
+        let arguments = ["-c", script].map(str::to_owned);
+        let log = dir.path().join("log");
+        let output = crate::hosts::Output::Log;
+        let process = NodeProcess::start(Path::new("python3"), &arguments, &log, output).unwrap();
+        let looks = || (0..3_000).map(|_| std::thread::sleep(Duration::from_millis(10)));
+        assert!(looks().any(|()| process.is_ending()), "it never began to");
+        let node = node();
+        node.state().process = Some(process);
+        before(&node);
+        assert_eq!(node.ended(), None, "a thread of it lives");
+        between(&node);
+        node.signal(Signal::KILL);
+        looks().find_map(|()| node.ended()).expect("it ends").1
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_process_that_is_slow_to_go_is_judged_by_when_it_began_to() {
+        let runs_out = |node: &Node| node.expect_after(Duration::ZERO);
+        assert_eq!(judged(Node::excuse, runs_out), Expected::MayEnd);
+        assert_eq!(judged(Node::excuse, |_| ()), Expected::ToEnd);
+        assert_eq!(judged(|_| (), Node::excuse), Expected::ToRun);
+    }
+
+    #[test]
+    fn a_fault_that_is_not_felt_leaves_the_excuse_of_one_that_was() {
+        let node = node();
         let hour = Duration::from_secs(3_600);
         let expected = |after| node.state().excuse.expected(Instant::now() + after);
         node.excuse();

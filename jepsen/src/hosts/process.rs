@@ -95,6 +95,19 @@ impl NodeProcess {
         let _ = self.child.wait();
     }
 
+    /// Whether its first thread has ended. The last one takes the process apart, and for a thread of low priority on a
+    /// busy machine that is work of many seconds. Without `/proc`: never.
+    #[must_use]
+    pub fn is_ending(&self) -> bool {
+        let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.pid()));
+        // The state follows the program's name, which may itself hold parentheses.
+        let is_zombie = |stat: &str| {
+            stat.rsplit_once(") ")
+                .is_some_and(|it| it.1.starts_with('Z'))
+        };
+        stat.is_ok_and(|stat| is_zombie(&stat))
+    }
+
     /// How it ended, if it has.
     pub fn ended(&mut self) -> Option<Exit> {
         let status = self.child.try_wait().ok().flatten()?;
