@@ -86,7 +86,8 @@ pub use record::{
 pub use result::{ItemResult, RequestResults};
 pub use setting::{FEATURE_LEVEL_FIRST, FEATURE_LEVEL_MAX, SETTING_FEATURE_LEVEL, Setting};
 pub use state::{
-    Applied, Applier, Broken, Clock, Due, Keys, Seen, View, apply, round_one, round_two,
+    Applied, Applier, Broken, Clock, Due, Keys, Seen, View, WalletReads, apply, round_one,
+    round_two,
 };
 pub use status::{
     CreateAccountStatus, CreateLedgerStatus, CreateTransferStatus, SettingStatus, WriteRecordStatus,

@@ -187,7 +187,17 @@ impl PartialOrd for RecordKey {
 
 impl Ord for RecordKey {
     fn cmp(&self, other: &Self) -> Ordering {
-        (self.namespace, self.key()).cmp(&(other.namespace, other.key()))
+        // Keys are padded with zeros, so their first words order most of them without a call to `memcmp`.
+        let head = |key: &Self| {
+            (
+                key.namespace,
+                key.bytes.first_chunk().copied().map(u128::from_be_bytes),
+                key.bytes[16],
+            )
+        };
+        head(self)
+            .cmp(&head(other))
+            .then_with(|| self.key().cmp(other.key()))
     }
 }
 

@@ -1,15 +1,16 @@
-//! A seeded workload of billing and stream commands. It uses few accounts and recent ids, so that commands interact.
+//! A seeded workload of billing, stream and wallet commands. It uses few accounts and recent ids, so that commands interact.
 
 use farthing_ledger::billing::{
     Command, LEGS_MAX, Leg, Name, Notes, OpenAccount, StreamAction, StreamChange, Transaction,
     UpdateAccount,
 };
 use farthing_ledger::{
-    AMOUNT_MAX, Account, AccountFlags, AccountId, RequestBuilder, Transfer, TransferFlags,
-    TransferId,
+    AMOUNT_MAX, Account, AccountFlags, AccountId, MemoryState, RequestBuilder, Transfer,
+    TransferFlags, TransferId,
 };
 
 use crate::Random;
+use crate::wallets::{self, Order};
 
 const LEDGER: u32 = 77;
 const FIRST_ACCOUNT: u128 = 77_001;
@@ -23,16 +24,30 @@ const NAMES: [&str; 4] = [
 
 /// The commands of one request.
 #[derive(Debug, Clone)]
-pub struct Batch(Vec<Command<'static>>);
+pub struct Batch(Vec<Order>);
+
+impl FromIterator<Order> for Batch {
+    fn from_iter<I: IntoIterator<Item = Order>>(orders: I) -> Self {
+        Self(orders.into_iter().collect())
+    }
+}
 
 impl Batch {
+    /// The sweeps that a leader with this state would send, if any are due.
+    pub fn sweeps(state: &MemoryState) -> Option<Self> {
+        Some(Self(Order::sweeps(state))).filter(|batch| !batch.0.is_empty())
+    }
+
     /// Adds them to an empty request.
     pub fn add_to(&self, request: RequestBuilder) -> RequestBuilder {
         let mut items = Vec::new();
         self.0
             .iter()
-            .for_each(|command| command.write_to(&mut items));
-        request.billing(self.0.iter().map(Command::item_count).sum(), &items)
+            .for_each(|order| order.command.write_with(&order.options, &mut items));
+        request.billing(
+            self.0.iter().map(|order| order.command.item_count()).sum(),
+            &items,
+        )
     }
 }
 
@@ -43,6 +58,7 @@ pub struct Workload {
     sent: Vec<Command<'static>>,
     transfers: Vec<Transfer>,
     streams: Vec<StreamChange>,
+    wallets: wallets::Workload,
 }
 
 fn recent<T: Clone>(random: &mut Random, items: &[T]) -> T {
@@ -75,6 +91,7 @@ impl Workload {
             sent: Vec::new(),
             transfers: Vec::new(),
             streams: Vec::new(),
+            wallets: wallets::Workload::new(!seed),
         }
     }
 
@@ -89,7 +106,11 @@ impl Workload {
             (0..=self.random.below(4)).map(|_| self.command()).collect()
         };
         self.sent.extend_from_slice(&commands);
-        Batch(commands)
+        commands
+            .into_iter()
+            .map(Order::from)
+            .chain(self.wallets.orders())
+            .collect()
     }
 
     fn command(&mut self) -> Command<'static> {

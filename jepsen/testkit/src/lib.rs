@@ -10,6 +10,7 @@ pub mod port;
 pub mod python;
 mod random;
 pub mod servers;
+pub mod wallets;
 
 pub use farthing_process::Process;
 pub use random::{Random, mix};

@@ -1,7 +1,7 @@
 //! Commands in the log. Each is a chain of record items, one for each timestamp it needs, and has one result per item.
 
-use super::encoding::{Field, layout};
-use super::{KEY_BYTES_MAX, LEGS_MAX, NAMESPACE, Notes, StreamChange, is_name};
+use super::encoding::{Field, layout, skip_text};
+use super::{KEY_BYTES_MAX, LEGS_MAX, NAMESPACE, Notes, Options, StreamChange, is_name};
 use crate::account::Account;
 use crate::entry::{Records, Request};
 use crate::ids::TransferId;
@@ -88,7 +88,7 @@ impl Field<'_> for Leg {
 /// Applies all of its legs or none. One item, and one more for each leg.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Transaction<'a> {
-    /// Derived from its key: a multiple of [`LEGS_MAX`].
+    /// Derived from its key: a multiple of [`LEGS_MAX`]. With [`Options::imported`], any transfer id.
     pub id: u128,
     /// Hash of its content.
     pub fingerprint: u128,
@@ -102,6 +102,26 @@ pub struct Transaction<'a> {
     pub notes: Notes<'a>,
 }
 layout!(Transaction<'a>: id, fingerprint, key, declined, legs, notes);
+
+impl Transaction<'_> {
+    /// Decodes it without key and notes, which cost the most.
+    fn take_outline(bytes: &mut &[u8]) -> Option<Self> {
+        let (id, fingerprint) = Field::take(bytes)?;
+        skip_text(bytes)?;
+        let (declined, legs) = Field::take(bytes)?;
+        skip_text(bytes)?;
+        for _ in 0..2 * usize::from(u16::take(bytes)?) {
+            skip_text(bytes)?;
+        }
+        Some(Self {
+            id,
+            fingerprint,
+            declined,
+            legs,
+            ..Self::default()
+        })
+    }
+}
 
 /// A billing command. Its first result has its status; the result of a declined leg repeats that status.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -132,13 +152,19 @@ impl<'a> Command<'a> {
 
     /// Appends its items, for [`crate::RequestBuilder::billing`].
     pub fn write_to(&self, out: &mut Vec<u8>) {
-        let (kind, value) = match self {
+        self.write_with(&Options::default(), out);
+    }
+
+    /// The same with options. Any that is set needs [`super::OPTIONS_FEATURE_LEVEL`].
+    pub fn write_with(&self, options: &Options, out: &mut Vec<u8>) {
+        let (kind, mut value) = match self {
             Self::Setup(secret) => (1, secret.to_le_bytes().to_vec()),
             Self::Open(it) => (2, it.to_bytes()),
             Self::Update(it) => (3, it.to_bytes()),
             Self::Transaction(it) => (4, it.to_bytes()),
             Self::Stream(it) => (5, it.to_bytes()),
         };
+        options.put(&mut value);
         let mut value = value.as_slice();
         for left in (0..self.item_count()).rev() {
             let item = RecordItem {
@@ -158,24 +184,37 @@ impl<'a> Command<'a> {
         }
     }
 
-    fn read(item: &RecordItem<'a>) -> Option<Self> {
-        match item.reserved {
-            1 => Field::whole(item.value).map(Self::Setup),
-            2 => Field::whole(item.value).map(Self::Open),
-            3 => Field::whole(item.value).map(Self::Update),
-            4 => Field::whole(item.value).map(Self::Transaction),
-            5 => Field::whole(item.value).map(Self::Stream),
+    fn read(item: &RecordItem<'a>, is_outline: bool) -> Option<(Self, Options)> {
+        let bytes = &mut &item.value[..];
+        let command = match item.reserved {
+            1 => Field::take(bytes).map(Self::Setup),
+            2 => Field::take(bytes).map(Self::Open),
+            3 => Field::take(bytes).map(Self::Update),
+            4 if is_outline => Transaction::take_outline(bytes).map(Self::Transaction),
+            4 => Field::take(bytes).map(Self::Transaction),
+            5 => Field::take(bytes).map(Self::Stream),
             _ => None,
-        }
+        };
+        Some((command?, Field::whole(bytes)?))
     }
 
-    fn is_valid(&self) -> bool {
+    fn is_valid(&self, options: &Options) -> bool {
         let is_named = |name: Option<Name<'_>>| name.is_none_or(|it| is_name(it.text));
         match self {
+            _ if !options.spender.is_empty() && !super::wallet::is_spender(&options.spender) => {
+                false
+            }
+            Self::Transaction(it)
+                if options.moves_credit()
+                    && !matches!(it.legs[..], [Leg { transfer, refund_of: None }] if transfer.flags.0 == 0) =>
+            {
+                false
+            }
             Self::Setup(_) => true,
             Self::Open(it) => is_named(it.name) && it.notes.violation().is_none(),
             Self::Update(it) => is_named(it.name),
             Self::Stream(it) => it.is_valid(),
+            Self::Transaction(it) if options.imported => it.imported_transfer().is_some(),
             Self::Transaction(it) => {
                 it.id != 0
                     && it.id.is_multiple_of(LEGS_MAX as u128)
@@ -194,6 +233,35 @@ impl<'a> Command<'a> {
 pub fn commands<'a>(
     request: &Request<'a>,
 ) -> impl Iterator<Item = (Option<Command<'a>>, usize)> + use<'a> {
+    decode(request).map(|decoded| (decoded.command, decoded.item_count))
+}
+
+/// A command as read from the log.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Decoded<'a> {
+    /// `None` if it is malformed.
+    pub command: Option<Command<'a>>,
+    /// Its options.
+    pub options: Options,
+    /// The number of its items.
+    pub item_count: usize,
+}
+
+/// The commands of a request, with their options.
+pub fn decode<'a>(request: &Request<'a>) -> impl Iterator<Item = Decoded<'a>> + use<'a> {
+    read_all(request, false)
+}
+
+/// Enough of each command to name the rows that it reads: transactions have no text.
+pub(crate) fn outlines<'a>(request: &Request<'a>) -> impl Iterator<Item = Decoded<'a>> + use<'a> {
+    read_all(request, true)
+}
+
+fn read_all<'a>(
+    request: &Request<'a>,
+    is_outline: bool,
+) -> impl Iterator<Item = Decoded<'a>> + use<'a> {
     let section = request.sections().next().filter(|_| request.is_billing());
     let mut items: Option<Records<'a>> = section.map(|it| it.records());
     std::iter::from_fn(move || {
@@ -205,10 +273,14 @@ pub fn commands<'a>(
         {
             (last, count) = (next, count + 1);
         }
-        Some((
-            Command::read(&first).filter(|it| it.item_count() == count && it.is_valid()),
-            count,
-        ))
+        let (command, options) = Command::read(&first, is_outline)
+            .filter(|(command, options)| command.item_count() == count && command.is_valid(options))
+            .unzip();
+        Some(Decoded {
+            command,
+            options: options.unwrap_or_default(),
+            item_count: count,
+        })
     })
 }
 
@@ -221,6 +293,6 @@ pub fn has_unknown_command(request: &Request<'_>) -> bool {
             .flat_map(|section| section.records())
             .any(|item| {
                 std::mem::replace(&mut is_first, !item.flags.contains(RecordFlags::LINKED))
-                    && Command::read(&item).is_none()
+                    && Command::read(&item, false).is_none()
             })
 }

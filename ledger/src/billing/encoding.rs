@@ -28,12 +28,38 @@ macro_rules! fixed {
         }
     )+};
 }
-fixed!(to_le_bytes, Self::from_le_bytes, u8, u16, u32, u64, u128);
+fixed!(
+    to_le_bytes,
+    Self::from_le_bytes,
+    u8,
+    i16,
+    u16,
+    u32,
+    u64,
+    u128
+);
 fixed!(to_bytes, |it| Self::from_bytes(&it), Account);
+
+impl Field<'_> for bool {
+    fn put(&self, out: &mut Vec<u8>) {
+        out.push((*self).into());
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        u8::take(bytes)
+            .filter(|byte| *byte <= 1)
+            .map(|byte| byte == 1)
+    }
+}
 
 /// A length that does not fit is far above every limit, so the decoded value is refused.
 fn put_length(length: usize, out: &mut Vec<u8>) {
     u16::try_from(length).unwrap_or(u16::MAX).put(out);
+}
+
+pub(super) fn skip_text(bytes: &mut &[u8]) -> Option<()> {
+    let length = usize::from(u16::take(bytes)?);
+    bytes.split_off(..length).map(drop)
 }
 
 impl<'a> Field<'a> for &'a str {
@@ -45,6 +71,16 @@ impl<'a> Field<'a> for &'a str {
     fn take(bytes: &mut &'a [u8]) -> Option<Self> {
         let length = usize::from(u16::take(bytes)?);
         str::from_utf8(bytes.split_off(..length)?).ok()
+    }
+}
+
+impl Field<'_> for String {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.as_str().put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        <&str>::take(bytes).map(Self::from)
     }
 }
 
@@ -93,9 +129,12 @@ impl<'a, A: Field<'a>, B: Field<'a>> Field<'a> for (A, B) {
     }
 }
 
-/// Encodes a struct as the listed fields. Their order is part of the disk format.
+/// Encodes a struct as the listed fields. Their order is part of the disk format. `usually` is the size of the first allocation.
 macro_rules! layout {
     ($kind:ty: $($field:ident),+) => {
+        layout!($kind, usually 384: $($field),+);
+    };
+    ($kind:ty, usually $bytes:literal: $($field:ident),+) => {
         impl<'a> $crate::billing::encoding::Field<'a> for $kind {
             fn put(&self, out: &mut Vec<u8>) {
                 $($crate::billing::encoding::Field::put(&self.$field, out);)+
@@ -109,7 +148,7 @@ macro_rules! layout {
         impl<'a> $kind {
             /// The stored form.
             pub fn to_bytes(&self) -> Vec<u8> {
-                let mut out = Vec::with_capacity(384);
+                let mut out = Vec::with_capacity($bytes);
                 $crate::billing::encoding::Field::put(self, &mut out);
                 out
             }
@@ -122,3 +161,30 @@ macro_rules! layout {
     };
 }
 pub(super) use layout;
+
+/// Encodes an enum as its discriminant, in one byte.
+macro_rules! numbered {
+    ($kind:ty: $($variant:ident),+) => {
+        impl $crate::billing::encoding::Field<'_> for $kind {
+            fn put(&self, out: &mut Vec<u8>) {
+                out.push(*self as u8);
+            }
+
+            fn take(bytes: &mut &[u8]) -> Option<Self> {
+                let number = *bytes.split_off_first()?;
+                [$(Self::$variant),+].into_iter().find(|variant| *variant as u8 == number)
+            }
+        }
+    };
+}
+pub(super) use numbered;
+
+impl<'a, T: Field<'a>> Field<'a> for Box<T> {
+    fn put(&self, out: &mut Vec<u8>) {
+        T::put(self, out);
+    }
+
+    fn take(bytes: &mut &'a [u8]) -> Option<Self> {
+        T::take(bytes).map(Self::new)
+    }
+}

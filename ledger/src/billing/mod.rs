@@ -5,17 +5,27 @@
 
 mod command;
 mod encoding;
+mod holds;
+mod import;
 mod notes;
+mod options;
 mod rows;
 mod stream;
+pub mod wallet;
 
+pub(crate) use command::outlines;
 pub use command::{
-    Command, Leg, Name, OpenAccount, Transaction, UpdateAccount, commands, has_unknown_command,
+    Command, Decoded, Leg, Name, OpenAccount, Transaction, UpdateAccount, commands, decode,
+    has_unknown_command,
+};
+pub use holds::{
+    CLOSE_CODE, CLOSURE_ACCOUNT_CODE, FREEZE_CODE, HoldControl, closed_accounts, is_closing,
 };
 pub use notes::{
     DESCRIPTION_BYTES_MAX, METADATA_BYTES_MAX, METADATA_KEY_BYTES_MAX, METADATA_PAIRS_MAX,
     METADATA_VALUE_BYTES_MAX, Notes,
 };
+pub use options::{OPTIONS_FEATURE_LEVEL, Options};
 pub use rows::{AccountDetails, BillingEvent, Outcome, Refunds, Row, Setup, TransactionDetails};
 pub use stream::{
     RATE_DECIMALS, STREAM_CODE, Stream, StreamAction, StreamChange, StreamReceipt, StreamState,

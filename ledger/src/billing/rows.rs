@@ -1,6 +1,7 @@
 //! Keys and values of the billing rows and events.
 
 use super::encoding::{Field, layout};
+use super::wallet::{Decline, Draw, Lapse, SpenderLimits, Sweep, Wallet};
 use super::{NAMESPACE, Name, Notes, Stream};
 use crate::event::{Event, EventBody};
 use crate::ids::{AccountId, TransferId};
@@ -30,6 +31,20 @@ pub enum Row<'a> {
     Stream(u128),
     /// [`super::StreamReceipt`].
     StreamReceipt(u128),
+    /// [`super::HoldControl`].
+    HoldControl(TransferId),
+    /// [`Wallet`].
+    Wallet(AccountId),
+    /// [`SpenderLimits`], by account and label.
+    Spender(AccountId, &'a str),
+    /// [`Draw`].
+    Draw(TransferId),
+    /// [`Lapse`].
+    Lapse(Sweep),
+    /// The last [`Sweep`], after which the leader looks for the next.
+    Swept,
+    /// [`super::wallet::Notice`], stored only as an event.
+    Notice(AccountId),
 }
 
 impl Row<'_> {
@@ -40,6 +55,17 @@ impl Row<'_> {
     pub fn key(self) -> RecordKey {
         let key = |parts: &[&[u8]]| RecordKey::joined(NAMESPACE, parts);
         match self {
+            Self::Wallet(id) => key(&[b"w", &id.0.to_be_bytes()]),
+            Self::Spender(id, label) => key(&[b"p", &id.0.to_be_bytes(), label.as_bytes()]),
+            Self::Draw(id) => key(&[b"u", &id.0.to_be_bytes()]),
+            Self::Lapse(sweep) => key(&[
+                b"x",
+                &sweep.due_at.to_be_bytes(),
+                &sweep.queued_at.to_be_bytes(),
+                &sweep.grant.to_be_bytes(),
+            ]),
+            Self::Swept => key(&[b"y"]),
+            Self::Notice(id) => key(&[b"v", &id.0.to_be_bytes()]),
             Self::Setup => key(&[b"s"]),
             Self::Overdrafts => key(&[b"o"]),
             Self::Account(id) => key(&[b"a", &id.0.to_be_bytes()]),
@@ -49,6 +75,7 @@ impl Row<'_> {
             Self::Outcome(id) => key(&[b"k", &id.to_be_bytes()]),
             Self::Refunds(id) => key(&[b"r", &id.0.to_be_bytes()]),
             Self::Transaction(id) => key(&[b"t", &id.to_be_bytes()]),
+            Self::HoldControl(id) => key(&[b"h", &id.0.to_be_bytes()]),
             Self::Stream(id) => key(&[b"f", &id.to_be_bytes()]),
             Self::StreamReceipt(id) => key(&[b"g", &id.to_be_bytes()]),
         }
@@ -62,8 +89,14 @@ impl Row<'_> {
                 Some(b'o') => value.is_empty(),
                 Some(b'a') => AccountDetails::from_bytes(value).is_some(),
                 Some(b'n') => value.len() == size_of::<u128>(),
-                Some(b'd' | b'k') => Outcome::from_bytes(value).is_some(),
+                Some(b'd' | b'k') => Decline::split(value).is_some(),
+                Some(b'w') => Wallet::from_bytes(value).is_some(),
+                Some(b'p') => SpenderLimits::from_bytes(value).is_some(),
+                Some(b'u') => Draw::from_bytes(value).is_some(),
+                Some(b'x') => Lapse::from_bytes(value).is_some(),
+                Some(b'y') => Sweep::from_bytes(value).is_some(),
                 Some(b'r') => Refunds::from_bytes(value).is_some(),
+                Some(b'h') => super::HoldControl::from_bytes(value).is_some(),
                 Some(b'f') => Stream::from_bytes(value).is_some(),
                 Some(b'g') => super::StreamReceipt::from_bytes(value).is_some(),
                 _ => false,
@@ -129,7 +162,7 @@ pub struct TransactionDetails<'a> {
     /// Description and metadata.
     pub notes: Notes<'a>,
 }
-layout!(TransactionDetails<'a>: fingerprint, principal, key, refunds, notes);
+layout!(TransactionDetails<'a>, usually 192: fingerprint, principal, key, refunds, notes);
 
 /// The first result of a key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use super::Violation;
+use crate::billing::wallet::Draw;
 use crate::billing::{AccountDetails, BillingEvent, NAMESPACE, Refunds, Row, Stream};
 use crate::state::{Seen, View};
 use crate::{
@@ -18,6 +19,8 @@ pub trait Rows {
     fn find_account(&self, id: AccountId) -> Result<Option<Account>, Self::Error>;
     /// A transfer, if it was applied.
     fn find_transfer(&self, id: TransferId) -> Result<Option<Transfer>, Self::Error>;
+    /// A transfer's wallet details, if it has any.
+    fn find_draw(&self, id: TransferId) -> Result<Option<Draw>, Self::Error>;
 }
 
 /// Takes every event and every record of one state, in any order.
@@ -27,11 +30,12 @@ pub trait Rows {
 pub struct BillingAudit {
     refunds: u128,
     names: u128,
+    wallets: super::wallets::WalletAudit,
     first: Option<Violation>,
 }
 
 /// Odd, so that multiplying by it keeps every difference.
-fn hash(value: impl Hash) -> u128 {
+pub(super) fn hash(value: impl Hash) -> u128 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
     u128::from(hasher.finish() | 1)
@@ -86,6 +90,7 @@ impl BillingAudit {
         };
         let id = rest.try_into().map_or(0, u128::from_be_bytes);
         let value = record.value.as_slice();
+        self.wallets.record(*tag, rest, value, rows)?;
         match tag {
             b'r' => self.refund_total(TransferId(id), value, rows)?,
             b'a' => {
@@ -155,7 +160,7 @@ impl BillingAudit {
         self.expect(self.names == 0, 12, || {
             "the name index differs from the names of the accounts".to_owned()
         });
-        self.first.map_or(Ok(()), Err)
+        self.first.map_or_else(|| self.wallets.finish(), Err)
     }
 }
 
@@ -169,6 +174,12 @@ fn escrow_agrees(stream: &Stream, escrow: &Account) -> bool {
 
 impl Rows for MemoryState {
     type Error = Infallible;
+
+    fn find_draw(&self, id: TransferId) -> Result<Option<Draw>, Infallible> {
+        Ok(self
+            .record(&Row::Draw(id).key())
+            .and_then(|row| Draw::from_bytes(&row.value)))
+    }
 
     fn find_account(&self, id: AccountId) -> Result<Option<Account>, Infallible> {
         Ok(self.account(id))

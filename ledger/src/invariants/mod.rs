@@ -14,11 +14,15 @@
 //! 11. A transfer's refund total equals the sum of its refunds, and does not exceed its amount.
 //! 12. Each name leads to the one account that has it.
 //! 13. A stream's escrow account holds its funding, less what was paid and refunded.
+//! 14. Granted credit is spent before its expiry, held, left or returned. Refunds give it back as credit.
+//! 15. A wallet's cash is below zero only as far as an overdraft or a debt policy allowed.
+//! 16. No spending limit is exceeded.
 //!
 //! 1 to 5, 7 and 8 follow the accounting model of double entry; their numbers are those of [`crate::Broken`].
 
 mod billing;
 mod replay;
+mod wallets;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -126,12 +130,15 @@ pub fn balances_fit<'a>(accounts: impl IntoIterator<Item = &'a Account>) -> Resu
 }
 
 /// Invariant 3. `debits_must_not_exceed_credits` and `credits_must_not_exceed_debits`, as documented on the flags. Leave out
-/// the accounts that an overdraft [covers](AccountDetails::covers).
+/// the accounts that an overdraft [covers](AccountDetails::covers). Invariant 15 covers the debits of wallets.
 ///
 /// # Errors
 /// Names the first account beyond its limit.
 pub fn limits_hold<'a>(accounts: impl IntoIterator<Item = &'a Account>) -> Result<(), Violation> {
-    match accounts.into_iter().find(|account| !account.limits_hold()) {
+    match accounts
+        .into_iter()
+        .find(|account| !(account.limits_hold() || account.has_wallet() && account.overdrawn() > 0))
+    {
         Some(account) => violated(3, format!("account {} exceeds its limit", account.id)),
         None => Ok(()),
     }

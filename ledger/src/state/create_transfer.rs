@@ -8,6 +8,7 @@ use crate::result::ItemResult;
 use crate::status::CreateTransferStatus as Status;
 use crate::transfer::{Transfer, TransferFlags};
 
+use super::billing::holds::ignores_limit;
 use super::command::{Command, TimeStatuses, item_timestamp};
 use super::exists::compare_transfer;
 use super::movement_rules::{balanced_amount, check_accounts, check_amount, check_fields};
@@ -52,7 +53,7 @@ impl Command for Transfer {
             if self.flags.resolves_pending() {
                 resolve_pending(self, overlay, timestamp, now)
             } else {
-                move_amount(self, overlay, timestamp)
+                move_amount(self, overlay, timestamp, now)
             }
         };
         let outcome = match overlay.step {
@@ -100,6 +101,7 @@ fn move_amount<V: View>(
     item: &Transfer,
     overlay: &mut Overlay<'_, V>,
     timestamp: u64,
+    now: u64,
 ) -> Result<Result<(), Status>, Broken> {
     if let Err(status) = check_fields(item) {
         return Ok(Err(status));
@@ -115,14 +117,24 @@ fn move_amount<V: View>(
     if let Err(status) = check_accounts(item, debit, credit, overlay, timestamp) {
         return Ok(Err(status));
     }
-    let amount = balanced_amount(item, debit, credit);
-    let limit = || overlay.overdraft_limit(debit.id);
-    if let Err(status) = check_amount(item, amount, debit, credit, timestamp, limit) {
-        return Ok(Err(status));
-    }
+    let admitted = if debit.has_wallet() || credit.has_wallet() || overlay.wallets.terms.always {
+        super::wallet::debit::admit(overlay, item, [debit_slot, credit_slot], timestamp, now)
+    } else {
+        let amount = balanced_amount(item, debit, credit);
+        match check_amount(item, amount, debit, credit, timestamp, || {
+            overlay.overdraft_limit(debit.id)
+        }) {
+            Err(Status::ExceedsCredits) if ignores_limit(overlay, item, amount) => Ok(amount),
+            checked => checked.map(|()| amount),
+        }
+    };
+    let amount = match admitted {
+        Ok(amount) => amount,
+        Err(status) => return Ok(Err(status)),
+    };
 
     // The line of no return: from here on the transfer is created.
-    let (mut debit, mut credit) = (*debit, *credit);
+    let (mut debit, mut credit) = (*overlay.account(debit_slot), *overlay.account(credit_slot));
     let pending = item.flags.contains(TransferFlags::PENDING);
     if pending {
         debit.debits_pending = sum(debit.debits_pending, amount, &debit)?;

@@ -154,7 +154,7 @@ pub fn round_one(entry: &EntryReader<'_>, clock: &Clock) -> Keys {
                 .extend(section.settings().map(|item| item.setting));
         }
     }
-    if !keys.pendings.is_empty()
+    if !keys.transfers.is_empty()
         || keys
             .records
             .iter()

@@ -24,12 +24,14 @@ mod pulse;
 mod register_ledger;
 mod resolve_pending;
 mod view;
+mod wallet;
 mod write_record;
 
 pub use broken::Broken;
 pub use clock::Clock;
 pub use keys::{Due, Keys, round_one, round_two};
 pub use view::{Seen, View};
+pub use wallet::WalletReads;
 
 use crate::TIMESTAMP_MAX;
 use crate::changes::Changes;
@@ -99,10 +101,15 @@ impl Applier {
             .flatten();
         let mut results = Vec::with_capacity(entry.request_count());
         for request in entry.requests() {
+            let sequence = overlay.clock.sequence;
+            str::from_utf8(request.principal())
+                .unwrap_or_default()
+                .clone_into(&mut overlay.wallets.principal);
             results.push(match request.is_billing() {
                 true => billing::apply(&mut overlay, &request)?,
                 false => Walk::new(&mut overlay, due).request(&request)?,
             });
+            billing::holds::record_closers(&mut overlay, sequence, request.principal());
         }
         if entry.item_count() == 0 {
             overlay.clock.timestamp = before.timestamp;
@@ -157,6 +164,7 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
                 SectionKind::Pulse => {
                     if let Some(due) = self.due {
                         let result = pulse::pulse(self.overlay, due)?;
+                        wallet::finish(self.overlay)?;
                         self.answer(result);
                     }
                 }
@@ -199,6 +207,9 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
             }
             if self.chain.is_some() && (!item.linked() || last) {
                 self.end_chain();
+            }
+            if self.chain.is_none() {
+                wallet::finish(self.overlay)?;
             }
         }
         Ok(())

@@ -65,10 +65,10 @@ pub(super) fn check_accounts<V: View>(
     }
     if item.flags.contains(TransferFlags::IMPORTED) {
         check_imported_timestamp(overlay, timestamp)?;
-        if timestamp <= debit.timestamp {
+        if timestamp <= debit.timestamp && !overlay.may_predate_accounts {
             return Err(Status::ImportedEventTimestampMustPostdateDebitAccount);
         }
-        if timestamp <= credit.timestamp {
+        if timestamp <= credit.timestamp && !overlay.may_predate_accounts {
             return Err(Status::ImportedEventTimestampMustPostdateCreditAccount);
         }
         if item.timeout != 0 {

@@ -48,6 +48,13 @@ pub(super) fn pulse<V: View>(overlay: &mut Overlay<'_, V>, due: Due) -> Result<I
             credit_after: credit.balances(),
         };
         overlay.add_event(timestamp, body)?;
+        super::wallet::holds::release(
+            overlay,
+            &pending.transfer,
+            None,
+            [debit_slot, credit_slot],
+            timestamp,
+        );
         ticks += 1;
     }
     overlay.clock.timestamp = overlay

@@ -36,7 +36,13 @@ pub(super) fn resolve_pending<V: View>(
     };
     let pending = *overlay.pending(pending_slot);
     let meant = inherit(item, &pending.transfer);
-    if let Err(status) = check_against_pending(&meant, &pending, now) {
+    // A settlement takes funds that are still reserved, even if the hold is due.
+    let judged_at = if overlay.wallets.terms.settles.is_some() {
+        0
+    } else {
+        now
+    };
+    if let Err(status) = check_against_pending(&meant, &pending, judged_at) {
         return Ok(Err(status));
     }
     if item.flags.contains(TransferFlags::IMPORTED)
@@ -81,6 +87,13 @@ pub(super) fn resolve_pending<V: View>(
     change_accounts(overlay, (debit_slot, debit), (credit_slot, credit))?;
     let transfer = Transfer { timestamp, ..meant };
     overlay.add_transfer(transfer, debit_slot, credit_slot)?;
+    super::wallet::holds::release(
+        overlay,
+        &pending.transfer,
+        Some(&transfer),
+        [debit_slot, credit_slot],
+        now,
+    );
     Ok(Ok(()))
 }
 

@@ -24,7 +24,7 @@ pub enum Seen {
     },
 }
 
-/// The state before an entry. [`super::apply`] asks only for what [`super::round_one`] and [`super::round_two`] have
+/// The state before an entry. [`super::apply`] asks only for what [`super::round_one`], [`super::round_two`] and [`super::WalletReads`] have
 /// announced, so an implementation can gather everything beforehand and answer from memory.
 ///
 /// All answers must belong to one state: the one after the entry before this one.

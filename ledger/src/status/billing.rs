@@ -34,5 +34,29 @@ statuses! {
         StreamNotFound = 1012, "stream_not_found";
         /// A closed stream can only be settled.
         StreamClosed = 1013, "stream_closed";
+        /// The account to close still has funds.
+        AccountNotEmpty = 1020, "account_not_empty";
+        /// Open holds reserve funds of the account to close.
+        AccountHasHolds = 1021, "account_has_holds";
+        /// A closed account cannot be frozen, and one that was created closed cannot change at all.
+        AccountClosed = 1022, "account_closed";
+        /// Only a frozen account can be unfrozen.
+        AccountNotFrozen = 1023, "account_not_frozen";
+        /// Only a closed account can be reopened.
+        AccountNotClosed = 1024, "account_not_closed";
+        /// The wallet has no such grant, or the grant has ended.
+        GrantNotFound = 1030, "grant_not_found";
+        /// The wallet has 16 unexpired grants that are not fully spent.
+        TooManyGrants = 1031, "too_many_grants";
+        /// The grant would already have expired.
+        ExpiryInPast = 1032, "expiry_in_past";
+        /// There is no limit for this spender and period.
+        LimitNotFound = 1033, "limit_not_found";
+        /// Risk scoring denied the payment.
+        RiskDenied = 1040, "risk_denied";
+        /// Risk scoring asked for a manual review.
+        RiskReview = 1041, "risk_review";
+        /// The scorer could not read the payment's accounts.
+        RiskNotScored = 1042, "risk_not_scored";
     }
 }

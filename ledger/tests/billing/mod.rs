@@ -3,9 +3,11 @@
 mod audit;
 mod formats;
 mod generator;
+mod import;
 mod model;
 mod properties;
 mod streams;
+mod wallets;
 
 use farthing_ledger::RequestBuilder;
 use farthing_ledger::billing::Command;

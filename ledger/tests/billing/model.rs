@@ -137,6 +137,8 @@ fn billing_results_and_rows_equal_those_of_the_naive_model() {
     }
     let missing: Vec<_> = BillingStatus::all()
         .iter()
+        // The caller chooses these, not the state machine.
+        .filter(|it| !it.name().starts_with("risk_"))
         .filter(|it| !statuses.contains(&it.code()))
         .collect();
     assert_eq!(
@@ -144,7 +146,16 @@ fn billing_results_and_rows_equal_those_of_the_naive_model() {
         [
             &BillingStatus::Malformed,
             &BillingStatus::StreamNotFound,
-            &BillingStatus::StreamClosed
+            &BillingStatus::StreamClosed,
+            &BillingStatus::AccountNotEmpty,
+            &BillingStatus::AccountHasHolds,
+            &BillingStatus::AccountClosed,
+            &BillingStatus::AccountNotFrozen,
+            &BillingStatus::AccountNotClosed,
+            &BillingStatus::GrantNotFound,
+            &BillingStatus::TooManyGrants,
+            &BillingStatus::ExpiryInPast,
+            &BillingStatus::LimitNotFound,
         ]
     );
     assert!(statuses.contains(&CreateTransferStatus::ExceedsCredits.code()));

@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 
 use farthing_ledger::{
     Account, AccountId, Applied, Applier, Clock, EntryReader, Keys, Ledger, MemoryState,
-    NamespaceTotals, Pending, Record, RecordKey, Seen, TransferId, View, round_one, round_two,
+    NamespaceTotals, Pending, Record, RecordKey, Seen, TransferId, View, WalletReads, round_one,
+    round_two,
 };
 
 /// Answers only what the two rounds have announced and panics at anything else.
@@ -119,8 +120,20 @@ pub fn step(state: &mut MemoryState, applier: &mut Applier, bytes: &[u8]) -> App
     let entry = EntryReader::new(bytes).expect("a valid entry");
     let one = round_one(&entry, &state.clock());
     let two = round_two(&entry, &Announced::new(state, &[&one]));
+    let (mut three, mut four) = Default::default();
+    let has_wallet = |id: &AccountId| {
+        state
+            .account(*id)
+            .is_some_and(|account| account.has_wallet())
+    };
+    if WalletReads::are_needed(&one) || one.accounts.iter().chain(&two.accounts).any(has_wallet) {
+        let view = Announced::new(state, &[&one, &two]);
+        let wallets = WalletReads::new(&entry, &view);
+        three = wallets.wallets(&view);
+        four = wallets.spenders(&Announced::new(state, &[&three]));
+    }
     let applied = applier
-        .apply(&Announced::new(state, &[&one, &two]), &entry)
+        .apply(&Announced::new(state, &[&one, &two, &three, &four]), &entry)
         .expect("sound invariants");
     state.absorb(&applied.changes);
     applied

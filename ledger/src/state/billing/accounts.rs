@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 use super::{put, record};
 use crate::account::{Account, AccountFlags};
 use crate::billing::{
-    AccountDetails, BillingStatus as Status, Name, OpenAccount, Outcome, Row, UpdateAccount,
+    AccountDetails, BillingStatus as Status, Name, OpenAccount, Options, Outcome, Row,
+    UpdateAccount,
 };
 use crate::event::EventBody;
 use crate::ids::AccountId;
 use crate::record::Record;
 use crate::state::command::Command as _;
 use crate::state::overlay::next;
-use crate::state::{Broken, Overlay, View};
+use crate::state::{Broken, Overlay, View, wallet};
 use crate::status::CreateAccountStatus;
 
 pub(super) fn open<V: View>(
@@ -58,12 +59,16 @@ pub(super) fn open<V: View>(
 pub(super) fn update<V: View>(
     overlay: &mut Overlay<'_, V>,
     command: &UpdateAccount<'_>,
+    options: &Options,
     now: u64,
 ) -> Result<Status, Broken> {
     if overlay.record(&Row::Outcome(command.id).key()).is_some() {
         return Ok(Status::Repeated);
     }
-    let status = edit(overlay, command, now)?;
+    let status = match options.needs_wallets() {
+        true => wallet::settings::change(overlay, AccountId(command.account), options, now)?,
+        false => edit(overlay, command, now)?,
+    };
     let outcome = Outcome {
         fingerprint: command.fingerprint,
         status: status.code(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::account::AccountFlags;
-use crate::billing::{Command, Leg, Name, Row, commands};
+use crate::billing::{Command, Leg, Name, Row, outlines};
 use crate::entry::Request;
 use crate::ids::{AccountId, TransferId};
 use crate::record::RecordKey;
@@ -12,7 +12,11 @@ use crate::transfer::Transfer;
 
 /// Round one of a billing request.
 pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
-    for command in commands(request).filter_map(|(command, _)| command) {
+    for decoded in outlines(request) {
+        crate::state::wallet::announce(&decoded, keys);
+        let Some(command) = decoded.command else {
+            continue;
+        };
         match command {
             Command::Setup(_) => keys.records.push(Row::Setup.key()),
             Command::Open(it) => {
@@ -48,6 +52,9 @@ pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
                 {
                     keys.transfers.push(TransferId(it.id + number));
                     keys.transfers.extend(refund_of);
+                    if transfer.timestamp != 0 {
+                        keys.account_times.push(transfer.timestamp);
+                    }
                     keys.records
                         .extend(refund_of.map(|id| Row::Refunds(id).key()));
                     if transfer.flags.resolves_pending() {
@@ -72,7 +79,7 @@ fn account(id: AccountId, name: Option<Name<'_>>, keys: &mut Keys) {
 
 /// The legs of a request's transactions.
 pub(in crate::state) fn legs(request: &Request<'_>) -> impl Iterator<Item = Leg> {
-    commands(request).flat_map(|(command, _)| match command {
+    outlines(request).flat_map(|decoded| match decoded.command {
         Some(Command::Transaction(it)) => it.legs,
         _ => Vec::new(),
     })

@@ -2,21 +2,21 @@
 //!
 //! The id of the first leg stands for the key: it is used up whatever the result, so the index of transfer ids finds repeats.
 
-use super::{put, record};
+use super::{holds, put, record};
 use crate::AMOUNT_MAX;
 use crate::billing::{
-    BillingStatus as Status, Leg, Outcome, Refunds, Row, Transaction, TransactionDetails,
+    BillingStatus as Status, Leg, Options, Outcome, Refunds, Row, Transaction, TransactionDetails,
 };
 use crate::event::EventBody;
 use crate::ids::TransferId;
 use crate::result::ItemResult;
-use crate::state::command::Command as _;
-use crate::state::{Broken, Overlay, Seen, View};
+use crate::state::{Broken, Overlay, Seen, View, wallet};
 use crate::transfer::{Transfer, TransferFlags};
 
 pub(super) fn apply<V: View>(
     overlay: &mut Overlay<'_, V>,
-    transaction: Transaction<'_>,
+    mut transaction: Transaction<'_>,
+    options: &Options,
     principal: &str,
     now: u64,
     legs: &mut [ItemResult],
@@ -27,8 +27,9 @@ pub(super) fn apply<V: View>(
     if overlay.seen(TransferId(id)).is_some() {
         return Ok(Status::Repeated.code());
     }
+    overlay.wallets.exceeded = None;
     overlay.begin_chain();
-    let Some((leg, status)) = attempt(overlay, transaction, principal, now)? else {
+    let Some((leg, status)) = attempt(overlay, &mut transaction, options, principal, now)? else {
         overlay.keep_chain();
         return Ok(Status::Ok.code());
     };
@@ -36,17 +37,20 @@ pub(super) fn apply<V: View>(
     if overlay.seen(TransferId(id)).is_none() {
         overlay.refuse(TransferId(id))?;
     }
-    put(
-        overlay,
-        Row::Declined(id),
-        Outcome {
-            fingerprint,
-            status,
-            leg,
-        }
-        .to_bytes(),
-        now,
-    );
+    let mut row = Outcome {
+        fingerprint,
+        status,
+        leg,
+    }
+    .to_bytes();
+    if holds::is_enabled(overlay) {
+        let tried = &transaction.legs[..=usize::from(leg)];
+        row.extend(
+            wallet::legs::decline(overlay, tried, options, status, overlay.clock.timestamp)
+                .to_bytes(),
+        );
+    }
+    put(overlay, Row::Declined(id), row, now);
     legs[usize::from(leg)].status = status;
     Ok(status)
 }
@@ -54,7 +58,8 @@ pub(super) fn apply<V: View>(
 /// Returns the first declined leg and its status.
 fn attempt<V: View>(
     overlay: &mut Overlay<'_, V>,
-    transaction: Transaction<'_>,
+    transaction: &mut Transaction<'_>,
+    options: &Options,
     principal: &str,
     now: u64,
 ) -> Result<Option<(u8, u32)>, Broken> {
@@ -63,9 +68,9 @@ fn attempt<V: View>(
         fingerprint,
         key,
         declined,
-        legs,
-        notes,
-    } = transaction;
+        ref legs,
+        ref mut notes,
+    } = *transaction;
     if declined.is_some() {
         return Ok(declined);
     }
@@ -78,7 +83,7 @@ fn attempt<V: View>(
         principal,
         key,
         refunds,
-        notes,
+        notes: std::mem::take(notes),
     };
     overlay.add_event(
         now,
@@ -93,7 +98,7 @@ fn attempt<V: View>(
             mut transfer,
             refund_of,
         },
-    ) in (0_u8..).zip(&legs)
+    ) in (0_u8..).zip(legs)
     {
         let now = now + 1 + u64::from(number);
         transfer.id = TransferId(id + u128::from(number));
@@ -104,7 +109,18 @@ fn attempt<V: View>(
         let status =
             match refund_of.map(|original| count_refund(overlay, &mut transfer, original, now)) {
                 Some(Err(status)) => status.code(),
-                _ => transfer.execute(overlay, false, now)?.status,
+                _ => holds::with_options(overlay, &transfer, number, options, |overlay| {
+                    wallet::legs::execute(
+                        overlay,
+                        Leg {
+                            transfer,
+                            refund_of,
+                        },
+                        number,
+                        options,
+                        now,
+                    )
+                })?,
             };
         if status != 0 {
             return Ok(Some((number, status)));

@@ -4,7 +4,7 @@
 use crate::account::Account;
 use crate::ledger::Ledger;
 use crate::pending::Pending;
-use crate::record::{NamespaceTotals, Record, RecordKey};
+use crate::record::{NamespaceTotals, Record};
 
 use super::{Clock, Overlay, View, slot_number};
 
@@ -24,8 +24,8 @@ pub(super) enum Undo {
         former: Option<Ledger>,
     },
     Record {
-        key: RecordKey,
-        former: Option<Box<Record>>,
+        slot: usize,
+        former: Option<Record>,
     },
     Namespace {
         namespace: u32,
@@ -58,6 +58,7 @@ impl<V: View> Overlay<'_, V> {
     /// Undoes everything since the chain began, except the passing of time and the refusals.
     pub(in crate::state) fn undo_chain(&mut self) {
         self.step = None;
+        self.wallets.undo();
         let Some(mark) = self.chain.take() else {
             return;
         };
@@ -79,11 +80,7 @@ impl<V: View> Overlay<'_, V> {
                         pair.1 = former;
                     }
                 }
-                Undo::Record { key, former } => {
-                    if let Some(pair) = self.records.get_mut(&key) {
-                        pair.1 = former.map(|record| *record);
-                    }
-                }
+                Undo::Record { slot, former } => self.records.undo(slot, former),
                 Undo::Namespace { namespace, former } => {
                     if let Some(pair) = self.namespaces.get_mut(&namespace) {
                         pair.1 = former;

@@ -1,26 +1,27 @@
 //! What an entry has changed so far, laid over the state before it. Commands read and write only here.
 //!
 //! Accounts, transfers and pending transfers are lists in the order of their first touch with indexes from id to place
-//! (`money.rs`); everything else is rare and lives in ordered maps (`rows.rs`). A chain that fails is undone from a
+//! (`money.rs`); everything else lives in ordered maps (`records.rs`, `rows.rs`). A chain that fails is undone from a
 //! journal (`journal.rs`).
 
 mod journal;
 mod money;
 mod overdraft;
+mod records;
 mod rows;
 mod warm;
 
 use std::collections::BTreeMap;
 
 use crate::changes::{
-    AccountChange, Changes, LedgerChange, NamespaceChange, PendingChange, RecordChange,
-    SettingChange, TransferRow,
+    AccountChange, Changes, LedgerChange, NamespaceChange, PendingChange, SettingChange,
+    TransferRow,
 };
 use crate::event::Event;
 use crate::id_index::IdIndex;
 use crate::ids::{AccountId, TransferId};
 use crate::ledger::Ledger;
-use crate::record::{NamespaceTotals, Record, RecordKey};
+use crate::record::NamespaceTotals;
 
 use super::{Broken, Clock, Seen, View};
 use journal::{Mark, Undo};
@@ -73,14 +74,17 @@ pub(in crate::state) struct Overlay<'a, V> {
     /// A slot whose transfer has id zero is a creation that was rolled back.
     pendings: Vec<PendingChange>,
     ledgers: BTreeMap<u32, Pair<Ledger>>,
-    records: BTreeMap<RecordKey, Pair<Record>>,
+    records: records::Records,
     namespaces: BTreeMap<u32, Pair<NamespaceTotals>>,
     settings: BTreeMap<u32, Pair<u64>>,
     events: Vec<Event>,
     journal: Vec<Undo>,
     chain: Option<Mark>,
+    pub(in crate::state) wallets: super::wallet::Context,
     /// Set while the open chain is a step of a payout.
     pub(in crate::state) step: Option<super::custody::Step>,
+    /// Set while an import applies a transfer, whose original time may precede the creation of its accounts.
+    pub(in crate::state) may_predate_accounts: bool,
 }
 
 impl<'a, V: View> Overlay<'a, V> {
@@ -103,13 +107,15 @@ impl<'a, V: View> Overlay<'a, V> {
             highest_id: TransferId::ZERO,
             pendings: Vec::new(),
             ledgers: BTreeMap::new(),
-            records: BTreeMap::new(),
+            records: records::Records::default(),
             namespaces: BTreeMap::new(),
             settings: BTreeMap::new(),
             events: Vec::new(),
             journal: Vec::new(),
             chain: None,
+            wallets: Default::default(),
             step: None,
+            may_predate_accounts: false,
         }
     }
 
@@ -132,9 +138,7 @@ impl<'a, V: View> Overlay<'a, V> {
             ledgers: changed(self.ledgers)
                 .map(|(_, before, after)| LedgerChange { before, after })
                 .collect(),
-            records: changed(self.records)
-                .map(|(key, before, after)| RecordChange { key, before, after })
-                .collect(),
+            records: self.records.changes(),
             namespaces: changed(self.namespaces)
                 .map(|(namespace, before, after)| NamespaceChange {
                     namespace,

@@ -197,6 +197,21 @@ impl<V: View> Overlay<'_, V> {
         Ok(())
     }
 
+    /// The holds that this entry created after a sequence, newest first.
+    pub(in crate::state) fn holds_after(&self, sequence: u64) -> impl Iterator<Item = Transfer> {
+        // An entry without holds is not read again.
+        let rows = if self.pendings.is_empty() {
+            &[]
+        } else {
+            self.transfers.as_slice()
+        };
+        rows.iter()
+            .rev()
+            .take_while(move |row| row.sequence > sequence)
+            .map(|row| row.transfer)
+            .filter(|transfer| transfer.flags.contains(crate::TransferFlags::PENDING))
+    }
+
     /// What is due, without regard to what the entry has changed.
     pub(in crate::state) fn due(&self, now: u64, limit: usize) -> Vec<Pending> {
         self.view.due(now, limit)

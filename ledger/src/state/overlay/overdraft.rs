@@ -8,7 +8,7 @@ use crate::record::Record;
 
 impl<V: View> Overlay<'_, V> {
     fn written(&self, row: Row<'_>) -> Option<&Record> {
-        self.records.get(&row.key())?.1.as_ref()
+        self.records.get(&row.key())
     }
 
     fn had_overdrafts(&self) -> bool {
@@ -35,6 +35,10 @@ impl<V: View> Overlay<'_, V> {
     #[cold]
     pub(in crate::state) fn is_within_overdraft(&self, slot: usize, after: &Account) -> bool {
         let overdrawn = after.overdrawn();
+        // The wallet rules have decided, and `verify` compares the account with their row.
+        if after.has_wallet() {
+            return overdrawn > 0;
+        }
         overdrawn > 0
             && (self.written(Row::Overdrafts).is_some() || self.had_overdrafts())
             && (overdrawn <= self.account(slot).overdrawn()

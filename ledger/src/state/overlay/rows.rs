@@ -1,8 +1,8 @@
-//! Ledgers, records, settings and events of the entry.
+//! Ledgers, namespaces, settings and events of the entry.
 
 use crate::event::{Event, EventBody};
 use crate::ledger::Ledger;
-use crate::record::{NamespaceTotals, Record, RecordKey};
+use crate::record::NamespaceTotals;
 
 use super::journal::Undo;
 use super::{Broken, Overlay, View, next};
@@ -25,27 +25,6 @@ impl<V: View> Overlay<'_, V> {
         });
         if let Some(pair) = self.ledgers.get_mut(&row.ledger) {
             pair.1 = Some(row);
-        }
-    }
-
-    pub(in crate::state) fn record(&mut self, key: &RecordKey) -> Option<&Record> {
-        let view = self.view;
-        let pair = self.records.entry(*key).or_insert_with(|| {
-            let row = view.record(key);
-            (row.clone(), row)
-        });
-        pair.1.as_ref()
-    }
-
-    pub(in crate::state) fn set_record(&mut self, key: RecordKey, record: Record) {
-        let chained = self.chain.is_some();
-        let pair = self.records.entry(key).or_default();
-        let former = pair.1.replace(record);
-        if chained {
-            self.journal.push(Undo::Record {
-                key,
-                former: former.map(Box::new),
-            });
         }
     }
 

@@ -1,6 +1,7 @@
 //! Payment streams in the state machine.
 
 mod accrual;
+mod closing;
 mod custody;
 
 use farthing_ledger::billing::{

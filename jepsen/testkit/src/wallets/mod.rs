@@ -1,0 +1,23 @@
+//! Wallet commands, a workload of them, and a checker that shares no rules with the ledger.
+
+mod checker;
+mod model;
+mod order;
+mod workload;
+
+pub use checker::Checker;
+pub use order::{Order, Shortfall, payment};
+pub(crate) use workload::Workload;
+
+/// The ledger of the accounts below.
+pub const LEDGER: u32 = 78;
+/// Pays top-ups and receives withdrawals.
+pub const BANK: u128 = 78_001;
+/// Funds grants.
+pub const PROMOTIONS: u128 = 78_002;
+/// Receives charges.
+pub const REVENUE: u128 = 78_003;
+/// A prepaid account.
+pub const WALLET: u128 = 78_004;
+/// Another prepaid account.
+pub const TEAM: u128 = 78_005;

@@ -1,0 +1,133 @@
+//! Seeded wallet commands. Funds and limits stay close to the amounts, and grants and holds expire within seconds.
+
+use farthing_ledger::billing::LEGS_MAX;
+use farthing_ledger::billing::wallet::{NewGrant, Period};
+use farthing_ledger::{AMOUNT_MAX, NS_PER_S, Transfer, TransferFlags, TransferId};
+
+use super::{BANK, Order, PROMOTIONS, REVENUE, Shortfall, TEAM, WALLET, payment};
+use crate::Random;
+
+#[derive(Debug)]
+pub(crate) struct Workload {
+    random: Random,
+    sent: Vec<Order>,
+    grants: Vec<Transfer>,
+    top_ups: Vec<Transfer>,
+    charges: Vec<Transfer>,
+    holds: Vec<Transfer>,
+}
+
+impl Workload {
+    pub(crate) fn new(seed: u64) -> Self {
+        Self {
+            random: Random::new(seed),
+            sent: Vec::new(),
+            grants: Vec::new(),
+            top_ups: Vec::new(),
+            charges: Vec::new(),
+            holds: Vec::new(),
+        }
+    }
+
+    /// The first call opens the accounts.
+    pub(crate) fn orders(&mut self) -> Vec<Order> {
+        let orders = match self.sent.is_empty() {
+            true => Order::accounts().to_vec(),
+            false => (0..3 + self.random.below(4))
+                .filter_map(|_| self.order())
+                .collect(),
+        };
+        self.sent.extend_from_slice(&orders);
+        orders
+    }
+
+    /// `None` if the chosen command has nothing to refer to yet.
+    fn order(&mut self) -> Option<Order> {
+        let random = &mut self.random;
+        let id = (u128::from(random.number()) << 40) + LEGS_MAX as u128;
+        let (wallet, other) = random.pick(&[(WALLET, TEAM), (WALLET, TEAM), (TEAM, WALLET)]);
+        let amount = u128::from(1 + random.below(100));
+        let spender = random.pick(&["", "", "agent"]);
+        let policy = random.pick(&[Shortfall::Decline, Shortfall::Collect, Shortfall::Debt]);
+        let age = random.index(3);
+        let recent = |list: &[Transfer]| list.iter().rev().nth(age).copied();
+        let remember = |list: &mut Vec<Transfer>, transfer| {
+            list.push(Transfer {
+                id: TransferId(id),
+                ..transfer
+            });
+            transfer
+        };
+        let charge = payment(wallet, REVENUE, amount);
+        let order = match random.below(32) {
+            0 => return Some(random.pick(&self.sent)),
+            1..4 => Order::book(&[remember(&mut self.top_ups, payment(BANK, wallet, amount))]),
+            4..9 => {
+                remember(&mut self.grants, payment(PROMOTIONS, wallet, amount));
+                let terms = NewGrant {
+                    expiry: random.pick(&[4, NS_PER_S / 5, 2 * NS_PER_S, 60 * NS_PER_S]),
+                    is_relative: true,
+                    priority: random.pick(&[10, 50]),
+                    payee: random.one_in(3).then_some(REVENUE),
+                };
+                Order::grant(wallet, amount, terms)
+            }
+            9 => Order::revoke(&recent(&self.grants)?),
+            10..13 => {
+                let (spender, period) = random.pick(&[
+                    ("", Period::Hour),
+                    ("agent", Period::Day),
+                    ("agent", Period::Lifetime),
+                ]);
+                Order::limit(wallet, period, random.one_in(2).then_some(amount)).by(spender)
+            }
+            13 if random.one_in(2) => Order::alert(wallet, amount, amount + 10),
+            13 => Order::update(wallet, Some(random.pick(&[0, 30]))),
+            14..19 => {
+                remember(&mut self.charges, charge);
+                let sources = &[wallet, other, BANK][..random.pick(&[1, 1, 2, 3])];
+                Order::charge(sources, amount)
+                    .by(spender)
+                    .on_shortfall(random.pick(&[Shortfall::Decline, Shortfall::Collect]))
+            }
+            19 => Order::book(&[payment(wallet, other, amount / 2), charge]).by(spender),
+            20 => {
+                Order::book(&[payment(wallet, BANK, amount)]).with(|options| options.cash_only = 1)
+            }
+            21..24 => {
+                let hold = Transfer {
+                    flags: TransferFlags::PENDING,
+                    timeout: 1,
+                    amount: amount / 2,
+                    ..charge
+                };
+                Order::book(&[remember(&mut self.holds, hold)]).by(spender)
+            }
+            24 => {
+                let flags = random.pick(&[
+                    TransferFlags::POST_PENDING_TRANSFER,
+                    TransferFlags::VOID_PENDING_TRANSFER,
+                ]);
+                let hold = recent(&self.holds)?;
+                Order::book(&[Transfer {
+                    pending_id: hold.id,
+                    flags,
+                    timeout: 0,
+                    ..hold
+                }])
+            }
+            25..27 => {
+                let hold = remember(&mut self.charges, recent(&self.holds)?);
+                Order::settle(&hold, amount / 2).on_shortfall(policy)
+            }
+            27 => Order::refund(&recent(&self.top_ups)?, AMOUNT_MAX)
+                .on_shortfall(policy)
+                .with(|options| options.unlimited = random.below(2)),
+            _ => Order::refund(
+                &recent(&self.charges)?,
+                random.pick(&[1 + amount / 4, AMOUNT_MAX]),
+            ),
+        };
+        Some(order.keyed(id))
+    }
+}

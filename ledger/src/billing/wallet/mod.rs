@@ -1,0 +1,175 @@
+//! Credit grants, spending limits and low-balance alerts: their rows and options. The rules are in `state/wallet`.
+//!
+//! Credit is a restricted part of a wallet's balance. A charge is therefore one ordinary transfer, whatever pays for it, and a
+//! [`Draw`] records which grants it used.
+
+mod changes;
+mod limit;
+mod rows;
+
+pub use changes::{LimitChange, NewGrant, Notice, Sweep};
+pub use limit::{Exceeded, Limit, Period, Schedule, SpenderLimits};
+pub use rows::{Decline, Draw, DrawKind, Lapse, Part};
+
+use super::encoding::layout;
+use crate::Account;
+
+/// Unexpired grants of a wallet that are not fully spent.
+pub const GRANTS_MAX: usize = 16;
+/// Bytes of a spender label.
+pub const SPENDER_BYTES_MAX: usize = 47;
+/// The code of a transfer that grants credit.
+pub const GRANT_CODE: u16 = 60_031;
+/// The code of a transfer that returns expired or revoked credit.
+pub const RETURN_CODE: u16 = 60_032;
+/// Accounts with codes from here on belong to payouts, edges and streams, from which money comes back as cash.
+pub const SERVICE_CODES_FROM: u16 = 60_000;
+/// The expiry of a grant without one.
+pub const NEVER: u64 = u64::MAX;
+
+const WALLET_MARK: u32 = 1;
+const ALERT_MARK: u32 = 2;
+const SPENDERS_MARK: u32 = 4;
+
+/// Whether `text` is a valid spender label.
+pub fn is_spender(text: &str) -> bool {
+    (1..=SPENDER_BYTES_MAX).contains(&text.len())
+        && text
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b":_-.@+".contains(&byte))
+}
+
+/// The label that a principal always spends under: `client/agent` is the spender `agent`.
+pub fn spender_of(principal: &str) -> Option<&str> {
+    principal
+        .strip_prefix("client/")
+        .filter(|name| is_spender(name))
+}
+
+impl Account {
+    /// Whether this stored account has a [`Wallet`] row. The mark is in `reserved`, so that other accounts need no read.
+    #[inline]
+    pub fn has_wallet(&self) -> bool {
+        self.reserved != 0
+    }
+
+    /// Whether its wallet has an alert. Without one, an incoming payment does not read the row.
+    pub(crate) fn has_alert(&self) -> bool {
+        self.reserved & ALERT_MARK != 0
+    }
+
+    pub(crate) fn has_spenders(&self) -> bool {
+        self.reserved & SPENDERS_MARK != 0
+    }
+}
+
+/// Credit on a wallet. Amounts are in minor units.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct Grant {
+    /// The id of the transfer that granted it. Unused credit returns to that transfer's debit account.
+    pub id: u128,
+    /// As granted.
+    pub amount: u128,
+    /// Neither spent nor held.
+    pub remaining: u128,
+    /// Reserved by open holds.
+    pub held: u128,
+    /// ns. It is unusable from this instant.
+    pub expires_at: u64,
+    /// Lower numbers are spent first.
+    pub priority: u8,
+    /// The only account that it may pay.
+    pub payee: Option<u128>,
+}
+layout!(Grant: id, amount, remaining, held, expires_at, priority, payee);
+
+impl Grant {
+    /// An amount of it.
+    pub fn part(&self, amount: u128) -> Part {
+        Part {
+            grant: self.id,
+            expires_at: self.expires_at,
+            amount,
+        }
+    }
+}
+
+/// When a wallet's funds count as low.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct Alert {
+    /// Funds below this cause one event. 0 = no alert.
+    pub threshold: u128,
+    /// Funds must reach this before the next event.
+    pub rearm_at: u128,
+    /// Whether it waits to be re-armed.
+    pub is_low: bool,
+}
+layout!(Alert: threshold, rearm_at, is_low);
+
+/// The row of an account that has had credit, a limit, an alert or debt.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct Wallet {
+    /// In spending order: by priority, then expiry, then age.
+    pub grants: Vec<Grant>,
+    /// Credit of ended grants that waits for its sweep.
+    pub lapsed: u128,
+    /// The account's own limits, at most one for each period.
+    pub limits: Vec<Limit>,
+    /// Spenders that have a limit.
+    pub spender_count: u32,
+    /// Its low-balance alert.
+    pub alert: Option<Alert>,
+    /// The largest [`Wallet::debt`] that an overdraft or a debt policy has allowed.
+    pub debt_allowed: u128,
+}
+layout!(Wallet: grants, lapsed, limits, spender_count, alert, debt_allowed);
+
+impl Wallet {
+    /// The `reserved` field of its account.
+    pub(crate) fn marks(&self) -> u32 {
+        WALLET_MARK
+            | if self.alert.is_some() { ALERT_MARK } else { 0 }
+            | if self.spender_count > 0 {
+                SPENDERS_MARK
+            } else {
+                0
+            }
+    }
+
+    /// The part of the balance that is neither cash nor held.
+    pub fn restricted(&self) -> u128 {
+        self.grants.iter().fold(self.lapsed, |sum, grant| {
+            sum.saturating_add(grant.remaining)
+        })
+    }
+
+    /// The credit that can be spent at `now` (ns).
+    pub fn credit(&self, now: u64) -> u128 {
+        self.grants
+            .iter()
+            .filter(|grant| now < grant.expires_at)
+            .fold(0, |sum, grant| sum.saturating_add(grant.remaining))
+    }
+
+    /// The part of the account's posted credits that is not free cash.
+    pub fn committed(&self, account: &Account) -> u128 {
+        account
+            .debits_posted
+            .saturating_add(account.debits_pending)
+            .saturating_add(self.restricted())
+    }
+
+    /// How far the account's cash is below zero. Credit does not repay it.
+    pub fn debt(&self, account: &Account) -> u128 {
+        self.committed(account)
+            .saturating_sub(account.credits_posted)
+    }
+
+    /// Free cash and usable credit, without any overdraft.
+    pub fn funds(&self, account: &Account, now: u64) -> u128 {
+        account
+            .credits_posted
+            .saturating_sub(self.committed(account))
+            .saturating_add(self.credit(now))
+    }
+}

@@ -1,0 +1,52 @@
+//! Imported transfers: plain transfers with a description and metadata.
+//!
+//! They share their ids with plain transfers, so a row of a file is booked once however it is sent, and by whom.
+
+use super::record;
+use crate::billing::{BillingStatus, Row, Transaction, TransactionDetails};
+use crate::event::EventBody;
+use crate::state::command::Command as _;
+use crate::state::{Broken, Overlay, View};
+use crate::transfer::TransferFlags;
+
+/// Returns the status of the transfer.
+pub(super) fn apply<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    transaction: Transaction<'_>,
+    principal: &str,
+    now: u64,
+) -> Result<u32, Broken> {
+    let Some(transfer) = transaction.imported_transfer() else {
+        return Ok(BillingStatus::Malformed.code());
+    };
+    let is_backdated = transfer.flags.contains(TransferFlags::IMPORTED);
+    // One nanosecond earlier, the details of a transfer at midnight would belong to the day before.
+    let time = if is_backdated {
+        transfer.timestamp
+    } else {
+        now
+    };
+    let details = TransactionDetails {
+        principal,
+        refunds: vec![None],
+        notes: transaction.notes,
+        ..TransactionDetails::default()
+    };
+
+    overlay.begin_chain();
+    overlay.add_event(
+        time,
+        EventBody::RecordWritten {
+            key: Row::Transaction(transaction.id).key(),
+            record: record(details.to_bytes(), time),
+        },
+    )?;
+    overlay.may_predate_accounts = true;
+    let status = transfer.execute(overlay, is_backdated, now + 1)?.status;
+    overlay.may_predate_accounts = false;
+    match status {
+        0 => overlay.keep_chain(),
+        _ => overlay.undo_chain(),
+    }
+    Ok(status)
+}

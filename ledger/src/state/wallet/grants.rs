@@ -1,0 +1,304 @@
+//! Grants credit, and returns what is revoked or has expired.
+//!
+//! Credit is unusable from its expiry instant. The transfer that returns it follows when the leader reaches its entry in the queue.
+
+use super::{load, notify, put, read, store};
+use crate::billing::wallet::{
+    Draw, DrawKind, GRANTS_MAX, Grant, Lapse, NEVER, NewGrant, Notice, Part, Sweep, Wallet,
+};
+use crate::billing::{BillingStatus as Status, Row, STREAM_CODE, Transaction};
+use crate::state::command::Command as _;
+use crate::state::{Broken, Overlay, View};
+use crate::{Account, AccountFlags, AccountId, NS_PER_S, Transfer};
+
+/// When to try again if the funding account cannot take the credit back.
+const RETRY_NS: u64 = 3_600 * NS_PER_S;
+
+pub(super) fn find<V: View>(overlay: &mut Overlay<'_, V>, id: AccountId) -> Option<usize> {
+    overlay.find_account(Some(id).filter(|id| *id != AccountId::ZERO)?)
+}
+
+/// The entry is new, because one tick queues a grant at most once.
+fn enqueue<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    account: AccountId,
+    sweep: Sweep,
+    part: Part,
+    now: u64,
+) {
+    put(
+        overlay,
+        Row::Lapse(sweep),
+        Lapse {
+            account: account.0,
+            part,
+            is_done: false,
+        }
+        .to_bytes(),
+        now,
+    );
+}
+
+/// Puts released or refunded credit back into its grant. If that has ended, the credit lapses.
+pub(super) fn give_back<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    account: AccountId,
+    wallet: &mut Wallet,
+    part: Part,
+    now: u64,
+) {
+    match wallet
+        .grants
+        .iter_mut()
+        .find(|grant| grant.id == part.grant)
+    {
+        // An expired grant that is still listed has its sweep ahead.
+        Some(grant) => grant.remaining += part.amount,
+        None if part.amount == 0 => {}
+        None => {
+            wallet.lapsed += part.amount;
+            enqueue(
+                overlay,
+                account,
+                Sweep {
+                    due_at: now,
+                    queued_at: now,
+                    grant: part.grant,
+                },
+                part,
+                now,
+            );
+        }
+    }
+}
+
+/// Books the transfer of a grant, and restricts its amount.
+pub(super) fn grant<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    transfer: &Transfer,
+    terms: NewGrant,
+    now: u64,
+) -> Result<u32, Broken> {
+    let expires_at = if terms.is_relative {
+        now.saturating_add(terms.expiry)
+    } else {
+        terms.expiry
+    };
+    if expires_at <= now {
+        return Ok(Status::ExpiryInPast.code());
+    }
+    let account = transfer.credit_account_id;
+    // Before the transfer, which would hide an overdraft.
+    let found = find(overlay, account).map(|slot| (slot, load(overlay, slot)));
+    let status = transfer.execute(overlay, false, now)?.status;
+    let (0, Some((slot, mut wallet))) = (status, found) else {
+        return Ok(status);
+    };
+    if !overlay
+        .account(slot)
+        .flags
+        .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
+    {
+        return Ok(Status::AccountHasNoLimit.code());
+    }
+    if wallet.grants.len() >= GRANTS_MAX {
+        let expired = wallet
+            .grants
+            .iter()
+            .position(|grant| grant.expires_at <= now);
+        let spent = || {
+            wallet
+                .grants
+                .iter()
+                .position(|grant| grant.remaining == 0 && grant.held == 0)
+        };
+        let Some(position) = expired.or_else(spent) else {
+            return Ok(Status::TooManyGrants.code());
+        };
+        let ended = wallet.grants.remove(position);
+        give_back(
+            overlay,
+            account,
+            &mut wallet,
+            ended.part(ended.remaining),
+            now,
+        );
+    }
+    let grant = Grant {
+        id: transfer.id.0,
+        amount: transfer.amount,
+        remaining: transfer.amount,
+        held: 0,
+        expires_at,
+        priority: terms.priority,
+        payee: terms.payee,
+    };
+    wallet.grants.push(grant);
+    wallet
+        .grants
+        .sort_by_key(|grant| (grant.priority, grant.expires_at));
+    store(overlay, slot, &wallet, now);
+    if expires_at != NEVER {
+        enqueue(
+            overlay,
+            account,
+            Sweep {
+                due_at: expires_at,
+                queued_at: now,
+                grant: grant.id,
+            },
+            grant.part(0),
+            now,
+        );
+    }
+    put(
+        overlay,
+        Row::Draw(transfer.id),
+        Draw {
+            kind: DrawKind::Granted,
+            parts: vec![grant.part(grant.amount)],
+            ..Draw::default()
+        }
+        .to_bytes(),
+        now,
+    );
+    notify(overlay, slot, Notice::Granted(grant))?;
+    Ok(status)
+}
+
+/// Ends a grant, and returns what is neither spent nor held.
+pub(super) fn revoke<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    transfer: &Transfer,
+    id: u128,
+    now: u64,
+) -> Result<u32, Broken> {
+    let Some(slot) = find(overlay, transfer.debit_account_id) else {
+        return Ok(Status::GrantNotFound.code());
+    };
+    let mut wallet = load(overlay, slot);
+    let Some(grant) = wallet.grants.extract_if(.., |grant| grant.id == id).next() else {
+        return Ok(Status::GrantNotFound.code());
+    };
+    store(overlay, slot, &wallet, now);
+    book_return(
+        overlay,
+        transfer,
+        grant.part(grant.remaining),
+        Notice::Revoked,
+        now,
+    )
+}
+
+/// Takes a due entry from the queue, and runs `book` if it has credit to return. Any other entry changes nothing.
+pub(in crate::state) fn sweep<'a, V: View>(
+    overlay: &mut Overlay<'_, V>,
+    mut transaction: Transaction<'a>,
+    sweep: Sweep,
+    now: u64,
+    book: impl FnOnce(&mut Overlay<'_, V>, Transaction<'a>) -> Result<u32, Broken>,
+) -> Result<u32, Broken> {
+    let account = transaction.legs[0].transfer.debit_account_id;
+    let entry = lapse(overlay, sweep)
+        .filter(|entry| !entry.is_done && entry.account == account.0 && sweep.due_at <= now);
+    let (Some(mut entry), Some(slot)) = (entry, find(overlay, account)) else {
+        return Ok(Status::Repeated.code());
+    };
+    let mut wallet = load(overlay, slot);
+    for expired in wallet.grants.extract_if(.., |grant| {
+        grant.id == sweep.grant && grant.expires_at <= now
+    }) {
+        wallet.lapsed += expired.remaining;
+        entry.part.amount += expired.remaining;
+    }
+    put(
+        overlay,
+        Row::Lapse(sweep),
+        Lapse {
+            is_done: true,
+            ..entry
+        }
+        .to_bytes(),
+        now,
+    );
+    if read(overlay, Row::Swept, |bytes| Sweep::from_bytes(bytes)) < Some(sweep) {
+        put(overlay, Row::Swept, sweep.to_bytes(), now);
+    }
+    transaction.legs[0].transfer.amount = entry.part.amount;
+    let status = if entry.part.amount == 0 {
+        0
+    } else {
+        book(overlay, transaction)?
+    };
+    match status {
+        0 => wallet.lapsed -= entry.part.amount,
+        _ => enqueue(
+            overlay,
+            account,
+            Sweep {
+                due_at: now + RETRY_NS,
+                queued_at: now,
+                ..sweep
+            },
+            entry.part,
+            now,
+        ),
+    }
+    store(overlay, slot, &wallet, now);
+    Ok(status)
+}
+
+pub(super) fn lapse<V: View>(overlay: &mut Overlay<'_, V>, sweep: Sweep) -> Option<Lapse> {
+    read(overlay, Row::Lapse(sweep), |bytes| Lapse::from_bytes(bytes))
+}
+
+/// Moves credit back to the account that funded it, even if either account is frozen or closed.
+pub(super) fn book_return<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    transfer: &Transfer,
+    part: Part,
+    notice: fn(Part) -> Notice,
+    now: u64,
+) -> Result<u32, Broken> {
+    let slots = [transfer.debit_account_id, transfer.credit_account_id].map(|id| find(overlay, id));
+    // A stream's escrow relies on being closed.
+    let flags = slots.map(|slot| {
+        slot.filter(|slot| overlay.account(*slot).code != STREAM_CODE)
+            .map(|slot| (slot, overlay.account(slot).flags))
+    });
+    let set_flags = |overlay: &mut Overlay<'_, V>, lifted| {
+        for (slot, flags) in flags.into_iter().flatten() {
+            overlay.set_account(
+                slot,
+                Account {
+                    flags: flags.without(lifted),
+                    ..*overlay.account(slot)
+                },
+            );
+        }
+    };
+    overlay.wallets.terms.returns_credit = true;
+    set_flags(overlay, AccountFlags::CLOSED);
+    let status = Transfer {
+        amount: part.amount,
+        ..*transfer
+    }
+    .execute(overlay, false, now)?
+    .status;
+    set_flags(overlay, AccountFlags::default());
+    if let (0, Some(slot)) = (status, slots[0]) {
+        put(
+            overlay,
+            Row::Draw(transfer.id),
+            Draw {
+                kind: DrawKind::Returned,
+                parts: vec![part],
+                ..Draw::default()
+            }
+            .to_bytes(),
+            now,
+        );
+        notify(overlay, slot, notice(part))?;
+    }
+    Ok(status)
+}

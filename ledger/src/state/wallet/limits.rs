@@ -1,0 +1,192 @@
+//! The spending limits that bind one debit: the account's, and those of each label that the debit counts under.
+
+use super::holds::Carry;
+use super::{put, read};
+use crate::billing::Row;
+use crate::billing::wallet::{Exceeded, Limit, SpenderLimits, Wallet, spender_of};
+use crate::state::{Overlay, View};
+use crate::{AccountId, planted};
+
+/// The limits of the account, if `spender` is empty, or of one spender.
+struct Group {
+    spender: String,
+    limits: Vec<Limit>,
+    /// How much of the debit replaces a voided hold that counted under this group.
+    carried: u128,
+}
+
+#[derive(Default)]
+pub(super) struct Limits {
+    account: AccountId,
+    groups: Vec<Group>,
+    /// ns. When the voided hold was admitted, if the debit is a payment out of it.
+    admitted_at: Option<u64>,
+    /// A bound that no single limit gives.
+    cap: Option<u128>,
+}
+
+/// A spender's limits as they are stored.
+pub(super) fn of_spender<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    account: AccountId,
+    spender: &str,
+) -> Vec<Limit> {
+    read(overlay, Row::Spender(account, spender), |bytes| {
+        SpenderLimits::from_bytes(bytes)
+    })
+    .unwrap_or_default()
+    .limits
+}
+
+impl Limits {
+    pub(super) fn of_debit<V: View>(
+        overlay: &mut Overlay<'_, V>,
+        account: AccountId,
+        wallet: &Wallet,
+        carry: &Carry,
+        is_hold: bool,
+        now: u64,
+    ) -> Self {
+        let context = &overlay.wallets;
+        if context.terms.unlimited {
+            return Self::default();
+        }
+        // An edge pays for any caller, so a spender could pass its limit there. It may only use up what it has reserved.
+        let cap = (wallet.spender_count > 0 && context.principal.starts_with("edge/"))
+            .then_some(carry.amount);
+        let client = spender_of(&context.principal).filter(|_| wallet.spender_count > 0);
+        let labels = ["", &context.spender]
+            .into_iter()
+            .chain(carry.spenders.iter().map(String::as_str))
+            .map(|label| (label, true));
+        let labels: Vec<_> = labels
+            .chain(client.map(|label| (label, false)))
+            .map(|(label, is_kept)| (label.to_owned(), is_kept))
+            .collect();
+        let mut groups: Vec<Group> = Vec::new();
+        for (spender, is_kept) in labels {
+            let mut limits = match spender.as_str() {
+                label if groups.iter().any(|group| group.spender == label) => continue,
+                "" => wallet.limits.clone(),
+                _ if wallet.spender_count == 0 => Vec::new(),
+                label => of_spender(overlay, account, label),
+            };
+            if is_kept || !limits.is_empty() {
+                limits.iter_mut().for_each(|limit| *limit = limit.at(now));
+                let carried = if spender.is_empty() || carry.spenders.contains(&spender) {
+                    carry.amount
+                } else {
+                    0
+                };
+                groups.push(Group {
+                    spender,
+                    limits,
+                    carried,
+                });
+            }
+        }
+        Self {
+            account,
+            groups,
+            admitted_at: (!is_hold).then_some(carry.admitted_at),
+            cap,
+        }
+    }
+
+    /// The part of a payment that an earlier window has already counted.
+    fn uncounted(&self, group: &Group, limit: &Limit) -> u128 {
+        if self
+            .admitted_at
+            .is_some_and(|time| time < limit.counted_from)
+        {
+            group.carried
+        } else {
+            0
+        }
+    }
+
+    /// Each limit with the most that it admits. What replaces a hold is always admitted.
+    fn rooms(&self) -> impl Iterator<Item = (&Group, &Limit, u128)> {
+        self.groups.iter().flat_map(move |group| {
+            group.limits.iter().map(move |limit| {
+                (
+                    group,
+                    limit,
+                    limit
+                        .remaining()
+                        .saturating_add(self.uncounted(group, limit))
+                        .max(group.carried),
+                )
+            })
+        })
+    }
+
+    pub(super) fn room(&self) -> u128 {
+        let rooms = self.rooms().map(|(.., room)| {
+            if planted("limit-checked-late") && room > 0 {
+                u128::MAX
+            } else {
+                room
+            }
+        });
+        rooms.chain(self.cap).min().unwrap_or(u128::MAX)
+    }
+
+    /// Of the limits that `amount` exceeds, the last to reset.
+    pub(super) fn exceeded_by(&self, amount: u128) -> Option<Exceeded> {
+        let (group, limit, _) = self
+            .rooms()
+            .filter(|(.., room)| amount > *room)
+            .max_by_key(|(_, limit, _)| limit.resets_at)?;
+        Some(Exceeded {
+            spender: group.spender.clone(),
+            limit: *limit,
+        })
+    }
+
+    /// Counts an admitted debit, and returns its labels.
+    pub(super) fn count<V: View>(
+        mut self,
+        overlay: &mut Overlay<'_, V>,
+        wallet: &mut Wallet,
+        amount: u128,
+        now: u64,
+    ) -> Vec<String> {
+        let mut spenders = Vec::new();
+        for mut group in std::mem::take(&mut self.groups) {
+            let mut limits = std::mem::take(&mut group.limits);
+            for limit in &mut limits {
+                limit.spent = limit
+                    .spent
+                    .saturating_add(amount.saturating_sub(self.uncounted(&group, limit)));
+                if (1..=group.carried).contains(&amount) && limit.spent > limit.amount {
+                    limit.tolerated = Some(limit.spent);
+                }
+            }
+            if group.spender.is_empty() {
+                wallet.limits = limits;
+                continue;
+            }
+            if !limits.is_empty() {
+                put(
+                    overlay,
+                    Row::Spender(self.account, &group.spender),
+                    SpenderLimits { limits }.to_bytes(),
+                    now,
+                );
+            }
+            spenders.push(group.spender);
+        }
+        spenders
+    }
+}
+
+/// Gives the unspent part of a hold back to the windows that admitted it.
+pub(super) fn restore(limits: &mut [Limit], admitted_at: u64, amount: u128) {
+    for limit in limits
+        .iter_mut()
+        .filter(|limit| admitted_at >= limit.counted_from)
+    {
+        limit.spent = limit.spent.saturating_sub(amount);
+    }
+}

@@ -1,0 +1,242 @@
+//! The wallet rows to prefetch.
+
+use std::collections::BTreeSet;
+
+use crate::billing::wallet::{Draw, spender_of};
+use crate::billing::{Command, Decoded, Row, outlines};
+use crate::state::overlay::WARM_TRANSFERS;
+use crate::state::{Due, Keys, View};
+use crate::{AccountId, EntryReader, Transfer, TransferFlags, TransferId};
+
+/// Round one of a command with wallet options. [`Row::Swept`] also tells [`WalletReads::are_needed`].
+pub(in crate::state) fn announce(decoded: &Decoded<'_>, keys: &mut Keys) {
+    if decoded.options.needs_wallets() {
+        keys.records.push(Row::Swept.key());
+        keys.records.extend(
+            decoded
+                .options
+                .sweep
+                .as_deref()
+                .map(|sweep| Row::Lapse(*sweep).key()),
+        );
+    }
+}
+
+/// The transfer itself, or the stored hold that it ends.
+fn movement(view: &impl View, transfer: &Transfer) -> Option<Transfer> {
+    match transfer.flags.resolves_pending() {
+        true => view.pending(transfer.pending_id).map(|hold| hold.transfer),
+        false => Some(*transfer),
+    }
+}
+
+/// Loads the accounts of the commands' first legs into the CPU cache together, so that the misses overlap.
+fn warm(view: &impl View, commands: &[Decoded<'_>]) {
+    let legs = commands
+        .iter()
+        .filter_map(|decoded| match &decoded.command {
+            Some(Command::Transaction(transaction)) => transaction.legs.first(),
+            _ => None,
+        });
+    let ids: Vec<_> = legs
+        .flat_map(|leg| {
+            [
+                leg.transfer.debit_account_id,
+                leg.transfer.credit_account_id,
+            ]
+        })
+        .collect();
+    view.warm_accounts(&ids);
+}
+
+/// Two further rounds of reads, after [`crate::round_two`], for an entry that touches a wallet.
+#[derive(Debug, Default)]
+pub struct WalletReads {
+    /// Accounts that the entry may give a wallet row or a spender.
+    changed: BTreeSet<AccountId>,
+    wallets: Vec<AccountId>,
+    /// Transfers whose [`Draw`] may be read, each with the account of its labels.
+    draws: Vec<(AccountId, TransferId)>,
+    spenders: Vec<(AccountId, String)>,
+}
+
+impl WalletReads {
+    /// Whether an entry with these keys in round one needs them, even if none of its accounts [has a wallet](crate::Account::has_wallet).
+    pub fn are_needed(round_one: &Keys) -> bool {
+        round_one.records.contains(&Row::Swept.key())
+    }
+
+    /// `view` has the answers to the first two rounds.
+    pub fn new(entry: &EntryReader<'_>, view: &impl View) -> Self {
+        let mut reads = Self::default();
+        for request in entry.requests() {
+            let client = str::from_utf8(request.principal())
+                .ok()
+                .and_then(spender_of)
+                .unwrap_or_default();
+            for transfer in request.sections().flat_map(|section| section.transfers()) {
+                reads.add(view, &transfer, &[client], false);
+            }
+            let (mut rest, mut ahead) = (outlines(&request).peekable(), Vec::new());
+            while rest.peek().is_some() {
+                ahead.extend(rest.by_ref().take(WARM_TRANSFERS));
+                warm(view, &ahead);
+                ahead
+                    .drain(..)
+                    .for_each(|decoded| reads.add_command(view, decoded, client));
+            }
+        }
+        if entry.requests().any(|request| request.pulse_count() != 0)
+            && let Some(due) = Due::of(entry, &view.clock())
+        {
+            for hold in view.due(due.now, due.limit) {
+                if reads.add(view, &hold.transfer, &[], false) {
+                    reads
+                        .draws
+                        .push((hold.transfer.debit_account_id, hold.transfer.id));
+                }
+            }
+        }
+        reads.wallets.sort_unstable();
+        reads.wallets.dedup();
+        reads
+    }
+
+    fn add_command(&mut self, view: &impl View, decoded: Decoded<'_>, client: &str) {
+        let options = decoded.options;
+        match decoded.command {
+            Some(Command::Update(update)) if options.needs_wallets() => {
+                let account = AccountId(update.account);
+                self.changed.insert(account);
+                self.wallets.push(account);
+                self.spenders.push((account, options.spender));
+            }
+            Some(Command::Stream(change)) => {
+                let (debit_account_id, credit_account_id) =
+                    (AccountId(change.payer), AccountId(change.payee));
+                self.add(
+                    view,
+                    &Transfer {
+                        debit_account_id,
+                        credit_account_id,
+                        ..Transfer::default()
+                    },
+                    &[client],
+                    false,
+                );
+                self.add(
+                    view,
+                    &Transfer {
+                        debit_account_id: AccountId(change.stream),
+                        credit_account_id,
+                        ..Transfer::default()
+                    },
+                    &[client],
+                    false,
+                );
+            }
+            Some(Command::Transaction(transaction)) => {
+                for (number, leg) in (0..).zip(transaction.legs) {
+                    let Transfer {
+                        debit_account_id,
+                        credit_account_id,
+                        ..
+                    } = movement(view, &leg.transfer).unwrap_or(leg.transfer);
+                    self.changed
+                        .extend((options.debt != 0).then_some(debit_account_id));
+                    self.changed
+                        .extend(options.grant.is_some().then_some(credit_account_id));
+                    if self.add(
+                        view,
+                        &leg.transfer,
+                        &[client, &options.spender],
+                        options.needs_wallets(),
+                    ) && let Some(original) = leg.refund_of
+                    {
+                        // It may give credit back.
+                        self.wallets.push(credit_account_id);
+                        self.draws.extend(
+                            [original, TransferId(transaction.id + number)]
+                                .map(|id| (AccountId::ZERO, id)),
+                        );
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns whether the wallet rules apply to the transfer.
+    fn add(
+        &mut self,
+        view: &impl View,
+        transfer: &Transfer,
+        spenders: &[&str],
+        always: bool,
+    ) -> bool {
+        let ends_hold = transfer.flags.resolves_pending();
+        let Some(moved) = movement(view, transfer) else {
+            // An earlier transfer of the entry may be that hold, and has then named its wallets.
+            self.draws.push((AccountId::ZERO, transfer.pending_id));
+            return false;
+        };
+        let ids @ [debit, credit] = [moved.debit_account_id, moved.credit_account_id];
+        let [payer, payee] = ids.map(|id| view.account(id).unwrap_or_default());
+        let [payer_changes, payee_changes] = ids.map(|id| self.changed.contains(&id));
+        let is_drawn_on = always || payer_changes || payer.has_wallet();
+        if is_drawn_on {
+            self.wallets.push(debit);
+            self.draws.extend(ends_hold.then_some((debit, moved.id)));
+        }
+        // The entry may set the first spender limit, and then end this hold.
+        let is_hold = transfer.flags.contains(TransferFlags::PENDING);
+        if payer_changes || payer.has_spenders() || (is_drawn_on && is_hold) {
+            let labels = spenders.iter().filter(|label| !label.is_empty());
+            self.spenders
+                .extend(labels.map(|label| (debit, (*label).to_owned())));
+        }
+        if payee_changes || payee.has_alert() {
+            self.wallets.push(credit);
+        }
+        is_drawn_on || payee_changes || payee.has_wallet()
+    }
+
+    /// The keys of the third round.
+    pub fn wallets(&self, view: &impl View) -> Keys {
+        let mut keys = Keys::default();
+        keys.records
+            .extend(self.wallets.iter().map(|id| Row::Wallet(*id).key()));
+        keys.records
+            .extend(self.draws.iter().map(|(_, id)| Row::Draw(*id).key()));
+        if !self.wallets.is_empty() && view.record(&Row::Overdrafts.key()).is_some() {
+            keys.records
+                .extend(self.wallets.iter().map(|id| Row::Account(*id).key()));
+        }
+        keys
+    }
+
+    /// The keys of the fourth round, from the answers to the third.
+    pub fn spenders(mut self, view: &impl View) -> Keys {
+        for (account, id) in self
+            .draws
+            .into_iter()
+            .filter(|(account, _)| *account != AccountId::ZERO)
+        {
+            let draw = view
+                .record(&Row::Draw(id).key())
+                .and_then(|row| Draw::from_bytes(&row.value));
+            self.spenders.extend(
+                draw.into_iter()
+                    .flat_map(|draw| draw.spenders)
+                    .map(|label| (account, label)),
+            );
+        }
+        let rows = self.spenders.iter();
+        Keys {
+            records: rows
+                .map(|(account, label)| Row::Spender(*account, label).key())
+                .collect(),
+            ..Keys::default()
+        }
+    }
+}
