@@ -3,7 +3,29 @@
 use std::error::Error;
 use std::path::{Path, PathBuf};
 
+use tonic_prost_build::Builder;
+
 const ROOT: &str = "proto";
+
+/// Results and views that applications store or log. They implement `Serialize`.
+const RESULTS: &str = "\
+    v1.Account v1.AccountBalance v1.AccountPage v1.AccountResult v1.AccountView v1.BalanceAmounts v1.BalanceChange \
+    v1.BalancePage v1.BillingEvent v1.CreditGrant v1.DecodedEvent v1.DecodedEventPage v1.Draw v1.EventPage \
+    v1.FieldViolation v1.Hold v1.LowBalanceAlert v1.Movement v1.PayoutPage v1.PayoutView v1.Refusal v1.SpendingLimit \
+    v1.StatementPage v1.StatementSummary v1.StreamPage v1.StreamResult v1.StreamView v1.TotalsPage v1.TotalsRow \
+    v1.TransactionResult v1.Transfer v1.TransferPage v1.TransferView v1.WalletView \
+    v1.AccountFlag v1.HoldState v1.LegKind v1.TransferFlag \
+    edge.v1.Advice edge.v1.Answer edge.v1.Assessment edge.v1.ReportReply edge.v1.Score edge.v1.ScoreReason";
+
+/// Their enum fields, which prost stores as numbers: the field, its function in `src/json.rs`, and its enum.
+const ENUM_FIELDS: [(&str, &str, &str); 6] = [
+    ("v1.Account.flags", "names", "AccountFlag"),
+    ("v1.Transfer.flags", "names", "TransferFlag"),
+    ("v1.TransferView.kind", "name", "LegKind"),
+    ("v1.Hold.state", "name", "HoldState"),
+    ("edge.v1.Assessment.action", "name", "Advice"),
+    ("edge.v1.Score.advice", "name", "Advice"),
+];
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed={ROOT}");
@@ -20,7 +42,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         out.join("farthing_descriptor.bin"),
         compiler.encode_file_descriptor_set(),
     )?;
-    tonic_prost_build::configure()
+    with_serde(tonic_prost_build::configure())
         // Slices of the received message, so that items are never copied.
         .bytes(".")
         .btree_map(".")
@@ -29,6 +51,20 @@ fn main() -> Result<(), Box<dyn Error>> {
         .include_file("farthing_all.rs")
         .compile_fds(compiler.file_descriptor_set())?;
     Ok(())
+}
+
+fn with_serde(mut builder: Builder) -> Builder {
+    for name in RESULTS.split_whitespace() {
+        let derive = r#"#[derive(serde::Serialize)] #[serde(rename_all = "snake_case")]"#;
+        builder = builder.type_attribute(format!(".farthing.{name}"), derive);
+    }
+    for (field, function, kind) in ENUM_FIELDS {
+        let attribute =
+            format!(r#"#[serde(serialize_with = "crate::json::{function}::<{kind}, _>")]"#);
+        builder = builder.field_attribute(format!(".farthing.{field}"), attribute);
+    }
+    // Without a leading dot, the path selects the oneof but not its variants.
+    builder.field_attribute("v1.Transfer.amount_choice", "#[serde(flatten)]")
 }
 
 fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> std::io::Result<()> {

@@ -3,11 +3,14 @@
 //! Both are JSON in the namespace [`NAMESPACE`]: a [`Role`] under `role/NAME`, a [`Member`] under the principal's own name,
 //! `client/alice`. Nobody has a right that no role gives. Text that cannot be read, or is of a newer version, gives none.
 
+mod narrow;
+
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::narrow::{MANAGE_WALLETS, NarrowGrant, OPEN_PREPAID, RECORD_DEBT};
 use crate::convert::id::{format_id, parse_id};
 
 /// The namespace of the records.
@@ -201,6 +204,9 @@ pub struct Role {
     /// The limits within which it may start payouts, as grants without verbs. See [`REQUEST_PAYOUTS`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub request_payouts: Vec<Grant>,
+    /// Grants that need feature level 3. They are not part of [`Role::into_grants`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub narrow: Vec<NarrowGrant>,
 }
 
 /// What a principal has.
@@ -250,6 +256,7 @@ impl Role {
             version: VERSION,
             grants,
             request_payouts: Vec::new(),
+            narrow: Vec::new(),
         }
     }
 

@@ -113,6 +113,7 @@ where
         let nested = [
             TypeId::of::<v1::CreateTransactionsRequest>(),
             TypeId::of::<v1::RelayTransactionsRequest>(),
+            TypeId::of::<v1::ImportTransfersRequest>(),
             TypeId::of::<v1::OpenAccountsRequest>(),
             TypeId::of::<v1::UpdateAccountsRequest>(),
         ];

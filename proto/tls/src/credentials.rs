@@ -37,7 +37,7 @@ pub struct Error {
 }
 
 /// When and with what length each file was written: another stamp, other files.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Stamp([Option<(i64, i64, u64, u64)>; FILES.len()]);
 
 impl Stamp {
@@ -78,25 +78,41 @@ impl Credentials {
     /// # Errors
     /// The first file that is missing, cannot be read or does not hold what it should.
     pub fn read(folder: &Path) -> Result<Self, Error> {
-        let authorities: Vec<CertificateDer<'static>> = all(folder, AUTHORITY, "certificate")?;
+        let mut credentials = Self::parse(
+            folder,
+            &read(folder, AUTHORITY)?,
+            &read(folder, CERTIFICATE)?,
+            &read(folder, KEY)?,
+        )?;
+        credentials.revoked = match read(folder, REVOKED) {
+            Err(_) if !folder.join(REVOKED).exists() => Vec::new(),
+            text => all(&text?, folder, REVOKED, "revocation list")?,
+        };
+        Ok(credentials)
+    }
+
+    /// Parses PEM texts. `folder` only names their source in errors.
+    pub(crate) fn parse(
+        folder: &Path,
+        ca: &[u8],
+        certificate: &[u8],
+        key: &[u8],
+    ) -> Result<Self, Error> {
+        let authorities: Vec<CertificateDer<'static>> = all(ca, folder, AUTHORITY, "certificate")?;
         let mut roots = RootCertStore::empty();
         for authority in authorities {
             let added = roots.add(authority);
             added.map_err(|error| wrong(folder, AUTHORITY, &error))?;
         }
-        let chain: Vec<CertificateDer<'static>> = all(folder, CERTIFICATE, "certificate")?;
+        let chain: Vec<CertificateDer<'static>> =
+            all(certificate, folder, CERTIFICATE, "certificate")?;
         let identity = Identity::of(&chain[0]).map_err(|why| wrong(folder, CERTIFICATE, &why))?;
-        let key = read(folder, KEY)?;
-        let key = PrivateKeyDer::from_pem_slice(&key)
+        let key = PrivateKeyDer::from_pem_slice(key)
             .map_err(|_| wrong(folder, KEY, &"no PEM private key found"))?;
-        let revoked = match all(folder, REVOKED, "revocation list") {
-            Err(_) if !folder.join(REVOKED).exists() => Vec::new(),
-            lists => lists?,
-        };
         Ok(Self {
             identity,
             roots: Arc::new(roots),
-            revoked,
+            revoked: Vec::new(),
             chain,
             key,
             certificate: folder.join(CERTIFICATE),
@@ -205,9 +221,8 @@ fn read(folder: &Path, name: &str) -> Result<Vec<u8>, Error> {
 }
 
 /// All parts of one kind in a file, which must have one.
-fn all<T: PemObject>(folder: &Path, name: &str, kind: &str) -> Result<Vec<T>, Error> {
-    let text = read(folder, name)?;
-    let parts: Result<Vec<T>, _> = T::pem_slice_iter(&text).collect();
+fn all<T: PemObject>(text: &[u8], folder: &Path, name: &str, kind: &str) -> Result<Vec<T>, Error> {
+    let parts: Result<Vec<T>, _> = T::pem_slice_iter(text).collect();
     match parts {
         Ok(parts) if !parts.is_empty() => Ok(parts),
         _ => Err(wrong(folder, name, &format!("no PEM {kind} found"))),

@@ -3,7 +3,7 @@
 
 use std::fmt;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -37,7 +37,10 @@ const FIRST_WORDS_WITHIN: Duration = Duration::from_millis(250);
 /// Opens connections to nodes, or to edges. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Dialer {
-    folder: Arc<Path>,
+    /// `None` for certificates from memory.
+    folder: Option<Arc<Path>>,
+    is_pinned: bool,
+    step_timeout: Option<Duration>,
     to_edges: bool,
     current: Arc<Mutex<Arc<Current>>>,
 }
@@ -64,12 +67,48 @@ impl Dialer {
     /// # Errors
     /// What is wrong with the folder: a file, or a certificate that has expired or is not fit to call with.
     pub fn open(folder: &Path) -> Result<Self, Error> {
-        let current = Current::read(folder)?;
-        Ok(Self {
-            folder: folder.into(),
+        Ok(Self::new(Some(folder.into()), Current::read(folder)?))
+    }
+
+    /// Uses the contents of `ca.pem`, `certificate.pem` and `key.pem` from memory.
+    ///
+    /// # Errors
+    /// As [`Dialer::open`].
+    pub fn from_pem(ca: &[u8], certificate: &[u8], key: &[u8]) -> Result<Self, Error> {
+        let source = Path::new("(in memory)");
+        let credentials = Credentials::parse(source, ca, certificate, key)?;
+        Ok(Self::new(
+            None,
+            Current::new(source, Stamp::default(), credentials)?,
+        ))
+    }
+
+    fn new(folder: Option<Arc<Path>>, current: Current) -> Self {
+        Self {
+            folder,
+            is_pinned: false,
+            step_timeout: None,
             to_edges: false,
             current: Arc::new(Mutex::new(Arc::new(current))),
-        })
+        }
+    }
+
+    /// Reloads only certificates of the same principal. Idempotency keys belong to a principal, so a retry as another would pay again.
+    #[must_use]
+    pub fn pinned(self) -> Self {
+        Self {
+            is_pinned: true,
+            ..self
+        }
+    }
+
+    /// Limits the TCP and TLS handshakes separately, so that a silent server fails quickly and a distant one still connects.
+    #[must_use]
+    pub fn with_step_timeout(self, timeout: Duration) -> Self {
+        Self {
+            step_timeout: Some(timeout),
+            ..self
+        }
     }
 
     /// The same caller, who calls edges now and accepts no nodes.
@@ -92,14 +131,17 @@ impl Dialer {
     /// # Errors
     /// When nobody is there, or either end does not accept the other.
     pub async fn connect(&self, address: &str) -> io::Result<TlsStream<TcpStream>> {
-        let stream = TcpStream::connect(address).await?;
+        let stream = self.step(TcpStream::connect(address)).await?;
         stream.set_nodelay(true)?;
         let current = self.read_again().await;
         let name = if self.to_edges { EDGE_NAME } else { NODE_NAME };
         let name = ServerName::try_from(name).map_err(refused)?;
         let connector = TlsConnector::from(Arc::clone(&current.config));
         let meant = |error: io::Error| explain(&error).map_or(error, refused);
-        let mut stream = connector.connect(name, stream).await.map_err(meant)?;
+        let mut stream = self
+            .step(connector.connect(name, stream))
+            .await
+            .map_err(meant)?;
         check_other(&current.identity, self.to_edges, &stream)?;
         match tokio::time::timeout(FIRST_WORDS_WITHIN, stream.fill_buf()).await {
             Ok(Err(error)) => return Err(meant(error)),
@@ -124,6 +166,18 @@ impl Dialer {
         }))
     }
 
+    async fn step<T>(&self, step: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+        let Some(limit) = self.step_timeout else {
+            return step.await;
+        };
+        tokio::time::timeout(limit, step).await.map_err(|_| {
+            io::Error::new(
+                io::ErrorKind::TimedOut,
+                format!("connection timed out after {limit:?}"),
+            )
+        })?
+    }
+
     fn current(&self) -> Arc<Current> {
         let current = self.current.lock();
         Arc::clone(&current.unwrap_or_else(PoisonError::into_inner))
@@ -132,12 +186,24 @@ impl Dialer {
     /// What the files say; what they said before, while they cannot be used.
     async fn read_again(&self) -> Arc<Current> {
         let before = self.current();
-        let folder = PathBuf::from(&*self.folder);
+        let Some(folder) = self.folder.clone() else {
+            return before;
+        };
         let stamp = before.stamp;
         let read = tokio::task::spawn_blocking(move || {
             (Stamp::of(&folder) != stamp).then(|| Current::read(&folder))
         });
         match read.await {
+            Ok(Some(Ok(current)))
+                if self.is_pinned && current.identity.principal != before.identity.principal =>
+            {
+                tracing::warn!(
+                    found = %current.identity.principal,
+                    expected = %before.identity.principal,
+                    "the certificate files name another principal; using the previous certificate"
+                );
+                before
+            }
             Ok(Some(Ok(current))) => {
                 let current = Arc::new(current);
                 let mut known = self.current.lock().unwrap_or_else(PoisonError::into_inner);
@@ -177,7 +243,10 @@ impl Current {
     fn read(folder: &Path) -> Result<Self, Error> {
         // Before the files: should they change meanwhile, the next connection reads them again.
         let stamp = Stamp::of(folder);
-        let credentials = Credentials::read(folder)?;
+        Self::new(folder, stamp, Credentials::read(folder)?)
+    }
+
+    fn new(folder: &Path, stamp: Stamp, credentials: Credentials) -> Result<Self, Error> {
         credentials.check(Usage::Client, Duration::ZERO)?;
         let wrong = |why: &dyn fmt::Display| Error {
             path: folder.to_owned(),
