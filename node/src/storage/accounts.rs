@@ -45,6 +45,9 @@ pub(crate) struct AccountCache {
     hand: usize,
     /// Counts entries. Wrapping around only keeps an account a little longer.
     entry: u16,
+    /// Whether any account with a wallet was cached, and whether the current entry has one.
+    has_wallets: bool,
+    entry_has_wallet: bool,
 }
 
 impl AccountCache {
@@ -61,6 +64,8 @@ impl AccountCache {
             places: IdIndex::with_capacity(1_024, seed),
             lines_max,
             hand: 0,
+            has_wallets: false,
+            entry_has_wallet: false,
             entry: 0,
         }
     }
@@ -68,6 +73,11 @@ impl AccountCache {
     /// From here on, accounts asked for belong to the next entry.
     pub(crate) fn begin_entry(&mut self) {
         self.entry = self.entry.wrapping_add(1);
+        self.entry_has_wallet = false;
+    }
+
+    pub(crate) fn entry_has_wallet(&self) -> bool {
+        self.entry_has_wallet
     }
 
     /// Those of the accounts that are not here; the others will stay for this entry.
@@ -75,7 +85,16 @@ impl AccountCache {
         let mut missing = vec![];
         for (&id, place) in ids.iter().zip(self.places_of(ids)) {
             match place {
-                Some(place) => self.touch(place),
+                Some(place) => {
+                    self.touch(place);
+                    // The mark is in the second line.
+                    if self.has_wallets
+                        && let Some(second) =
+                            self.lines.get(self.metas[place as usize].second as usize)
+                    {
+                        self.entry_has_wallet |= line::join(&Line::ZERO, second).has_wallet();
+                    }
+                }
                 None => missing.push(id),
             }
         }
@@ -109,7 +128,18 @@ impl AccountCache {
     /// Loads accounts into the CPU cache.
     pub(crate) fn warm(&self, ids: &[AccountId]) {
         self.places.warm(ids.iter().map(|id| id.0));
-        self.warm_places(ids.iter().map(|id| self.places.get(id.0, |_| true)));
+        let places = || ids.iter().map(|id| self.places.get(id.0, |_| true));
+        self.warm_places(places());
+        // Every wallet has a second line.
+        if self.entry_has_wallet {
+            for place in places().flatten() {
+                black_box(
+                    self.lines
+                        .get(self.metas[place as usize].second as usize)
+                        .map(Line::id),
+                );
+            }
+        }
     }
 
     #[inline]
@@ -181,6 +211,8 @@ impl AccountCache {
     #[inline]
     fn write(&mut self, place: u32, account: &Account, row: KnownRow) {
         self.touch(place);
+        self.has_wallets |= account.has_wallet();
+        self.entry_has_wallet |= account.has_wallet();
         let (place, (first, second)) = (place as usize, line::split(account));
         (self.lines[place], self.metas[place].row) = (first, row);
         if self.metas[place].second == NO_LINE && !second.is_zero() {

@@ -22,6 +22,7 @@ pub(crate) struct Database {
     dir: PathBuf,
     doomed: AtomicBool,
     merges: AtomicBool,
+    compresses_old_files: AtomicBool,
     /// Of this generation's rows, once there is a use for one.
     pub(crate) id_filter: OnceLock<IdFilter>,
 }
@@ -61,6 +62,7 @@ impl Database {
             dir: dir.to_owned(),
             doomed: AtomicBool::new(false),
             merges: AtomicBool::new(merges),
+            compresses_old_files: AtomicBool::new(false),
             id_filter: OnceLock::new(),
         })
     }
@@ -76,6 +78,7 @@ impl Database {
             dir: dir.to_owned(),
             doomed: AtomicBool::new(false),
             merges: AtomicBool::new(false),
+            compresses_old_files: AtomicBool::new(false),
             id_filter: OnceLock::new(),
         })
     }
@@ -93,6 +96,18 @@ impl Database {
                 .map_err(Error::database("start compaction"))?;
         }
         self.merges.store(true, Ordering::Release);
+        Ok(())
+    }
+
+    /// From now on, compactions of the families in log order write Zstandard, which older releases cannot read.
+    pub(crate) fn compress_old_files(&self) -> Result<(), Error> {
+        if !self.compresses_old_files.swap(true, Ordering::AcqRel) {
+            for name in family::ORDERED {
+                self.db()?
+                    .set_options_cf(self.family(name)?, &[("compression", "kZSTD")])
+                    .map_err(Error::database("select Zstandard"))?;
+            }
+        }
         Ok(())
     }
 

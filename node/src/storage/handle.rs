@@ -72,7 +72,14 @@ impl Handle {
     /// # Errors
     /// When the disk fails or is damaged.
     pub fn reader(&self) -> Result<Reader, Error> {
-        Reader::new(&self.shared)
+        let mut reader = Reader::new(&self.shared)?;
+        reader.examined = Some(Arc::clone(&self.shared.counters.rows_examined));
+        Ok(reader)
+    }
+
+    /// Rows that its readers have examined.
+    pub(crate) fn rows_examined(&self) -> u64 {
+        self.shared.counters.rows_examined.load(Ordering::Relaxed)
     }
 
     /// What is applied; readers taken from now on are at it or above.

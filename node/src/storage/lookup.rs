@@ -15,7 +15,7 @@ use super::id_lists::IdLists;
 use super::id_ranges::IdRanges;
 use super::rows::ids;
 use super::rows::transfers::Block;
-use super::rows::{current, family, log_index, u64_at, u64_key};
+use super::rows::{current, family, log_index, u64_key};
 use super::window::chunk::IdEntry;
 use super::window::{KeyHash, WindowView};
 
@@ -190,7 +190,7 @@ impl Lookup {
             let Some(row) = row else { continue };
             let (index, place) =
                 ids::read_value(&row).ok_or_else(|| Error::damaged("ids", "malformed row"))?;
-            if index > self.index {
+            if index > self.index || place.sequence > self.sequence {
                 continue;
             }
             if place.refused() {
@@ -294,7 +294,6 @@ impl Lookup {
         timestamp: u64,
         last_sequence: u64,
     ) -> Result<bool, Error> {
-        const TIMESTAMP: usize = 120;
         let malformed = || Error::damaged("transfers", "malformed block");
         // A block that holds the timestamp begins at a sequence from `low` on and before `high`.
         let (mut low, mut high) = (1_u64, last_sequence.saturating_add(1));
@@ -310,9 +309,12 @@ impl Lookup {
             }
             let first = blocks.key().and_then(u64_key).ok_or_else(malformed)?;
             let block = blocks.value().and_then(Block::read).ok_or_else(malformed)?;
-            let times: Option<Vec<u64>> =
-                block.rows().map(|row| u64_at(&row?, TIMESTAMP)).collect();
-            let times = times.ok_or_else(malformed)?;
+            let times: Vec<u64> = block
+                .rows(first)
+                .ok_or_else(malformed)?
+                .iter()
+                .map(|row| row.transfer.timestamp)
+                .collect();
             if block.log_index > self.index
                 || times.first().is_none_or(|&oldest| timestamp < oldest)
             {

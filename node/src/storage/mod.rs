@@ -157,8 +157,10 @@ impl Storage {
             config, limits, layout, resources, durable, published,
         ));
         *mutex::lock(&shared.checkpoint) = checkpoint.map(Arc::new);
+        let opened = shared.published();
+        run::catalog::catch_up(&shared, &opened.database, opened.applied.clock.sequence)?;
         let handle = Handle::new(Arc::clone(&shared))?;
-        Ok((Writer::new(shared, Arc::clone(&handle.threads)), handle))
+        Ok((Writer::new(shared, Arc::clone(&handle.threads))?, handle))
     }
 }
 

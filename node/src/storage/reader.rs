@@ -5,6 +5,7 @@
 //! [`Reader::applied_index`], whatever is applied meanwhile. A reader pins memory and files: keep it for one answer.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use farthing_ledger::{
     Account, AccountId, Ledger, NamespaceTotals, Pending, Record, RecordKey, TransferId,
@@ -43,6 +44,8 @@ pub struct Reader {
     committed: u64,
     /// The last sequence that the commit record speaks for.
     committed_sequence: u64,
+    /// Counts the rows that requests examine. Background scans have none.
+    pub(super) examined: Option<Arc<AtomicU64>>,
 }
 
 impl Reader {
@@ -88,6 +91,7 @@ impl Reader {
             pinned,
             committed,
             committed_sequence,
+            examined: None,
         }))
     }
 
@@ -99,6 +103,13 @@ impl Reader {
     /// The log index at which every answer is exact; 0 before the first entry.
     pub fn applied_index(&self) -> u64 {
         self.lookup.index
+    }
+
+    /// Counts rows that were read, whether or not they matched.
+    pub(crate) fn examine(&self, rows: usize) {
+        if let Some(examined) = &self.examined {
+            examined.fetch_add(rows as u64, Ordering::Relaxed);
+        }
     }
 
     pub(crate) fn database(&self) -> &Database {
@@ -152,6 +163,7 @@ impl Reader {
     /// As [`Reader::account`].
     pub fn transfers(&self, ids: &[TransferId]) -> Result<Vec<Option<Lead>>, Error> {
         let ids: Vec<u128> = ids.iter().map(|id| id.0).collect();
+        self.examine(ids.len());
         self.lookup.ids(self.database(), &self.options(), &ids)
     }
 
@@ -181,6 +193,7 @@ impl Reader {
         ids: &[u128],
         look_up: impl FnOnce(&[u128]) -> Result<Vec<Option<T>>, Error>,
     ) -> Result<Vec<Option<T>>, Error> {
+        self.examine(ids.len());
         let mut sorted = ids.to_vec();
         sorted.sort_unstable();
         sorted.dedup();
@@ -202,6 +215,12 @@ impl Reader {
         key: &[u8],
         read: impl FnOnce(&[u8]) -> Option<T>,
     ) -> Result<Option<T>, Error> {
+        self.examine(1);
+        if let Some(row) = self.lookup.window_row(key) {
+            return read(row)
+                .map(Some)
+                .ok_or_else(|| Error::damaged(what, "malformed row"));
+        }
         let options = self.options();
         let rows = self.lookup.rows(self.database(), &options, &[key])?;
         let row: Option<&RowBytes<'_>> = rows.first().and_then(|row| row.as_ref());

@@ -1,7 +1,8 @@
 //! Keys and values of the state, read and written again: the questions of a test that hands storage hostile bytes, as a
 //! damaged disk or a peer's checkpoint might. Nothing in a node calls this.
 
-use farthing_ledger::{Record, TransferRow, packed};
+use farthing_ledger::{Record, packed};
+use farthing_proofs::Change;
 
 use super::generation;
 use super::id_ranges::IdRanges;
@@ -66,7 +67,10 @@ pub(crate) fn row(row: Row, bytes: &[u8]) -> Option<Vec<u8>> {
         Row::Block => block(bytes, &mut out)?,
         Row::Place => {
             let (index, place) = ids::read_value(bytes)?;
-            out.extend(ids::value(index, place));
+            match ids::short_value(place).filter(|short| short.len() == bytes.len()) {
+                Some(short) => out.extend(short),
+                None => out.extend(ids::value(index, place)),
+            }
         }
         Row::IdList => {
             let (key, value) = bytes.split_at_checked(size_of::<u128>())?;
@@ -123,14 +127,29 @@ fn user_data_key(field: Field, bytes: &[u8], out: &mut Vec<u8>) -> Option<()> {
 /// Every row of a block, by both ways to get at it.
 fn block(bytes: &[u8], out: &mut Vec<u8>) -> Option<()> {
     let block = transfers::Block::read(bytes)?;
-    let mut rows = Vec::new();
-    for (offset, row) in block.rows().enumerate() {
-        assert_eq!(block.row(offset), row, "row {offset} by itself and in turn");
-        rows.push(TransferRow::from_bytes(SEQUENCE + offset as u64, &row?));
+    let (mut rows, mut events) = (Vec::new(), Vec::new());
+    for (offset, change) in block.changes(SEQUENCE)?.into_iter().enumerate() {
+        match change {
+            Change::Transfer(row) => {
+                assert_eq!(
+                    block.row(offset),
+                    Some(row.to_bytes()),
+                    "row {offset} by itself and in turn"
+                );
+                rows.push(row);
+            }
+            Change::Event(event) => events.push(event),
+        }
     }
-    assert_eq!(rows.len(), block.count);
     assert_eq!(block.row(block.count), None);
-    transfers::write_blocks(block.log_index, &rows, out, &mut Vec::new(), |_, _| ());
+    transfers::write_blocks(
+        block.log_index,
+        &rows,
+        &events,
+        out,
+        &mut Vec::new(),
+        |_, _| (),
+    );
     Some(())
 }
 

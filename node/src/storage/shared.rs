@@ -103,6 +103,7 @@ pub(crate) struct Shared {
 /// Plain numbers for gauges.
 #[derive(Default)]
 pub(crate) struct Counters {
+    pub(crate) rows_examined: Arc<AtomicU64>,
     pub(crate) apply_waits: AtomicU64,
     pub(crate) apply_wait_us: AtomicU64,
     pub(crate) runs: AtomicU64,

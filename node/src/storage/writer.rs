@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use bytes::Bytes;
-use farthing_ledger::{Changes, EntryReader};
+use farthing_ledger::{Changes, EntryReader, SETTING_FEATURE_LEVEL};
 
 use super::accounts::AccountCache;
 use super::error::Error;
@@ -18,6 +18,7 @@ use super::handle::Threads;
 use super::mutex::lock;
 use super::prefetch::{self, Prefetched, Sources};
 use super::recent::{Place, Recent, queue_place};
+use super::rows::DENSE_LEVEL;
 use super::run::{Job, Sealed};
 use super::shared::Shared;
 use super::snapshot::{self, Manifest, SealTicket};
@@ -45,11 +46,13 @@ pub struct Writer {
     queue_floor: Place,
     transfers_max: usize,
     bytes_max: usize,
+    /// Whether the applied entries have raised the feature level to [`DENSE_LEVEL`].
+    is_dense: bool,
     _threads: Arc<Threads>,
 }
 
 impl Writer {
-    pub(crate) fn new(shared: Arc<Shared>, threads: Arc<Threads>) -> Self {
+    pub(crate) fn new(shared: Arc<Shared>, threads: Arc<Threads>) -> Result<Self, Error> {
         let published = shared.published();
         let active = Arc::new(Window::new(1, shared.hash, None));
         let mut writer = Self {
@@ -61,13 +64,14 @@ impl Writer {
             queue_floor: (0, 0),
             transfers_max: 0,
             bytes_max: 0,
+            is_dense: is_dense(&shared)?,
             _threads: threads,
             active,
             shared,
         };
         writer.choose_limits();
         writer.publish_active();
-        writer
+        Ok(writer)
     }
 
     /// What is applied. After [`super::Storage::open`] that is the commit record: apply the log from the next entry.
@@ -117,7 +121,11 @@ impl Writer {
         let row =
             |place: &Option<u32>| place.map_or_else(KnownRow::default, |at| self.accounts.row(at));
         let mut rows: Vec<KnownRow> = places.iter().map(row).collect();
-        let chunk = Chunk::encode(log_id.index, changes, &mut digest)?;
+        let chunk = Chunk::encode(log_id.index, changes, self.is_dense, &mut digest)?;
+        self.is_dense |= changes
+            .settings
+            .iter()
+            .any(|change| change.setting == SETTING_FEATURE_LEVEL && change.after >= DENSE_LEVEL);
         for place in changes
             .pendings
             .iter()
@@ -317,6 +325,7 @@ impl Writer {
     pub fn install(&mut self, incoming: PathBuf, manifest: &Manifest) -> Result<(), Error> {
         let applied = snapshot::install(&self.shared, &incoming, manifest)?;
         self.applied = applied;
+        self.is_dense = is_dense(&self.shared)?;
         self.began = self.applied.clone();
         self.began_at = Instant::now();
         self.active = Arc::new(Window::new(self.active.number + 1, self.shared.hash, None));
@@ -331,6 +340,10 @@ impl Writer {
         self.publish_active();
         Ok(())
     }
+}
+
+fn is_dense(shared: &Shared) -> Result<bool, Error> {
+    Ok(super::Reader::new(shared)?.setting(SETTING_FEATURE_LEVEL)? >= Some(DENSE_LEVEL))
 }
 
 /// A named point where a test makes this node's state another than its peers'.

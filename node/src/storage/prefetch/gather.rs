@@ -213,6 +213,7 @@ fn gather<K: Clone + Eq + std::hash::Hash, V>(
     let rows = sources
         .lookup
         .rows(sources.database, &ReadOptions::default(), &encoded)?;
+    into.reserve(rows.iter().flatten().count());
     for ((_, key), row) in keys.iter().zip(rows) {
         if let Some(row) = row {
             let value = decode(&row).ok_or_else(|| Error::damaged(what, "malformed row"))?;

@@ -1,4 +1,4 @@
-//! Everything an entry will ask for, gathered before it is applied: two rounds of batched lookups, then no I/O.
+//! Everything an entry will ask for, gathered before it is applied: up to four rounds of batched lookups, then no I/O.
 //!
 //! `gather` looks up what the rounds name; `ids` searches for duplicates; `due` reads the expiry queue. Here is what the entry sees of it.
 
@@ -12,7 +12,7 @@ use std::cell::Cell;
 use farthing_ledger::billing::Row;
 use farthing_ledger::{
     Account, AccountId, Clock, EntryReader, Keys, Ledger, NamespaceTotals, Pending, Record,
-    RecordKey, Seen, TransferId, View, round_one, round_two,
+    RecordKey, Seen, TransferId, View, WalletReads, round_one, round_two,
 };
 
 use super::accounts::AccountCache;
@@ -41,7 +41,7 @@ pub(crate) struct Sources<'a> {
     pub(crate) read_threads: usize,
 }
 
-/// Runs both rounds.
+/// Runs every round.
 pub(crate) fn prefetch<'a>(
     mut sources: Sources<'_>,
     accounts: &'a mut AccountCache,
@@ -52,22 +52,36 @@ pub(crate) fn prefetch<'a>(
     let mut gathered = Gathered::default();
     let keys = round_one(entry, &clock);
     let ends_holds = !keys.pendings.is_empty() || keys.due.is_some();
+    let names_wallets = WalletReads::are_needed(&keys);
     gathered.add(&mut sources, accounts, keys)?;
     let has_second = ends_holds || gathered.records.contains_key(&Row::Overdrafts.key());
-    // Round two only looks at what round one brought; most entries have none.
-    let first = Prefetched {
-        clock,
-        accounts,
-        gathered,
-        unannounced: Cell::new(false),
+    // A later round only looks at what the earlier ones brought; most entries have none.
+    let mut round = |accounts: &mut AccountCache, keys: &mut dyn FnMut(&Prefetched<'_>) -> Keys| {
+        let view = Prefetched {
+            clock,
+            accounts,
+            gathered: std::mem::take(&mut gathered),
+            unannounced: Cell::new(false),
+        };
+        let keys = keys(&view);
+        gathered = view.gathered;
+        match keys.is_empty() {
+            true => Ok(()),
+            false => gathered.add(&mut sources, accounts, keys),
+        }
     };
-    let keys = match has_second {
-        true => round_two(entry, &first),
-        false => Keys::default(),
-    };
-    let mut gathered = first.gathered;
-    if !keys.is_empty() {
-        gathered.add(&mut sources, accounts, keys)?;
+    if has_second {
+        round(accounts, &mut |view| round_two(entry, view))?;
+    }
+    if names_wallets || accounts.entry_has_wallet() {
+        let mut reads = WalletReads::default();
+        round(accounts, &mut |view| {
+            reads = WalletReads::new(entry, view);
+            reads.wallets(view)
+        })?;
+        round(accounts, &mut |view| {
+            std::mem::take(&mut reads).spenders(view)
+        })?;
     }
     if let Some((key, _)) = gathered
         .records

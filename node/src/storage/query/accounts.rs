@@ -8,7 +8,7 @@ use farthing_ledger::{Account, AccountFilter, AccountId, EventBody, Order};
 
 use super::filter;
 use super::walk::Walk;
-use super::{Effort, Mark, Page, Paging, Span};
+use super::{Effort, Mark, Page, Paging, Scope, Span};
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
 use crate::storage::rows::{account_times, events, family, u64_key};
@@ -63,6 +63,17 @@ impl Reader {
         paging: &Paging,
         sees: impl Fn(&Account) -> bool,
     ) -> Result<Page<Account>, Error> {
+        self.accounts_within(filter, &[], paging, sees)
+    }
+
+    /// The same for a caller who sees only accounts that are in each of `scopes`.
+    pub(crate) fn accounts_within(
+        &self,
+        filter: &AccountFilter,
+        scopes: &[Scope],
+        paging: &Paging,
+        sees: impl Fn(&Account) -> bool,
+    ) -> Result<Page<Account>, Error> {
         let matches = |account: &Account| filter.matches(account) && sees(account);
         let keys = filter::of_accounts(filter);
         if keys.is_empty() {
@@ -70,7 +81,36 @@ impl Reader {
                 from: filter.timestamp_min,
                 to: filter.timestamp_max.unwrap_or(u64::MAX),
             };
-            return self.scan_accounts(matches, times, paging);
+            let topics = filter::topics(filter, scopes);
+            return self.within(scopes, paging, |paging, own| {
+                let after = paging.after.map(|mark| mark.timestamp);
+                match own {
+                    Some(own) => {
+                        let left =
+                            after.map_or(Some(times), |after| times.past(paging.order, after));
+                        let mut own: Vec<_> = own
+                            .iter()
+                            .filter(|account| {
+                                left.is_some_and(|left| left.holds(account.timestamp))
+                            })
+                            .collect();
+                        own.sort_unstable_by_key(|account| {
+                            if paging.order == Order::Forward {
+                                account.timestamp
+                            } else {
+                                !account.timestamp
+                            }
+                        });
+                        page_of(own.into_iter().copied().map(Ok), matches, paging)
+                    }
+                    None if topics.is_empty() => self.scan_accounts(matches, times, paging),
+                    None => page_of(
+                        self.listed_accounts(topics.clone(), paging.order, after)?,
+                        matches,
+                        paging,
+                    ),
+                }
+            });
         }
         let whole = Span {
             low: self.account_sequence_at(filter.timestamp_min)?,
@@ -243,6 +283,29 @@ impl Reader {
         }
         Ok(found)
     }
+}
+
+/// A page of accounts that come in the order of their creation.
+fn page_of(
+    accounts: impl Iterator<Item = Result<Account, Error>>,
+    matches: impl Fn(&Account) -> bool,
+    paging: &Paging,
+) -> Result<Page<Account>, Error> {
+    let (mut page, mut effort) = (Page::empty(), Effort::new(paging));
+    for (count, account) in (1_usize..).zip(accounts) {
+        let account = account?;
+        page.rows.extend(Some(account).filter(&matches));
+        if page.rows.len() >= paging.limit
+            || (count.is_multiple_of(TOGETHER) && effort.spent(TOGETHER as u64))
+        {
+            page.next = Some(Mark {
+                sequence: 0,
+                timestamp: account.timestamp,
+            });
+            break;
+        }
+    }
+    Ok(page)
 }
 
 fn malformed() -> Error {

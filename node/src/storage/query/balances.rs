@@ -110,7 +110,7 @@ impl Reader {
     }
 
     /// How an account's balances stood at `time` (ns): after its last change, in the order of the log, that is not later.
-    /// `None` when it did not exist at this cut, or was created later than that.
+    /// `None` when it did not exist at this cut, or was created later than that and has no imported history by then.
     ///
     /// # Errors
     /// As [`Reader::account`]; [`Error::Cancelled`] when `until` comes first.
@@ -123,9 +123,6 @@ impl Reader {
         let Some(found) = self.account(account)? else {
             return Ok(None);
         };
-        if found.timestamp > time {
-            return Ok(None);
-        }
         let span = self.transfer_span(0, Some(time))?;
         let keys = [ListKey::History(account.0)];
         let mut walk = Walk::open(self, &keys, Order::Reversed, span)?;
@@ -139,7 +136,7 @@ impl Reader {
                 return Err(Error::Cancelled("the query timed out"));
             }
         }
-        Ok(Some(Amounts::default()))
+        Ok((found.timestamp <= time).then(Amounts::default))
     }
 
     /// An account's balances before the change with a sequence, leaving out what lies at `time` or later when that is

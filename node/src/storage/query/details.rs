@@ -9,7 +9,6 @@ use sha2::{Digest as _, Sha256};
 
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
-use crate::storage::rows::{events, family};
 
 /// A name with the hash that its row key needs.
 pub(crate) fn name(text: &str) -> Name<'_> {
@@ -30,7 +29,7 @@ impl AccountRow {
 }
 
 impl Reader {
-    fn billing_row<T>(
+    pub(super) fn billing_row<T>(
         &self,
         row: Row<'_>,
         read: impl FnOnce(Record) -> Option<T>,
@@ -105,22 +104,23 @@ impl Reader {
         sequence: u64,
     ) -> Result<Option<(Record, usize)>, Error> {
         let leg = id.0 % LEGS_MAX as u128;
+        match self.transaction_with_leg(id, sequence, leg)? {
+            // An imported transfer has any id, and is the only leg.
+            None if leg != 0 => self.transaction_with_leg(id, sequence, 0),
+            found => Ok(found),
+        }
+    }
+
+    fn transaction_with_leg(
+        &self,
+        id: TransferId,
+        sequence: u64,
+        leg: u128,
+    ) -> Result<Option<(Record, usize)>, Error> {
         let sequence = sequence.saturating_sub(leg as u64 + 1);
-        let event = if sequence > self.committed_sequence() {
-            match self.recent_change(sequence)? {
-                Some(Change::Event(event)) => Some(event),
-                _ => None,
-            }
-        } else {
-            let row = self
-                .multi_get(family::EVENTS, &[sequence.to_be_bytes()])?
-                .pop()
-                .flatten();
-            row.map(|row| {
-                events::read_value(sequence, &row)
-                    .ok_or_else(|| Error::damaged("events", "malformed row"))
-            })
-            .transpose()?
+        let event = match self.change(sequence)? {
+            Some(Change::Event(event)) => Some(event),
+            _ => None,
         };
         Ok(match event.map(|it| it.body) {
             Some(EventBody::RecordWritten { key, record })

@@ -3,17 +3,19 @@
 use std::collections::HashMap;
 
 use farthing_ledger::{Event, TransferRow};
+use rocksdb::DBRawIterator;
 
 use super::list::EVENT;
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
 use crate::storage::rows::postings::Posting;
 use crate::storage::rows::transfers::Block;
-use crate::storage::rows::{events, family};
+use crate::storage::rows::{events, family, u64_key};
 
 impl Reader {
     /// The changes at places that lists gave, in the same order.
     pub(super) fn changes_at(&self, postings: &[Posting]) -> Result<Vec<Change>, Error> {
+        self.examine(postings.len());
         let on_disk = |posting: &&Posting| posting.sequence <= self.committed_sequence();
         let mut transfers = HashMap::new();
         let mut others = HashMap::new();
@@ -79,14 +81,52 @@ impl Reader {
     ) -> Result<(), Error> {
         let mut sequences: Vec<u64> = postings.iter().map(|posting| posting.sequence).collect();
         sequences.sort_unstable();
-        let keys: Vec<_> = sequences.iter().map(|it| it.to_be_bytes()).collect();
-        let rows = self.multi_get(family::EVENTS, &keys)?;
-        for (sequence, row) in sequences.into_iter().zip(rows) {
-            let event = row.and_then(|row| events::read_value(sequence, &row));
-            let event = event.ok_or_else(|| Error::damaged("events", "malformed row"))?;
-            out.insert(sequence, event);
+        for (sequence, change) in sequences.iter().zip(self.changes_on_disk(&sequences)?) {
+            let Change::Event(event) = change else {
+                return Err(Error::damaged(
+                    "events",
+                    format!("there is no event {sequence}"),
+                ));
+            };
+            out.insert(*sequence, event);
         }
         Ok(())
+    }
+
+    /// The change with a sequence.
+    pub(crate) fn change(&self, sequence: u64) -> Result<Option<Change>, Error> {
+        self.examine(1);
+        match sequence {
+            0 => Ok(None),
+            _ if sequence > self.committed_sequence() => self.recent_change(sequence),
+            _ => Ok(self.changes_on_disk(&[sequence])?.pop()),
+        }
+    }
+
+    /// Committed changes by ascending sequence. One that has no row in `events` is in the block that spans it.
+    fn changes_on_disk(&self, sequences: &[u64]) -> Result<Vec<Change>, Error> {
+        let keys: Vec<_> = sequences
+            .iter()
+            .map(|sequence| sequence.to_be_bytes())
+            .collect();
+        let (mut changes, mut blocks) = (Vec::with_capacity(keys.len()), None);
+        for (&sequence, row) in sequences.iter().zip(self.multi_get(family::EVENTS, &keys)?) {
+            let change = match (row, &mut blocks) {
+                (Some(row), _) => events::read_value(sequence, &row).map(Change::Event),
+                (None, Some(blocks)) => seek_change(blocks, sequence)?,
+                (None, blocks) => seek_change(
+                    blocks.insert(self.iterator(family::TRANSFERS, true)?),
+                    sequence,
+                )?,
+            };
+            changes.push(change.ok_or_else(|| {
+                Error::damaged(
+                    "events",
+                    format!("change {sequence} is missing or malformed"),
+                )
+            })?);
+        }
+        Ok(changes)
     }
 
     /// A change that is in a window.
@@ -95,10 +135,8 @@ impl Reader {
             let Some(chunk) = view.chunk_of(sequence)? else {
                 continue;
             };
-            if let Some(row) = chunk.transfer(sequence) {
-                return Ok(Some(Change::Transfer(TransferRow::from_bytes(
-                    sequence, &row,
-                ))));
+            if let Some(item) = chunk.item(sequence) {
+                return Ok(item.change(sequence));
             }
             if let Some(value) = chunk.event(sequence) {
                 let event = events::read_value(sequence, value);
@@ -110,4 +148,22 @@ impl Reader {
         }
         Ok(None)
     }
+}
+
+/// Looks in the iterator's current block first.
+fn seek_change(blocks: &mut DBRawIterator<'_>, sequence: u64) -> Result<Option<Change>, Error> {
+    let find = |blocks: &DBRawIterator<'_>| {
+        let (key, value) = blocks.item()?;
+        Block::read(value)?
+            .item(usize::try_from(sequence.checked_sub(u64_key(key)?)?).ok()?)?
+            .change(sequence)
+    };
+    if let Some(change) = find(blocks) {
+        return Ok(Some(change));
+    }
+    blocks.seek_for_prev(sequence.to_be_bytes());
+    blocks
+        .status()
+        .map_err(Error::database("search transfers"))?;
+    Ok(find(blocks))
 }

@@ -2,6 +2,8 @@
 
 use farthing_ledger::{AccountFilter, TransferFilter};
 
+use super::Scope;
+use crate::storage::rows::catalog::Topic;
 use crate::storage::rows::user_data::{Field, Of};
 use crate::storage::window::ListKey;
 
@@ -36,4 +38,22 @@ pub(super) fn of_accounts(filter: &AccountFilter) -> Vec<ListKey> {
         filter.user_data_32.map(u128::from),
     ];
     lists(Of::Accounts, data).collect()
+}
+
+/// Topics that together list every account that can match; none if a scan by time is better.
+pub(super) fn topics(filter: &AccountFilter, scopes: &[Scope]) -> Vec<Topic> {
+    let ledgers = scopes
+        .iter()
+        .find(|scope| scope.ids.is_empty() && scope.prefixes.is_empty())
+        .map(|scope| &scope.ledgers);
+    match (filter.code, filter.ledger) {
+        _ if filter.timestamp_min != 0 || filter.timestamp_max.is_some() => Vec::new(),
+        (Some(code), _) => vec![Topic::Code(code)],
+        (_, Some(ledger)) => vec![Topic::Ledger(ledger)],
+        _ => ledgers
+            .into_iter()
+            .flatten()
+            .map(|ledger| Topic::Ledger(*ledger))
+            .collect(),
+    }
 }

@@ -5,10 +5,11 @@ use rocksdb::DBRawIterator;
 
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
+use crate::storage::rows::current::TAG_CATALOG;
+use crate::storage::rows::family;
 use crate::storage::rows::history::EXPIRY;
 use crate::storage::rows::postings::{self, Posting};
 use crate::storage::rows::user_data::Of;
-use crate::storage::rows::{family, log_index};
 use crate::storage::window::{Found, ListKey};
 
 /// Set in the side of what is an event and not a transfer.
@@ -16,6 +17,7 @@ pub(super) const EVENT: u8 = EXPIRY;
 
 /// See the module.
 pub(super) struct List<'a> {
+    reader: &'a Reader,
     key: ListKey,
     /// Where the list stands on disk.
     prefix: Vec<u8>,
@@ -24,8 +26,7 @@ pub(super) struct List<'a> {
     row: Vec<Posting>,
     /// Oldest first.
     windows: Vec<Found>,
-    /// Index and sequence of the commit record: the disk ends there.
-    committed: u64,
+    /// Sequence of the commit record: the disk ends there.
     committed_sequence: u64,
     /// The cut ends here.
     last_sequence: u64,
@@ -33,27 +34,60 @@ pub(super) struct List<'a> {
 
 impl<'a> List<'a> {
     pub(super) fn open(reader: &'a Reader, key: ListKey) -> Result<Self, Error> {
-        let (name, prefix) = match key {
-            ListKey::History(account) => (family::HISTORY, account.to_be_bytes().to_vec()),
-            ListKey::UserData(field, of, value) => (field.family(), field.list(of, value)),
+        let name = match key {
+            ListKey::History(_) => family::HISTORY,
+            ListKey::UserData(field, ..) => field.family(),
+            ListKey::Catalog(_) => family::CURRENT,
         };
-        let windows = reader.lookup().windows.iter();
-        let windows = windows.filter(|_| !crate::planted::is("windows-not-listed"));
-        let windows = windows.map(|view| view.list(key));
-        Ok(Self {
+        let mut options = reader.options();
+        if let ListKey::Catalog(_) = key {
+            // Deleted rows of open holds come just before.
+            options.set_iterate_lower_bound([TAG_CATALOG]);
+        }
+        let database = reader.database();
+        let mut list = Self {
+            reader,
             key,
-            prefix,
-            disk: reader.iterator(name, true)?,
+            prefix: vec![],
+            disk: database
+                .db()?
+                .raw_iterator_cf_opt(database.family(name)?, options),
             row: vec![],
-            windows: windows.collect::<Result<_, _>>()?,
-            committed: reader.committed(),
+            windows: vec![],
             committed_sequence: reader.committed_sequence(),
             last_sequence: reader.applied().clock.sequence,
-        })
+        };
+        list.switch(key)?;
+        Ok(list)
+    }
+
+    /// Becomes another list of the same family, and keeps its iterator.
+    pub(super) fn switch(&mut self, key: ListKey) -> Result<(), Error> {
+        if self.key == key && !self.prefix.is_empty() {
+            return Ok(());
+        }
+        self.key = key;
+        self.prefix = match key {
+            ListKey::History(account) => account.to_be_bytes().to_vec(),
+            ListKey::UserData(field, of, value) => field.list(of, value),
+            ListKey::Catalog(topic) => topic.list(),
+        };
+        self.row.clear();
+        let windows = self
+            .reader
+            .lookup()
+            .windows
+            .iter()
+            .filter(|_| !crate::planted::is("windows-not-listed"));
+        self.windows = windows
+            .map(|view| view.list(key))
+            .collect::<Result<_, _>>()?;
+        Ok(())
     }
 
     /// The nearest change from `from` on in `order`, `from` included.
     pub(super) fn seek(&mut self, order: Order, from: u64) -> Result<Option<Posting>, Error> {
+        self.reader.examine(1);
         match order {
             Order::Forward => self.at_or_after(from),
             Order::Reversed => self.at_or_before(from),
@@ -154,11 +188,14 @@ impl<'a> List<'a> {
         };
         let (list, first) = postings::split_key(key).ok_or_else(malformed)?;
         // What an unfinished run left behind does not exist.
-        if list != self.prefix || log_index(value).ok_or_else(malformed)? > self.committed {
+        if list != self.prefix || first > self.committed_sequence {
             return Ok(());
         }
         self.row = postings::read_value(first, value).ok_or_else(malformed)?;
-        if matches!(self.key, ListKey::UserData(_, Of::Accounts | Of::Terms, _)) {
+        if matches!(
+            self.key,
+            ListKey::UserData(_, Of::Accounts | Of::Terms, _) | ListKey::Catalog(_)
+        ) {
             self.row
                 .iter_mut()
                 .for_each(|posting| posting.side |= EVENT);

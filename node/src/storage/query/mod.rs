@@ -12,18 +12,26 @@
 
 mod accounts;
 mod balances;
+mod controls;
 mod details;
+mod each_account;
+mod events;
 mod fetch;
 mod filter;
 mod holds;
 mod list;
+mod payments;
 mod scan;
+mod scope;
 mod search;
+mod statement;
 mod sums;
 mod times;
 mod totals;
 mod transfers;
+mod union;
 mod walk;
+mod wallets;
 
 use std::time::Instant;
 
@@ -31,8 +39,10 @@ use farthing_ledger::Order;
 
 pub use balances::{BalanceRow, Balances, Cause};
 pub(crate) use details::name;
+pub(crate) use events::Selection;
+pub(crate) use scope::Scope;
 pub use sums::{Group, Sums};
-pub(crate) use totals::Point;
+pub(crate) use totals::{Chains, Point};
 
 /// Rows read before a page ends, however few of them belong to it.
 pub const READ_ROWS_MAX: u64 = 1 << 16;

@@ -66,6 +66,7 @@ impl<'a> Scan<'a> {
                 None => return Ok(None),
             },
         };
+        self.reader.examine(rows.len());
         let span = self.span;
         if let Some(last) = rows.last() {
             self.span = span.past(self.order, last.sequence);
@@ -116,11 +117,7 @@ impl<'a> Scan<'a> {
                 continue;
             }
             let block = Block::read(value).ok_or_else(malformed)?;
-            let rows = block.rows().enumerate().map(|(offset, row)| {
-                row.map(|row| TransferRow::from_bytes(first + offset as u64, &row))
-                    .ok_or_else(malformed)
-            });
-            let mut rows: Vec<TransferRow> = rows.collect::<Result<_, _>>()?;
+            let mut rows = block.rows(first).ok_or_else(malformed)?;
             if self.order == Order::Reversed {
                 rows.reverse();
             }

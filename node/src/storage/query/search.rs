@@ -1,26 +1,22 @@
-//! Searches by name prefix, metadata and refunded transfer.
+//! Searches by metadata and refunded transfer.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
-use std::time::Instant;
 
-use farthing_ledger::billing::{BillingEvent, LEGS_MAX, Notes, Row};
-use farthing_ledger::{
-    Account, AccountFilter, Event, Order, Record, Transfer, TransferFilter, TransferRow,
-};
+use farthing_ledger::billing::{BillingEvent, LEGS_MAX, Notes};
+use farthing_ledger::{Account, AccountId, Event, Order, Transfer, TransferFilter, TransferRow};
 
-use super::details::{name, named_id};
-use super::walk::Walk;
-use super::{Effort, Mark, Page, Paging, Span};
+use super::union::Union;
+use super::walk::{Source, Step, Walk};
+use super::{Mark, Page, Paging, Scope, Span};
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
 use crate::storage::rows::billing::Term;
-use crate::storage::rows::current;
+use crate::storage::rows::catalog::Topic;
 use crate::storage::rows::user_data::{Field, Of};
 use crate::storage::window::ListKey;
 
 type Metadata = BTreeMap<String, String>;
-type Accounts<'a> = Box<dyn Iterator<Item = Result<(Account, bool), Error>> + 'a>;
 
 fn has_all(notes: &Notes<'_>, wanted: &Metadata) -> bool {
     wanted
@@ -33,6 +29,7 @@ impl Reader {
     fn search<T>(
         &self,
         terms: &[Term<'_>],
+        accounts: Option<Source<'_>>,
         span: Span,
         paging: &Paging,
         expand: impl Fn(&Event) -> Result<Vec<(u64, T)>, Error>,
@@ -48,7 +45,7 @@ impl Reader {
             ..span
         };
         let (mut rows, mut end) = (vec![], Ok(None));
-        let walk = Walk::open(self, &lists, paging.order, events)?;
+        let walk = Walk::open(self, &lists, paging.order, events)?.and(accounts);
         let walked = self.walk_changes(
             walk,
             &Paging {
@@ -98,6 +95,7 @@ impl Reader {
         filter: &TransferFilter,
         metadata: &Metadata,
         refund_of: Option<u128>,
+        scopes: &[Scope],
         paging: &Paging,
         sees: impl Fn(&Transfer) -> bool,
     ) -> Result<Page<TransferRow>, Error> {
@@ -106,35 +104,51 @@ impl Reader {
             .map(|(key, value)| Term::TransactionPair(key, value));
         let terms: Vec<_> = pairs.chain(refund_of.map(Term::RefundOf)).collect();
         let span = self.transfer_span(filter.timestamp_min, filter.timestamp_max)?;
-        self.search(&terms, span, paging, |event| {
-            match BillingEvent::of(event) {
-                Some(BillingEvent::Transaction(id, details))
-                    if has_all(&details.notes, metadata) =>
-                {
-                    let legs = self
-                        .legs(id.0, details.refunds.len())?
-                        .into_iter()
-                        .zip(details.refunds);
-                    let matches = |(row, original): &(TransferRow, _)| {
-                        (refund_of.is_none() || refund_of == *original)
-                            && filter.matches(&row.transfer)
-                            && sees(&row.transfer)
-                    };
-                    Ok(legs
-                        .filter(matches)
-                        .map(|(row, _)| (row.sequence, row))
-                        .collect())
-                }
-                _ => Ok(vec![]),
+        let expand = |event: &Event| match BillingEvent::of(event) {
+            Some(BillingEvent::Transaction(id, details)) if has_all(&details.notes, metadata) => {
+                let legs = self
+                    .legs(id.0, details.refunds.len())?
+                    .into_iter()
+                    .zip(details.refunds);
+                let matches = |(row, original): &(TransferRow, _)| {
+                    (refund_of.is_none() || refund_of == *original)
+                        && filter.matches(&row.transfer)
+                        && sees(&row.transfer)
+                };
+                Ok(legs
+                    .filter(matches)
+                    .map(|(row, _)| (row.sequence, row))
+                    .collect())
             }
-        })
+            _ => Ok(vec![]),
+        };
+        let search = |paging: &Paging, ids: Option<Vec<AccountId>>| {
+            let legs = ids.map(|ids| {
+                Source::BeforeAny(Box::new(Union::new(
+                    self,
+                    ids.into_iter().map(|id| ListKey::History(id.0)),
+                )))
+            });
+            self.search(&terms, legs, span, paging, expand)
+        };
+        match filter.account_id {
+            Some(id) => search(paging, Some(vec![id])),
+            None => self.within(scopes, paging, |paging, own| {
+                search(
+                    paging,
+                    own.map(|own| own.iter().map(|account| account.id).collect()),
+                )
+            }),
+        }
     }
 
-    /// Accounts by their current metadata, which must not be empty, in the order of their last edit.
+    /// Accounts by their metadata, which must not be empty, in the order of their last edit before the first page. The mark's
+    /// `timestamp` is the sequence of that page, so that a later edit neither repeats an account nor hides one that still matches.
     pub(crate) fn search_accounts(
         &self,
         metadata: &Metadata,
         prefix: &str,
+        scopes: &[Scope],
         paging: &Paging,
         matches: impl Fn(&Account) -> bool,
     ) -> Result<Page<Account>, Error> {
@@ -142,112 +156,72 @@ impl Reader {
             .iter()
             .map(|(key, value)| Term::AccountPair(key, value))
             .collect();
-        self.search(
-            &terms,
-            self.transfer_span(0, None)?,
-            paging,
-            |event| match BillingEvent::of(event) {
-                Some(BillingEvent::Account(id, details))
-                    if has_all(&details.notes, metadata)
-                        && details.name.starts_with(prefix)
-                        && self.account_row(id)?.0.timestamp == event.timestamp =>
-                {
-                    Ok(self
-                        .account(id)?
-                        .into_iter()
-                        .filter(&matches)
-                        .map(|it| (event.sequence, it))
-                        .collect())
-                }
-                _ => Ok(vec![]),
-            },
-        )
+        let newest = self.applied().clock.sequence;
+        let began = paging
+            .after
+            .map(|mark| mark.timestamp)
+            .filter(|began| *began != 0)
+            .unwrap_or(newest);
+        let expand = |event: &Event| {
+            let Some(BillingEvent::Account(id, _)) = BillingEvent::of(event) else {
+                return Ok(vec![]);
+            };
+            let row = self.account_row(id)?;
+            let details = row.details();
+            let is_listed = has_all(&details.notes, metadata)
+                && details.name.starts_with(prefix)
+                && (row.0.timestamp == event.timestamp
+                    || (began < newest && self.last_edit(id, began)? == Some(event.sequence)));
+            let account = if is_listed { self.account(id)? } else { None };
+            Ok(account
+                .into_iter()
+                .filter(&matches)
+                .map(|account| (event.sequence, account))
+                .collect())
+        };
+        let page = self.within(scopes, paging, |paging, own| {
+            let edits = own.map(|own| {
+                Source::any(
+                    self,
+                    own.iter()
+                        .map(|account| ListKey::Catalog(Topic::Details(account.id))),
+                )
+            });
+            self.search(
+                &terms,
+                edits,
+                Span {
+                    low: 1,
+                    high: began.min(newest),
+                },
+                paging,
+                expand,
+            )
+        })?;
+        Ok(Page {
+            next: page.next.map(|mark| Mark {
+                timestamp: began,
+                ..mark
+            }),
+            ..page
+        })
     }
 
-    /// Calls `each` with the accounts whose names start with `prefix`, or with all accounts if it is empty, until it returns
-    /// false or the page's effort is spent. The mark is the creation time of the last one, which reveals neither name nor id.
-    pub(crate) fn each_account(
-        &self,
-        prefix: &str,
-        paging: &Paging,
-        mut each: impl FnMut(Account) -> Result<bool, Error>,
-    ) -> Result<Option<Mark>, Error> {
-        let after = match paging
-            .after
-            .map(|it| self.account_created_at(it.timestamp))
-            .transpose()?
-        {
-            Some(None) => return Ok(None),
-            found => found.flatten(),
-        };
-        let mut effort = Effort::new(paging);
-        for row in self.accounts_after(prefix, after)? {
-            let (account, matches) = row?;
-            if (matches && !each(account)?) || effort.spent(1) {
-                return Ok(Some(Mark {
-                    sequence: 0,
-                    timestamp: account.timestamp,
-                }));
+    /// The sequence of an account's last edit up to `high`.
+    fn last_edit(&self, id: AccountId, high: u64) -> Result<Option<u64>, Error> {
+        let mut walk = Walk::open(
+            self,
+            &[ListKey::Catalog(Topic::Details(id))],
+            Order::Reversed,
+            Span { low: 1, high },
+        )?;
+        while let Step::Found(posting) = walk.next(u64::MAX)? {
+            if let Change::Event(event) = self.change_at(posting)?
+                && matches!(BillingEvent::of(&event), Some(BillingEvent::Account(edited, _)) if edited == id)
+            {
+                return Ok(Some(posting.sequence));
             }
         }
         Ok(None)
-    }
-
-    fn account_created_at(&self, time: u64) -> Result<Option<Account>, Error> {
-        let filter = AccountFilter {
-            timestamp_min: time,
-            timestamp_max: Some(time),
-            ..AccountFilter::default()
-        };
-        let paging = Paging {
-            order: Order::Forward,
-            after: None,
-            limit: 1,
-            until: Instant::now(),
-        };
-        Ok(self.query_accounts(&filter, &paging, |_| true)?.rows.pop())
-    }
-
-    /// Accounts in key order, each with whether its whole name has the prefix: a key holds only the start of a long name.
-    fn accounts_after<'a>(
-        &'a self,
-        prefix: &'a str,
-        after: Option<Account>,
-    ) -> Result<Accounts<'a>, Error> {
-        let mut from = match after {
-            None => vec![],
-            Some(it) if prefix.is_empty() => current::account_key(it.id).to_vec(),
-            Some(it) => {
-                current::record_key(&Row::Name(name(self.account_row(it.id)?.details().name)).key())
-            }
-        };
-        from.push(0);
-        if prefix.is_empty() {
-            let read = |_: &[u8], value: &[u8]| Some((current::read_account(value)?, true));
-            return Ok(Box::new(self.current_rows_from(
-                &[current::TAG_ACCOUNT],
-                &from,
-                read,
-            )?));
-        }
-        let start = Row::names_from(prefix);
-        let is_exact = start.key().len() > prefix.len();
-        let ids = self.current_rows_from(&current::record_key(&start), &from, |_, value| {
-            named_id(Record::from_bytes(value)?)
-        })?;
-        Ok(Box::new(ids.map(move |id| {
-            let account = self
-                .account(id?)?
-                .ok_or_else(|| Error::damaged("account", "a named account is missing"))?;
-            Ok((
-                account,
-                is_exact
-                    || self
-                        .account_row(account.id)?
-                        .details()
-                        .name
-                        .starts_with(prefix),
-            ))
-        })))
     }
 }

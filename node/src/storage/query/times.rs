@@ -75,17 +75,14 @@ impl Reader {
             };
             let first = u64_key(key).ok_or_else(malformed)?;
             let block = Block::read(value).ok_or_else(malformed)?;
-            let mut times = vec![];
-            for row in block.rows() {
-                times.push(row_time(&row.ok_or_else(malformed)?));
-            }
-            let at = times.partition_point(|&it| it < time);
+            let rows = block.rows(first).ok_or_else(malformed)?;
+            let at = rows.partition_point(|row| row.transfer.timestamp < time);
             match at {
                 0 => {
-                    found = Some(first);
+                    found = Some(rows[0].sequence);
                     high = first.min(middle);
                 }
-                at if at < times.len() => return Ok(Some(first + at as u64)),
+                at if at < rows.len() => return Ok(Some(rows[at].sequence)),
                 _ => low = middle.max(first + block.count as u64 - 1) + 1,
             }
         }
@@ -123,6 +120,9 @@ impl Reader {
         };
         let first = u64_key(key).ok_or_else(malformed)?;
         let block = Block::read(value).ok_or_else(malformed)?;
-        Ok(Some(from.min(first + block.count as u64 - 1)))
+        match block.last_transfer_up_to(from - first) {
+            Some(offset) => Ok(Some(first + offset)),
+            None => self.last_transfer_up_to(from - 1),
+        }
     }
 }

@@ -6,11 +6,12 @@ use farthing_ledger::{Transfer, TransferFilter, TransferRow};
 
 use super::filter;
 use super::scan::Scan;
-use super::walk::{Step, Walk};
-use super::{Effort, Mark, Page, Paging, Span, before};
+use super::walk::{Source, Step, Walk};
+use super::{Effort, Mark, Page, Paging, Scope, Span, before};
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
 use crate::storage::rows::postings::Posting;
+use crate::storage::window::ListKey;
 
 /// Places that are gathered before their rows are read together.
 const TOGETHER: usize = 256;
@@ -29,21 +30,45 @@ impl Reader {
         paging: &Paging,
         sees: impl Fn(&Transfer) -> bool,
     ) -> Result<Page<TransferRow>, Error> {
+        self.transfers_within(filter, &[], paging, sees)
+    }
+
+    /// The same for a caller who sees only transfers with an account in each of `scopes`.
+    pub(crate) fn transfers_within(
+        &self,
+        filter: &TransferFilter,
+        scopes: &[Scope],
+        paging: &Paging,
+        sees: impl Fn(&Transfer) -> bool,
+    ) -> Result<Page<TransferRow>, Error> {
         let matches = |transfer: &Transfer| filter.matches(transfer) && sees(transfer);
         let span = self.transfer_span(filter.timestamp_min, filter.timestamp_max)?;
-        let span = span.behind(paging);
-        if span.is_empty() {
-            return Ok(Page::empty());
-        }
         let keys = filter::of_transfers(filter);
-        if keys.is_empty() {
-            return self.scan_transfers(matches, paging, span);
-        }
-        let walk = Walk::open(self, &keys, paging.order, span)?;
-        self.walk_changes(walk, paging, |change| {
-            ControlFlow::Continue(match change {
-                Change::Transfer(row) if matches(&row.transfer) => Some(row),
-                _ => None,
+        let scopes = if filter.account_id.is_some() {
+            &[]
+        } else {
+            scopes
+        };
+        self.within(scopes, paging, |paging, own| {
+            let span = span.behind(paging);
+            if span.is_empty() {
+                return Ok(Page::empty());
+            }
+            if keys.is_empty() && own.is_none() {
+                return self.scan_transfers(matches, paging, span);
+            }
+            let histories = own.map(|own| {
+                Source::any(
+                    self,
+                    own.iter().map(|account| ListKey::History(account.id.0)),
+                )
+            });
+            let walk = Walk::open(self, &keys, paging.order, span)?.and(histories);
+            self.walk_changes(walk, paging, |change| {
+                ControlFlow::Continue(match change {
+                    Change::Transfer(row) if matches(&row.transfer) => Some(row),
+                    _ => None,
+                })
             })
         })
     }

@@ -1,17 +1,53 @@
 //! Several lists walked together: what is in all of them.
 
 use farthing_ledger::Order;
+use farthing_ledger::billing::LEGS_MAX;
 
 use super::list::List;
+use super::union::Union;
 use super::{Span, before};
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
 use crate::storage::rows::postings::Posting;
 use crate::storage::window::ListKey;
 
+/// One condition of a walk.
+pub(super) enum Source<'a> {
+    One(Box<List<'a>>),
+    Any(Box<Union<'a>>),
+    /// The sequences at which a transaction with a leg in the union could have its event. Another source must locate the event.
+    BeforeAny(Box<Union<'a>>),
+}
+
+impl<'a> Source<'a> {
+    pub(super) fn any(reader: &'a Reader, keys: impl IntoIterator<Item = ListKey>) -> Self {
+        Self::Any(Box::new(Union::new(reader, keys)))
+    }
+
+    fn seek(&mut self, order: Order, from: u64) -> Result<Option<Posting>, Error> {
+        const REACH: u64 = LEGS_MAX as u64;
+        Ok(match (self, order) {
+            (Self::One(list), _) => list.seek(order, from)?,
+            (Self::Any(union), _) => union.seek(order, from)?,
+            (Self::BeforeAny(union), Order::Forward) => {
+                union.seek(order, from + 1)?.map(|leg| Posting {
+                    sequence: from.max(leg.sequence.saturating_sub(REACH)),
+                    ..leg
+                })
+            }
+            (Self::BeforeAny(union), Order::Reversed) => {
+                union.seek(order, from + REACH)?.map(|leg| Posting {
+                    sequence: from.min(leg.sequence - 1),
+                    ..leg
+                })
+            }
+        })
+    }
+}
+
 /// See the module.
 pub(super) struct Walk<'a> {
-    lists: Vec<List<'a>>,
+    lists: Vec<Source<'a>>,
     order: Order,
     /// What is still to be walked.
     span: Span,
@@ -20,20 +56,28 @@ pub(super) struct Walk<'a> {
 }
 
 impl<'a> Walk<'a> {
-    /// A walk over `keys`, at least one.
+    /// A walk over `keys`. Without any, it needs [`Walk::and`].
     pub(super) fn open(
         reader: &'a Reader,
         keys: &[ListKey],
         order: Order,
         span: Span,
     ) -> Result<Self, Error> {
-        let lists = keys.iter().map(|&key| List::open(reader, key));
+        let lists = keys
+            .iter()
+            .map(|&key| List::open(reader, key).map(|list| Source::One(Box::new(list))));
         Ok(Self {
             lists: lists.collect::<Result<_, _>>()?,
             order,
             span,
             jumps: 0,
         })
+    }
+
+    /// Adds a condition. It goes first, because a step returns the posting of the last.
+    pub(super) fn and(mut self, source: Option<Source<'a>>) -> Self {
+        self.lists.splice(..0, source);
+        self
     }
 
     /// The next change that is in every list; `None` at the end. Gives up after `jumps_max` jumps, with the place up to

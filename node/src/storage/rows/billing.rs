@@ -1,10 +1,11 @@
 //! The indexes behind billing queries. All are derived from other rows, and none is part of the digest.
 
-use farthing_ledger::billing::{BillingEvent, Setup};
+use farthing_ledger::billing::{BillingEvent, Setup, TransactionDetails};
 use farthing_ledger::{AccountId, Event, Pending, Record, packed};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::current::TAG_OPEN_HOLD;
+use super::details::Details;
 use super::put;
 
 /// What a billing event can be found by.
@@ -32,26 +33,44 @@ impl Term<'_> {
 
 /// The distinct hashes of an event's terms.
 pub(crate) fn terms(event: &Event) -> Vec<u128> {
-    let mut hashes: Vec<u128> = match BillingEvent::of(event) {
-        Some(BillingEvent::Account(_, it)) => it
-            .notes
-            .metadata
-            .iter()
-            .map(|(key, value)| Term::AccountPair(key, value).hash())
-            .collect(),
-        Some(BillingEvent::Transaction(_, it)) => {
-            let pairs = it
+    match BillingEvent::of(event) {
+        Some(BillingEvent::Account(_, details)) => distinct(
+            details
                 .notes
                 .metadata
                 .iter()
-                .map(|(key, value)| Term::TransactionPair(key, value));
-            pairs
-                .chain(it.refunds.iter().flatten().map(|id| Term::RefundOf(*id)))
-                .map(Term::hash)
-                .collect()
-        }
+                .map(|(key, value)| Term::AccountPair(key, value)),
+        ),
+        Some(BillingEvent::Transaction(_, details)) => transaction_terms(&details),
         _ => Vec::new(),
-    };
+    }
+}
+
+/// The same for an event in a block.
+pub(crate) fn terms_in_block(details: Details<'_>) -> Vec<u128> {
+    TransactionDetails::from_bytes(details.value)
+        .map_or_else(Vec::new, |details| transaction_terms(&details))
+}
+
+fn transaction_terms(details: &TransactionDetails<'_>) -> Vec<u128> {
+    let pairs = details
+        .notes
+        .metadata
+        .iter()
+        .map(|(key, value)| Term::TransactionPair(key, value));
+    distinct(
+        pairs.chain(
+            details
+                .refunds
+                .iter()
+                .flatten()
+                .map(|id| Term::RefundOf(*id)),
+        ),
+    )
+}
+
+fn distinct<'a>(terms: impl Iterator<Item = Term<'a>>) -> Vec<u128> {
+    let mut hashes: Vec<u128> = terms.map(Term::hash).collect();
     hashes.sort_unstable();
     hashes.dedup();
     hashes

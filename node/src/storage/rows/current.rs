@@ -11,6 +11,8 @@ use farthing_ledger::{
 pub(crate) const TAG_COMMIT: u8 = 1;
 /// Ranges that hold every id of the committed runs; no further key. Not part of the logical state.
 pub(crate) const TAG_ID_RANGES: u8 = 2;
+/// The sequence up to which the catalog is complete, u64; no further key.
+pub(crate) const TAG_CATALOG_END: u8 = 3;
 /// Account id u128 BE -> account, packed.
 pub(crate) const TAG_ACCOUNT: u8 = 16;
 /// Transfer id u128 BE -> pending, packed.
@@ -27,6 +29,8 @@ pub(crate) const TAG_NAMESPACE: u8 = 21;
 pub(crate) const TAG_SETTING: u8 = 22;
 /// Account id u128 BE, sequence u64 BE -> id of an open hold.
 pub(crate) const TAG_OPEN_HOLD: u8 = 23;
+/// Topic, first sequence u64 BE -> list of events. See [`super::catalog`].
+pub(crate) const TAG_CATALOG: u8 = 24;
 
 /// Key of a tag with a 128-bit id.
 #[inline]
@@ -75,9 +79,7 @@ pub(crate) fn number_key(tag: u8, number: u32) -> [u8; 5] {
 
 /// Key of a record.
 pub(crate) fn record_key(key: &RecordKey) -> Vec<u8> {
-    let mut bytes = number_key(TAG_RECORD, key.namespace()).to_vec();
-    bytes.extend_from_slice(key.key());
-    bytes
+    [&number_key(TAG_RECORD, key.namespace())[..], key.key()].concat()
 }
 
 /// The record that a key stands for.

@@ -47,7 +47,7 @@ fn rows() -> Vec<Row> {
     };
     let (mut blocks, mut places) = (vec![], vec![]);
     let three = [row(7), row(8), row(10)];
-    transfers::write_blocks(9, &three, &mut blocks, &mut places, |_, _| ());
+    transfers::write_blocks(9, &three, &[], &mut blocks, &mut places, |_, _| ());
     let ends = places.iter().skip(1).map(|it| it.start as usize);
     let ends = ends.chain([blocks.len()]);
     let blocks = places.iter().zip(ends).map(|(at, end)| {

@@ -2,6 +2,8 @@
 //!
 //! Sequence 0 stands for a refused id: it is taken for ever, also when its chain rolled back. The block of the
 //! transfer has the key `sequence - offset`. An id is either here or in `id_lists`.
+//!
+//! The short form of an applied id is `offset u8, sequence u48`. Its sequence tells whether it is committed.
 
 /// Length of a value.
 const VALUE_BYTES: usize = 17;
@@ -56,8 +58,21 @@ pub(crate) fn value(log_index: u64, place: Place) -> [u8; VALUE_BYTES] {
     bytes
 }
 
-/// Reads [`value`].
+/// The short form, if the id has one.
+#[inline]
+pub(crate) fn short_value(place: Place) -> Option<[u8; 7]> {
+    let [bytes @ .., _] = (place.sequence << 8 | u64::from(place.offset)).to_le_bytes();
+    (1..1 << 48).contains(&place.sequence).then_some(bytes)
+}
+
+/// Reads either form. The short one has the log index 0.
 pub(crate) fn read_value(bytes: &[u8]) -> Option<(u64, Place)> {
+    if let Ok([offset, low @ ..]) = <[u8; 7]>::try_from(bytes) {
+        let sequence = low
+            .iter()
+            .rfold(0, |high, byte| high << 8 | u64::from(*byte));
+        return (u64::from(offset) < sequence).then_some((0, Place { sequence, offset }));
+    }
     let bytes: &[u8; VALUE_BYTES] = bytes.try_into().ok()?;
     let place = Place {
         sequence: super::u64_at(bytes, 8)?,
@@ -101,5 +116,8 @@ mod tests {
         }
         assert_eq!(read_value(&value(1, at(5, 5))), None);
         assert_eq!(read_value(&[0; 16]), None);
+        assert_eq!(short_value(at(258, 63)), Some([63, 2, 1, 0, 0, 0, 0]));
+        assert_eq!(read_value(&[63, 2, 1, 0, 0, 0, 0]), Some((0, at(258, 63))));
+        assert_eq!([at(0, 0), at(1 << 48, 0)].map(short_value), [None; 2]);
     }
 }

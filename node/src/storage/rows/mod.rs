@@ -7,8 +7,10 @@
 
 pub(crate) mod account_times;
 pub(crate) mod billing;
+pub(crate) mod catalog;
 pub(crate) mod commit;
 pub(crate) mod current;
+pub(crate) mod details;
 pub(crate) mod events;
 pub(crate) mod history;
 pub(crate) mod id_lists;
@@ -20,6 +22,9 @@ pub(crate) mod user_data;
 
 #[cfg(test)]
 mod golden;
+
+/// From this feature level on, rows are written in their dense forms, and history is compressed with Zstandard.
+pub(crate) const DENSE_LEVEL: u64 = 3;
 
 /// Column families by name.
 pub(crate) mod family {

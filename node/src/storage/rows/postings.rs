@@ -5,6 +5,8 @@
 //! then the next row begins); the log index is that of its first item. In a history the side is 0 for debit and 1 for credit, plus 2
 //! for an expiry, whose event has the sequence; elsewhere it is 0. A transfer's block has the key `sequence - offset`;
 //! the offset of an event is 0.
+//!
+//! An empty value stands for one item with side and offset 0, which is the row of a unique metadata pair.
 
 /// Items in a row, at most.
 pub(crate) const ITEMS_MAX: usize = 64;
@@ -54,6 +56,13 @@ pub(crate) fn write_value(
 
 /// The postings in a value: the first has the sequence of the key, and each comes after the one before.
 pub(crate) fn read_value(first_sequence: u64, value: &[u8]) -> Option<Vec<Posting>> {
+    if value.is_empty() {
+        return Some(vec![Posting {
+            sequence: first_sequence,
+            side: 0,
+            offset: 0,
+        }]);
+    }
     let items = value.get(8..)?;
     if items.is_empty()
         || !items.len().is_multiple_of(ITEM_BYTES)

@@ -3,13 +3,22 @@
 //! A block is `version u8 (1), reserved u8, count u16, reserved u32, log_index u64`, then `count` packed rows of 256
 //! bytes (the transfer and both balances after it) of consecutive sequences. It never spans two entries. The ids and
 //! history families hold a row's place in its block, so that finding it takes one point read.
+//!
+//! Version 2 also holds the event before each keyed transaction, which would otherwise end the block. A `u64` after the header has
+//! a bit for each item that is such an event: `length u16` and its [`Details`]. A transfer always follows it in the same block.
 
-use farthing_ledger::{TransferRow, packed};
+use farthing_ledger::{Event, TransferRow, packed};
+use farthing_proofs::Change;
+
+use super::details::{self, Details};
 
 /// Rows in a block, at most.
 pub(crate) const BLOCK_ROWS_MAX: usize = 64;
 const VERSION: u8 = 1;
+const VERSION_WITH_DETAILS: u8 = 2;
 const HEADER_BYTES: usize = 16;
+/// A block takes no more details beyond this size, because a point read decompresses all of it.
+const BLOCK_BYTES_MAX: usize = 16 << 10;
 
 /// Where a block stands in the bytes that [`write_blocks`] appended to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,17 +31,25 @@ pub(crate) struct BlockAt {
     pub(crate) rows_before: u32,
 }
 
-/// Appends the blocks of one entry's transfers and their places; `each` sees every row's 256 bytes once.
+/// Appends the blocks of one entry's transfers and their places; `each` sees every row's 256 bytes once. Returns the sequences
+/// of those `events` that the blocks hold.
 pub(crate) fn write_blocks(
     log_index: u64,
     rows: &[TransferRow],
+    mut events: &[Event],
     out: &mut Vec<u8>,
     blocks: &mut Vec<BlockAt>,
     mut each: impl FnMut(&TransferRow, &[u8; 256]),
-) {
-    let mut next = 0;
+) -> Vec<u64> {
+    let mut details_before = |row: &TransferRow| {
+        while events.first()?.sequence + 1 < row.sequence {
+            events = &events[1..];
+        }
+        details::value_of(&events[0], row)
+    };
+    let (mut next, mut held) = (0, Vec::new());
     while next < rows.len() {
-        let first = rows[next].sequence;
+        let first = rows[next].sequence - u64::from(details_before(&rows[next]).is_some());
         let start = out.len();
         blocks.push(BlockAt {
             first_sequence: first,
@@ -41,10 +58,22 @@ pub(crate) fn write_blocks(
         });
         out.extend_from_slice(&[VERSION, 0, 0, 0, 0, 0, 0, 0]);
         out.extend_from_slice(&log_index.to_le_bytes());
-        let mut count = 0_usize;
+        let (mut count, mut mask) = (0_usize, 0_u64);
         while let Some(row) = rows.get(next) {
-            if count == BLOCK_ROWS_MAX || row.sequence != first + count as u64 {
+            let offset = row.sequence - first;
+            if offset >= BLOCK_ROWS_MAX as u64 {
                 break;
+            }
+            if offset != count as u64 {
+                let fits = offset == count as u64 + 1 && out.len() - start < BLOCK_BYTES_MAX;
+                let Some(value) = details_before(row).filter(|_| fits) else {
+                    break;
+                };
+                out.extend_from_slice(&(value.len() as u16).to_le_bytes());
+                out.extend_from_slice(value);
+                held.push(row.sequence - 1);
+                mask |= 1 << count;
+                count += 1;
             }
             let bytes = row.to_bytes();
             each(row, &bytes);
@@ -53,6 +82,34 @@ pub(crate) fn write_blocks(
             next += 1;
         }
         super::put(out, start + 2, (count as u16).to_le_bytes());
+        if mask != 0 {
+            out[start] = VERSION_WITH_DETAILS;
+            out.splice(
+                start + HEADER_BYTES..start + HEADER_BYTES,
+                mask.to_le_bytes(),
+            );
+        }
+    }
+    held
+}
+
+/// What a block holds for one sequence.
+#[derive(Clone, Copy)]
+pub(crate) enum Item<'a> {
+    /// A packed row.
+    Transfer(&'a [u8]),
+    Details(Details<'a>),
+}
+
+impl Item<'_> {
+    /// `None` if it is malformed.
+    pub(crate) fn change(self, sequence: u64) -> Option<Change> {
+        Some(match self {
+            Self::Transfer(row) => {
+                Change::Transfer(TransferRow::from_bytes(sequence, &packed::unpack(row)?.0))
+            }
+            Self::Details(details) => Change::Event(details.event(sequence)),
+        })
     }
 }
 
@@ -61,58 +118,117 @@ pub(crate) fn write_blocks(
 pub(crate) struct Block<'a> {
     /// The entry that made its rows.
     pub(crate) log_index: u64,
-    /// Rows in it.
+    /// Sequences in it. The last is a transfer's.
     pub(crate) count: usize,
-    rows: &'a [u8],
+    /// A bit for each item that is [`Item::Details`].
+    mask: u64,
+    items: &'a [u8],
 }
 
 impl<'a> Block<'a> {
     /// The block at the start of `bytes`; bytes behind its last row are not looked at.
     pub(crate) fn read(bytes: &'a [u8]) -> Option<Self> {
-        let (header, rows) = bytes.split_at_checked(HEADER_BYTES)?;
+        let (header, rest) = bytes.split_at_checked(HEADER_BYTES)?;
         let count = usize::from(u16::from_le_bytes([header[2], header[3]]));
-        if header[0] != VERSION || count == 0 || count > BLOCK_ROWS_MAX {
+        let (mask, items) = match header[0] {
+            VERSION => (0, rest),
+            VERSION_WITH_DETAILS => (
+                super::u64_at(rest, 0).filter(|mask| *mask != 0)?,
+                &rest[8..],
+            ),
+            _ => return None,
+        };
+        if count == 0
+            || count > BLOCK_ROWS_MAX
+            || mask >> (count - 1) != 0
+            || mask & (mask >> 1) != 0
+        {
             return None;
         }
         Some(Self {
             log_index: super::u64_at(header, 8)?,
             count,
-            rows,
+            mask,
+            items,
         })
     }
 
-    /// The row at `offset` rows from the first.
+    /// Every item with its offset, up to where the bytes are malformed.
+    #[inline]
+    pub(crate) fn items(&self) -> impl Iterator<Item = (u8, Item<'a>)> + use<'a> {
+        let (mut rest, mask) = (self.items, self.mask);
+        (0..self.count as u8).map_while(move |offset| {
+            if mask >> offset & 1 == 0 {
+                return Some((
+                    offset,
+                    Item::Transfer(rest.split_off(..packed::length(rest)?)?),
+                ));
+            }
+            let length = usize::from(u16::from_le_bytes(*rest.first_chunk()?));
+            let value = &rest.split_off(..2 + length)?[2..];
+            Some((
+                offset,
+                Item::Details(Details {
+                    value,
+                    leg: &rest[..packed::length(rest)?],
+                }),
+            ))
+        })
+    }
+
+    pub(crate) fn item(&self, offset: usize) -> Option<Item<'a>> {
+        Some(self.items().nth(offset)?.1)
+    }
+
+    /// The transfer at an offset.
     pub(crate) fn row(&self, offset: usize) -> Option<[u8; 256]> {
-        if offset >= self.count {
-            return None;
+        match self.item(offset)? {
+            Item::Transfer(row) => Some(packed::unpack(row)?.0),
+            Item::Details(_) => None,
         }
-        let mut rows = self.rows;
-        for _ in 0..offset {
-            rows = &rows[packed::length(rows)?..];
-        }
-        Some(packed::unpack(rows)?.0)
     }
 
-    /// Every row as it is packed, in order, up to where the bytes are not a row.
-    pub(crate) fn packed_rows(&self) -> impl Iterator<Item = &'a [u8]> + use<'a> {
-        let mut rest = self.rows;
-        (0..self.count).map_while(move |_| {
-            let (row, later) = rest.split_at_checked(packed::length(rest)?)?;
-            rest = later;
-            Some(row)
+    /// Every transfer as it is packed, with its offset, up to where the bytes are malformed.
+    #[inline]
+    pub(crate) fn packed_rows(&self) -> impl Iterator<Item = (u8, &'a [u8])> + use<'a> {
+        self.items().filter_map(|(offset, item)| match item {
+            Item::Transfer(row) => Some((offset, row)),
+            Item::Details(_) => None,
         })
     }
 
-    /// Every row, in order; an item is `None` where the bytes are not a row, and nothing follows it.
-    pub(crate) fn rows(&self) -> impl Iterator<Item = Option<[u8; 256]>> + use<'a> {
-        let mut rest = Some(self.rows);
-        (0..self.count).map_while(move |_| {
-            let rows = rest?;
-            let row = packed::unpack(rows);
-            rest = row.map(|(_, used)| &rows[used..]);
-            Some(row.map(|(row, _)| row))
-        })
+    /// Every transfer of a block with the key `first`; `None` if the block is malformed.
+    pub(crate) fn rows(&self, first: u64) -> Option<Vec<TransferRow>> {
+        let row = |(offset, row)| {
+            Some(TransferRow::from_bytes(
+                first + u64::from(offset),
+                &packed::unpack(row)?.0,
+            ))
+        };
+        let rows: Vec<_> = self.packed_rows().map_while(row).collect();
+        (rows.len() + self.mask.count_ones() as usize == self.count).then_some(rows)
     }
+
+    /// The same with the events among them.
+    pub(crate) fn changes(&self, first: u64) -> Option<Vec<Change>> {
+        let changes: Vec<_> = self
+            .items()
+            .map_while(|(offset, item)| item.change(first + u64::from(offset)))
+            .collect();
+        (changes.len() == self.count).then_some(changes)
+    }
+
+    /// The offset of the last transfer up to an offset.
+    pub(crate) fn last_transfer_up_to(&self, offset: u64) -> Option<u64> {
+        let offset = offset.min(self.count as u64 - 1);
+        offset.checked_sub(self.mask >> offset & 1)
+    }
+}
+
+/// The timestamp (ns) in a packed row.
+#[inline]
+pub(crate) fn packed_time(row: &[u8]) -> u64 {
+    packed::word(row, 15).unwrap_or_default()
 }
 
 /// The timestamp (ns) in the 256 bytes of a row, without decoding the rest.
@@ -165,7 +281,7 @@ mod tests {
     fn blocks_are_cut_at_64_rows_and_at_every_gap() {
         let rows = rows((1..=130).chain(140..=141).chain(143..=143));
         let (mut bytes, mut blocks, mut seen) = (vec![], vec![], 0);
-        write_blocks(9, &rows, &mut bytes, &mut blocks, |_, _| seen += 1);
+        write_blocks(9, &rows, &[], &mut bytes, &mut blocks, |_, _| seen += 1);
         assert_eq!(seen, rows.len());
         let firsts: Vec<u64> = blocks.iter().map(|block| block.first_sequence).collect();
         assert_eq!(firsts, [1, 65, 129, 140, 143]);
@@ -173,16 +289,80 @@ mod tests {
         for at in &blocks {
             let block = Block::read(&bytes[at.start as usize..]).unwrap();
             assert_eq!((block.log_index, at.rows_before as usize), (9, read.len()));
-            for (offset, row) in block.rows().enumerate() {
-                assert_eq!(block.row(offset), row);
-                read.push(TransferRow::from_bytes(
-                    at.first_sequence + offset as u64,
-                    &row.unwrap(),
-                ));
+            for (offset, row) in block
+                .rows(at.first_sequence)
+                .unwrap()
+                .into_iter()
+                .enumerate()
+            {
+                assert_eq!(block.row(offset), Some(row.to_bytes()));
+                read.push(row);
             }
             assert_eq!(block.row(block.count), None);
         }
         assert_eq!(read, rows);
+    }
+
+    #[test]
+    fn blocks_hold_the_events_of_transactions_and_restore_them_exactly() {
+        let mut rows = rows((1..=40).map(|number| 2 * number));
+        let mut events = vec![];
+        for row in &mut rows {
+            // The event at sequence 71 is older than its leg implies.
+            let timestamp = if row.sequence == 72 {
+                5
+            } else {
+                row.sequence + 99
+            };
+            row.transfer.timestamp = row.sequence + 100;
+            let record = farthing_ledger::Record {
+                version: 1,
+                timestamp,
+                value: vec![7; row.sequence as usize],
+                ..Default::default()
+            };
+            let key = farthing_ledger::billing::Row::Transaction(row.transfer.id.0).key();
+            events.push(Event {
+                sequence: row.sequence - 1,
+                timestamp,
+                body: farthing_ledger::EventBody::RecordWritten { key, record },
+            });
+        }
+        let (mut bytes, mut blocks) = (vec![], vec![]);
+        let held = write_blocks(9, &rows, &events, &mut bytes, &mut blocks, |_, _| ());
+        assert_eq!(
+            blocks
+                .iter()
+                .map(|at| at.first_sequence)
+                .collect::<Vec<_>>(),
+            [1, 65, 72]
+        );
+        assert_eq!((held.len(), held.contains(&71)), (39, false));
+        let header = [[2, 0, 64, 0, 0, 0, 0, 0], 9_u64.to_le_bytes(), [0x55; 8]].concat();
+        assert_eq!(bytes[..28], [&header[..], &[2, 0, 7, 7]].concat());
+
+        let read = |at: &BlockAt| {
+            Block::read(&bytes[at.start as usize..])
+                .unwrap()
+                .changes(at.first_sequence)
+                .unwrap()
+        };
+        let written = events
+            .into_iter()
+            .zip(rows)
+            .flat_map(|(event, row)| [Change::Event(event), Change::Transfer(row)]);
+        assert!(
+            blocks
+                .iter()
+                .flat_map(read)
+                .eq(written.filter(|change| change.sequence() != 71))
+        );
+        for end in 0..blocks[1].start as usize {
+            assert_eq!(
+                Block::read(&bytes[..end]).and_then(|block| block.changes(1)),
+                None
+            );
+        }
     }
 
     #[test]
@@ -196,11 +376,11 @@ mod tests {
             row.transfer.debit_account_id = AccountId(ids[number + 1]);
             row.transfer.credit_account_id = AccountId(ids[number + 2]);
         }
-        write_blocks(9, &rows, &mut bytes, &mut blocks, |_, _| ());
+        write_blocks(9, &rows, &[], &mut bytes, &mut blocks, |_, _| ());
         let block = Block::read(&bytes).unwrap();
         let read: Vec<_> = block
             .packed_rows()
-            .map(|row| (packed_id(row), packed_accounts(row)))
+            .map(|(_, row)| (packed_id(row), packed_accounts(row)))
             .collect();
         assert_eq!(read, [0, 1, 2].map(|n| (ids[n], (ids[n + 1], ids[n + 2]))));
     }
@@ -208,10 +388,10 @@ mod tests {
     #[test]
     fn a_block_cut_short_is_no_panic() {
         let (mut bytes, mut blocks) = (vec![], vec![]);
-        write_blocks(9, &rows(1..=3), &mut bytes, &mut blocks, |_, _| ());
+        write_blocks(9, &rows(1..=3), &[], &mut bytes, &mut blocks, |_, _| ());
         for end in 0..bytes.len() {
             if let Some(block) = Block::read(&bytes[..end]) {
-                assert!(block.rows().any(|row| row.is_none()));
+                assert_eq!(block.rows(1), None);
             }
         }
     }

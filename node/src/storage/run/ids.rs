@@ -83,8 +83,11 @@ pub(super) fn write(
     let options = run.shared.resources.family(family::IDS);
     let mut rows = RunFile::new(&options, usize::MAX, run.path(family::IDS));
     for it in &alone {
-        let value = ids::value(it.log_index, it.place);
-        rows.put(&it.id.to_be_bytes(), &value, &mut run.pace)?;
+        let key = it.id.to_be_bytes();
+        match ids::short_value(it.place).filter(|_| run.is_dense) {
+            Some(value) => rows.put(&key, &value, &mut run.pace)?,
+            None => rows.put(&key, &ids::value(it.log_index, it.place), &mut run.pace)?,
+        }
     }
     let rows = rows.finish()?;
     ingest(&run.database, family::ID_LISTS, &lists)?;

@@ -1,6 +1,7 @@
 //! The run writer: one thread of low priority that turns sealed windows into sorted files and takes checkpoints
 //! between them, strictly in order.
 
+pub(super) mod catalog;
 mod file;
 mod history;
 mod holds;

@@ -78,6 +78,11 @@ fn collect(run: &mut Run<'_>, field: Field) -> Result<Vec<Item>, Error> {
                 add(Of::Holds, billing::resolved_hold(row), sequence, offset)?;
             }
         }
+        for (sequence, details) in rows.details().take_while(|_| field == Field::Bits64) {
+            for term in billing::terms_in_block(details) {
+                add(Of::Terms, term, sequence, 0)?;
+            }
+        }
         for (sequence, value) in rows.events() {
             if field != Field::Bits64 && events::is_record(value) {
                 continue;
@@ -117,7 +122,10 @@ fn write_rows(
                 side: 0,
                 offset: item.offset,
             });
-            write_value(log_index, postings, &mut value);
+            match row {
+                [only] if run.is_dense && only.offset == 0 => value.clear(),
+                _ => write_value(log_index, postings, &mut value),
+            }
             let first = before + u64::from(row[0].sequence);
             let (key, length) = field.key(row[0].of, row[0].value, first);
             file.put(&key[..length], &value, &mut run.pace)?;

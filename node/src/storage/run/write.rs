@@ -39,6 +39,8 @@ pub(super) struct Run<'a> {
     pub(super) pace: Pace<'a>,
     /// Holds are indexed after this sequence; `u64::MAX` below feature level 2.
     pub(super) holds_after: u64,
+    /// Whether the feature level allows the dense forms.
+    pub(super) is_dense: bool,
 }
 
 /// Writes and commits a run.
@@ -46,7 +48,9 @@ pub(super) fn write(shared: &Shared, sealed: &Sealed) -> Result<(), Error> {
     let published = shared.published();
     let view = sealed.window.view(sealed.window.chunk_count());
     let pace = Pace::new(shared);
+    let is_dense = view.chunks().any(|chunk| chunk.is_dense);
     let mut run = Run {
+        is_dense,
         holds_after: super::holds::indexed_after(shared, &published.database, &view)?,
         shared,
         database: Arc::clone(&published.database),
@@ -57,6 +61,9 @@ pub(super) fn write(shared: &Shared, sealed: &Sealed) -> Result<(), Error> {
     wait_for_log(&run)?;
     wait_for_compaction(&run)?;
     wait_for_space(&run)?;
+    if is_dense {
+        run.database.compress_old_files()?;
+    }
     let began = Instant::now();
     step("storage.run.begin")?;
     let leftovers = Leftovers::behind(&published.database, sealed.began.clock.sequence)?;
@@ -155,7 +162,17 @@ impl Run<'_> {
     }
 
     fn transfers(&mut self) -> Result<(), Error> {
-        let options = self.shared.resources.family(family::TRANSFERS);
+        let mut options = self.shared.resources.family(family::TRANSFERS);
+        // Keys and metadata are text, which gains enough to be worth it at once.
+        let keyed = self
+            .view
+            .chunks()
+            .filter(|chunk| chunk.has_details)
+            .map(|chunk| chunk.transfer_count());
+        if 2 * keyed.sum::<usize>() > self.sealed.window.transfer_count() {
+            options.set_compression_type(rocksdb::DBCompressionType::Zstd);
+            options.set_compression_options(0, 1, 0, 0);
+        }
         let mut file = RunFile::new(&options, ORDERED_FILE_BYTES, self.path(family::TRANSFERS));
         for (first_sequence, block) in self.view.chunks().flat_map(|chunk| chunk.blocks()) {
             file.put(&first_sequence.to_be_bytes(), block, &mut self.pace)?;
@@ -228,12 +245,21 @@ impl Run<'_> {
         let rows = self.view.rows();
         let queue = self.queue(&rows)?;
         let holds = super::holds::changes(self, &rows)?;
+        let mut catalog = super::catalog::Additions::default();
+        for (sequence, value) in self.view.chunks().flat_map(|chunk| chunk.events()) {
+            catalog.add(sequence, value)?;
+        }
         let commit = commit::to_bytes(&self.sealed.end)?;
         let options = self.shared.resources.family(family::CURRENT);
         let mut file = RunFile::new(&options, usize::MAX, self.path(family::CURRENT));
         let pace = &mut self.pace;
         file.put(&[current::TAG_COMMIT], &commit, pace)?;
         file.put(&[current::TAG_ID_RANGES], &id_ranges.to_bytes(), pace)?;
+        file.put(
+            &[current::TAG_CATALOG_END],
+            &self.sealed.end.clock.sequence.to_le_bytes(),
+            pace,
+        )?;
         let queue_at = rows.partition_point(|(key, _)| key.first() < Some(&current::TAG_DUE));
         for group in rows[..queue_at].chunks(64) {
             // In key order the rows are scattered in memory. Loading a group first overlaps the cache misses.
@@ -259,6 +285,7 @@ impl Run<'_> {
                 None => file.delete(&key, pace)?,
             }
         }
+        catalog.write(&mut file, pace)?;
         let files = file.finish()?;
         step("storage.run.current.written")?;
         warm(&files, pace)?;

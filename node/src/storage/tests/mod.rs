@@ -4,6 +4,7 @@
 mod altered;
 mod checkpoint;
 mod compare;
+mod dense;
 mod ids;
 mod install;
 #[cfg(feature = "failpoints")]

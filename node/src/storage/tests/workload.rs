@@ -52,11 +52,11 @@ pub(crate) fn log(seed: u64, count: usize, items: u64, ids: Ids) -> Vec<Entry> {
         .collect()
 }
 
-/// Adds billing and stream commands to every normal entry.
-#[cfg(feature = "failpoints")]
+/// Adds billing and stream commands to every normal entry. After a third of the log, rows take their dense forms.
 pub(crate) fn with_billing(mut log: Vec<Entry>, seed: u64) -> Vec<Entry> {
     let mut workload = farthing_testkit::billing::Workload::new(seed);
-    for entry in &mut log {
+    let raised_at = log.len() / 3;
+    for (index, entry) in log.iter_mut().enumerate() {
         let Entry::Normal(bytes) = entry else {
             continue;
         };
@@ -64,6 +64,21 @@ pub(crate) fn with_billing(mut log: Vec<Entry>, seed: u64) -> Vec<Entry> {
         let mut builder = EntryBuilder::new(plain.proposed_time());
         for request in plain.requests() {
             builder.push(request.bytes()).unwrap();
+        }
+        if index >= raised_at {
+            let level = Setting {
+                setting: 1,
+                value: 3,
+                ..Setting::default()
+            };
+            builder
+                .push(
+                    &RequestBuilder::new(b"")
+                        .settings(&[level])
+                        .finish()
+                        .unwrap(),
+                )
+                .unwrap();
         }
         let request = workload.batch().add_to(RequestBuilder::new(b"tester"));
         builder.push(&request.finish().unwrap()).unwrap();

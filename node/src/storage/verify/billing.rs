@@ -1,6 +1,7 @@
 //! The billing invariants, over stored rows.
 
 use farthing_ledger::billing::NAMESPACE;
+use farthing_ledger::billing::wallet::Draw;
 use farthing_ledger::invariants::{BillingAudit, Rows};
 use farthing_ledger::{Account, AccountId, Transfer, TransferId};
 
@@ -12,6 +13,10 @@ impl Rows for Reader {
 
     fn find_account(&self, id: AccountId) -> Result<Option<Account>, Error> {
         self.account(id)
+    }
+
+    fn find_draw(&self, id: TransferId) -> Result<Option<Draw>, Error> {
+        self.draw(id)
     }
 
     fn find_transfer(&self, id: TransferId) -> Result<Option<Transfer>, Error> {

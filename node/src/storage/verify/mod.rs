@@ -6,6 +6,7 @@
 //! and holds rows in memory only where there are few enough for the invariants that need them all.
 
 mod billing;
+mod catalog;
 mod places;
 mod sets;
 mod tree;
@@ -216,6 +217,7 @@ pub(crate) fn verify_holding(
     let mut tree = Regrown::new(reader);
     let mut offsets = Offsets::new(reader)?;
     let mut audit = invariants::BillingAudit::default();
+    let mut catalog = catalog::Catalog::new(reader)?;
     let mut expected = 1;
     let holds_after = reader.holds_indexed_after()?;
     for change in reader.changes(1)? {
@@ -243,6 +245,7 @@ pub(crate) fn verify_holding(
                 report.events += 1;
                 digest.add(digest::event(&event));
                 touches.add_event(&event);
+                catalog.add(&event);
                 audit.event(&event, reader)?;
                 if complete {
                     events.push(event);
@@ -281,6 +284,7 @@ pub(crate) fn verify_holding(
     sets::check_history(reader, &mut report, touches)?;
     sets::check_values(reader, &mut report, &values)?;
     billing::check(reader, pace, &mut report, audit)?;
+    catalog.check(reader, &mut report)?;
     places::check_queue(reader, &mut report)?;
     places::check_open_holds(reader, &mut report)?;
     places::check_account_times(reader, &mut report, &created)?;

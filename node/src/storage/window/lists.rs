@@ -15,6 +15,7 @@ use super::found::{Found, Words};
 use super::{KeyHash, Window};
 use crate::storage::error::Error;
 use crate::storage::mutex::lock;
+use crate::storage::rows::catalog::{Topic, topics};
 use crate::storage::rows::transfers::packed_accounts;
 use crate::storage::rows::user_data::{Field, Of};
 use crate::storage::rows::{billing, events};
@@ -26,12 +27,15 @@ pub(crate) enum ListKey {
     History(u128),
     /// What carries a value that is not zero.
     UserData(Field, Of, u128),
+    /// The events of a topic.
+    Catalog(Topic),
 }
 
 impl ListKey {
     fn space(self) -> usize {
         match self {
             Self::History(_) => 0,
+            Self::Catalog(_) => 4,
             Self::UserData(field, ..) => 1 + field as usize,
         }
     }
@@ -39,6 +43,10 @@ impl ListKey {
     fn hash(self, hash: KeyHash) -> u32 {
         let word = match self {
             Self::History(account) => hash.id(account),
+            Self::Catalog(topic) => {
+                let (kind, value) = topic.kind_and_value();
+                hash.id(value) ^ u64::from(kind) << 32
+            }
             Self::UserData(_, Of::Transfers, value) => hash.id(value),
             Self::UserData(_, Of::Accounts, value) => !hash.id(value),
             Self::UserData(_, Of::Terms | Of::Holds, value) => hash.id(value).rotate_left(32),
@@ -47,7 +55,7 @@ impl ListKey {
     }
 }
 
-const SPACES: usize = 4;
+const SPACES: usize = 5;
 /// Words that are sorted, or merged, at a time: whoever asks waits for no more than that.
 /// Windows of tests are small, and shall have several arrays too.
 const WORDS_TOGETHER: usize = if cfg!(test) { 1 << 8 } else { 1 << 16 };
@@ -245,6 +253,7 @@ fn add(
         Ok::<_, Error>(())
     };
     match key {
+        ListKey::Catalog(_) => {}
         ListKey::History(_) => {
             for (sequence, _, row) in chunk.packed_rows() {
                 let (debit, credit) = packed_accounts(row);
@@ -253,6 +262,11 @@ fn add(
             }
         }
         ListKey::UserData(field, ..) => {
+            for (sequence, details) in chunk.details().take_while(|_| field == Field::Bits64) {
+                for term in billing::terms_in_block(details) {
+                    put(ListKey::UserData(field, Of::Terms, term), sequence)?;
+                }
+            }
             for (sequence, _, row) in chunk.packed_rows() {
                 if field == Field::Bits128
                     && chunk.has_holds
@@ -275,7 +289,16 @@ fn add(
                 put(ListKey::UserData(field, Of::Terms, term), sequence)?;
             }
         }
+        if let ListKey::Catalog(_) = key {
+            for topic in topics(&event) {
+                put(ListKey::Catalog(topic), sequence)?;
+            }
+        }
         match (key, event.body) {
+            (ListKey::Catalog(_), EventBody::AccountCreated(account)) => put(
+                ListKey::Catalog(Topic::CreatedAt(account.timestamp)),
+                sequence,
+            )?,
             (ListKey::History(_), EventBody::TransferExpired { transfer, .. }) => {
                 put(ListKey::History(transfer.debit_account_id.0), sequence)?;
                 put(ListKey::History(transfer.credit_account_id.0), sequence)?;

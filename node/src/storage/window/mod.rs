@@ -12,6 +12,7 @@ pub(crate) mod index;
 mod key_hash;
 mod lists;
 mod prefixes;
+mod sorted;
 mod tables;
 mod view;
 
@@ -62,6 +63,7 @@ pub(crate) struct Window {
     transfer_count: AtomicUsize,
     chunk_bytes: AtomicUsize,
     lists: Lists,
+    sorted: sorted::SortedKeys,
 }
 
 impl Window {
@@ -82,6 +84,7 @@ impl Window {
             transfer_count: AtomicUsize::new(0),
             chunk_bytes: AtomicUsize::new(0),
             lists: Lists::new(),
+            sorted: sorted::SortedKeys::default(),
         }
     }
 
@@ -198,6 +201,7 @@ impl Window {
             + self.ids.tables().bytes()
             + self.rows.tables().bytes()
             + self.lists.memory_bytes()
+            + self.sorted.memory_bytes()
     }
 
     /// The window up to and without chunk `chunk_count`.

@@ -106,21 +106,35 @@ impl WindowView {
         chunk.id(locator.position())
     }
 
-    /// Newest versions of all mutable rows, by key.
-    pub(crate) fn rows(&self) -> Vec<(&[u8], &[u8])> {
-        self.rows_where(|_| true)
+    /// Newest versions of the mutable rows in a key range of one tag, unordered.
+    pub(crate) fn rows_between(&self, from: &[u8], end: &[u8]) -> Vec<Row<'_>> {
+        let keys = self
+            .window
+            .sorted
+            .range(&self.window, self.chunk_count, from, end, usize::MAX);
+        keys.into_iter()
+            .filter_map(|key| Some((key, self.row(key, self.window.hash.key(key))?)))
+            .collect()
     }
 
-    pub(crate) fn rows_where(&self, wanted: impl Fn(&[u8]) -> bool) -> Vec<Row<'_>> {
+    /// A key a few rows after `from`; `None` if the range has no more than those.
+    pub(crate) fn key_ahead(&self, from: &[u8], end: &[u8]) -> Option<&[u8]> {
+        const ROWS: usize = 128;
+        let mut keys =
+            self.window
+                .sorted
+                .range(&self.window, self.chunk_count, from, end, ROWS + 1);
+        keys.sort();
+        keys.get(ROWS).copied()
+    }
+
+    /// Newest versions of all mutable rows, by key.
+    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
         let mut heads: Vec<Locator> = self.rows.locators().collect();
         // In the order of memory first: the index knows none, and every row elsewhere is a wait.
         heads.sort_unstable();
-        let is_wanted = |locator: &Locator| {
-            let chunk = self.window.chunks.get(locator.chunk());
-            chunk.is_some_and(|chunk| wanted(chunk.row_key(locator.position())))
-        };
-        let heads = heads.into_iter().filter(is_wanted);
         let mut rows: Vec<((u8, u128), Row<'_>)> = heads
+            .into_iter()
             .filter_map(|head| self.version(head))
             .map(|row| (leading(row.0), row))
             .collect();

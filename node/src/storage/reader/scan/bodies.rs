@@ -5,7 +5,7 @@ use rocksdb::DBRawIterator;
 
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
-use crate::storage::rows::transfers::Block;
+use crate::storage::rows::transfers::{Block, Item};
 use crate::storage::rows::{events, family, log_index, u64_key};
 use crate::storage::window::chunk::Chunk;
 
@@ -129,9 +129,19 @@ impl Chunk {
 }
 
 fn each_row(first: u64, block: &Block<'_>, from: u64, each: EachBody<'_>) -> Result<bool, Error> {
-    let mut sequence = first;
-    for row in block.packed_rows() {
-        if sequence >= from && !each(sequence, KIND_TRANSFER, row) {
+    let (mut sequence, mut body) = (first, Vec::new());
+    for (_, item) in block.items() {
+        let continues = match item {
+            _ if sequence < from => true,
+            Item::Transfer(row) => each(sequence, KIND_TRANSFER, row),
+            Item::Details(details) => {
+                let event = details.event(sequence);
+                body.clear();
+                event.write_body(&mut body);
+                each(sequence, event.kind(), &body)
+            }
+        };
+        if !continues {
             return Ok(false);
         }
         sequence += 1;

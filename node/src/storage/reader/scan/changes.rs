@@ -49,24 +49,29 @@ impl Changes<'_> {
         if self.event.is_none() {
             self.event = next_event(&mut self.events, committed)?;
         }
-        let block = next_block(&mut self.transfers, committed)?;
+        // Without decoding the block, which many events may precede.
+        let first = self.transfers.key().and_then(u64_key);
+        let is_event_next = self
+            .event
+            .as_ref()
+            .zip(first)
+            .is_some_and(|(event, first)| event.sequence < first);
+        let block = if is_event_next {
+            None
+        } else {
+            next_block(&mut self.transfers, committed)?
+        };
         match (self.event.take(), block) {
             (None, None) => self.recent = Some((0, 0)),
-            (Some(event), block)
-                if block
-                    .as_ref()
-                    .is_none_or(|rows| event.sequence < rows[0].sequence) =>
-            {
+            (Some(event), None) => {
                 self.events.next();
                 self.ready.push(Change::Event(event));
             }
             (event, Some(rows)) => {
                 self.event = event;
                 self.transfers.next();
-                self.ready
-                    .extend(rows.into_iter().rev().map(Change::Transfer));
+                self.ready.extend(rows.into_iter().rev());
             }
-            (Some(_), None) => {}
         }
         Ok(true)
     }
@@ -111,6 +116,11 @@ pub(crate) fn chunk_changes(chunk: &Chunk) -> Result<Vec<Change>, Error> {
         .transfers()
         .map(|(sequence, _, row)| Change::Transfer(TransferRow::from_bytes(sequence, &row)));
     let mut changes: Vec<Change> = transfers.collect();
+    changes.extend(
+        chunk
+            .details()
+            .map(|(sequence, details)| Change::Event(details.event(sequence))),
+    );
     for (sequence, value) in chunk.events() {
         let event = events::read_value(sequence, value)
             .ok_or_else(|| Error::Broken("an event is malformed".into()))?;
@@ -124,7 +134,7 @@ pub(crate) fn chunk_changes(chunk: &Chunk) -> Result<Vec<Change>, Error> {
 fn next_block(
     blocks: &mut DBRawIterator<'_>,
     committed: u64,
-) -> Result<Option<Vec<TransferRow>>, Error> {
+) -> Result<Option<Vec<Change>>, Error> {
     let malformed = || Error::damaged("transfers", "malformed block");
     blocks.status().map_err(Error::database("scan transfers"))?;
     let Some((key, value)) = blocks.item() else {
@@ -135,11 +145,7 @@ fn next_block(
     if block.log_index > committed {
         return Ok(None);
     }
-    let rows = block.rows().enumerate().map(|(offset, row)| {
-        row.map(|row| TransferRow::from_bytes(first + offset as u64, &row))
-            .ok_or_else(malformed)
-    });
-    rows.collect::<Result<_, _>>().map(Some)
+    block.changes(first).map(Some).ok_or_else(malformed)
 }
 
 /// The event at the iterator, or `None` at the end of what is committed.

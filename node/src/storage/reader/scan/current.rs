@@ -9,16 +9,43 @@ use crate::storage::rows::{current, family};
 
 /// Mutable rows of some tags, by key; see [`Reader::all_accounts`] and its like.
 pub struct CurrentRows<'a, T> {
+    reader: &'a Reader,
     disk: DBRawIterator<'a>,
     end: Vec<u8>,
     /// Newest versions in the windows, by key descending: the next one is the last.
     recent: Vec<(&'a [u8], &'a [u8])>,
+    /// Where the windows' rows continue after `recent`.
+    unread: Option<Vec<u8>>,
     read: fn(&[u8], &[u8]) -> Option<T>,
     failed: bool,
 }
 
 impl<T> CurrentRows<'_, T> {
+    /// Takes the windows' rows a few at a time, so that a short read of a long range stays cheap.
+    fn refill(&mut self) {
+        let windows = &self.reader.lookup().windows;
+        while self.recent.is_empty()
+            && let Some(from) = self.unread.take()
+        {
+            let stop = windows
+                .iter()
+                .filter_map(|window| window.key_ahead(&from, &self.end))
+                .min();
+            // Later windows win: the first of equal keys is kept.
+            for window in windows.iter().rev() {
+                self.recent
+                    .extend(window.rows_between(&from, stop.unwrap_or(&self.end)));
+            }
+            self.recent.sort_by_key(|&(key, _)| key);
+            self.recent.dedup_by_key(|&mut (key, _)| key);
+            self.recent.reverse();
+            self.reader.examine(self.recent.len());
+            self.unread = stop.map(<[u8]>::to_vec);
+        }
+    }
+
     fn advance(&mut self) -> Result<Option<T>, Error> {
+        self.refill();
         let malformed = || Error::damaged("current", "malformed row");
         self.disk.status().map_err(Error::database("scan rows"))?;
         let disk = self
@@ -29,6 +56,7 @@ impl<T> CurrentRows<'_, T> {
             (None, None) => return Ok(None),
             (Some((key, value)), recent) if recent.is_none_or(|(recent, _)| key < *recent) => {
                 let item = (self.read)(key, value);
+                self.reader.examine(1);
                 self.disk.next();
                 item
             }
@@ -75,8 +103,6 @@ impl Reader {
         from: &[u8],
         read: fn(&[u8], &[u8]) -> Option<T>,
     ) -> Result<CurrentRows<'_, T>, Error> {
-        let mut disk = self.iterator(family::CURRENT, false)?;
-        disk.seek(from.max(prefix));
         let mut end = prefix.to_vec();
         // Prefixes end in a tag or a number well below its largest value's carry.
         while let Some(last) = end.pop() {
@@ -85,18 +111,24 @@ impl Reader {
                 break;
             }
         }
-        // Later windows win: the first of equal keys is kept.
-        let mut recent: Vec<(&[u8], &[u8])> = vec![];
-        for window in self.lookup().windows.iter().rev() {
-            recent.extend(window.rows_where(|key| key.starts_with(prefix) && key >= from));
-        }
-        recent.sort_by_key(|&(key, _)| key);
-        recent.dedup_by_key(|&mut (key, _)| key);
-        recent.reverse();
+        self.current_rows_between(from.max(prefix), end, read)
+    }
+
+    /// Mutable rows of one tag, from the key `from` up to but excluding `end`.
+    pub(crate) fn current_rows_between<T>(
+        &self,
+        from: &[u8],
+        end: Vec<u8>,
+        read: fn(&[u8], &[u8]) -> Option<T>,
+    ) -> Result<CurrentRows<'_, T>, Error> {
+        let mut disk = self.iterator(family::CURRENT, false)?;
+        disk.seek(from);
         Ok(CurrentRows {
+            reader: self,
             disk,
             end,
-            recent,
+            recent: Vec::new(),
+            unread: Some(from.to_vec()),
             read,
             failed: false,
         })
@@ -138,6 +170,18 @@ impl Reader {
     pub fn records(&self, namespace: u32) -> Result<CurrentRows<'_, (RecordKey, Record)>, Error> {
         self.current_rows(
             &current::number_key(current::TAG_RECORD, namespace),
+            read_record,
+        )
+    }
+
+    /// Those of them whose keys start with `prefix`.
+    pub(crate) fn records_with_prefix(
+        &self,
+        namespace: u32,
+        prefix: &[u8],
+    ) -> Result<CurrentRows<'_, (RecordKey, Record)>, Error> {
+        self.current_rows(
+            &[&current::number_key(current::TAG_RECORD, namespace), prefix].concat(),
             read_record,
         )
     }

@@ -87,7 +87,7 @@ impl Reader {
         while let Some((key, value)) = ids.item() {
             let id = u128_key(key).ok_or_else(malformed)?;
             let (index, place) = ids::read_value(value).ok_or_else(malformed)?;
-            if index <= self.committed() {
+            if index <= self.committed() && place.sequence <= self.committed_sequence() {
                 each(id, place);
             }
             pace((key.len() + value.len()) as u64)?;
@@ -130,7 +130,7 @@ impl Reader {
         rows.seek_to_first();
         while let Some((key, value)) = rows.item() {
             let (of, carried, first) = field.split_key(key).ok_or_else(malformed)?;
-            if log_index(value).ok_or_else(malformed)? <= self.committed() {
+            if first <= self.committed_sequence() {
                 let postings = postings::read_value(first, value).ok_or_else(malformed)?;
                 each(of, carried, postings);
             }

@@ -15,15 +15,17 @@ impl Chunk {
     pub(crate) fn encode(
         log_index: u64,
         changes: &Changes,
+        is_dense: bool,
         digest: &mut Digest,
     ) -> Result<Self, Error> {
         let mut bytes = Vec::with_capacity(encoded_estimate(changes));
         let mut blocks =
             Vec::with_capacity(changes.transfers.len() / transfers::BLOCK_ROWS_MAX + 1);
         let (mut sum, mut carried) = (*digest, [false; Field::ALL.len()]);
-        transfers::write_blocks(
+        let held = transfers::write_blocks(
             log_index,
             &changes.transfers,
+            if is_dense { &changes.events } else { &[] },
             &mut bytes,
             &mut blocks,
             |row, encoded| {
@@ -36,11 +38,15 @@ impl Chunk {
         for id in &changes.refused {
             sum.add(digest::refused(id.0));
         }
-        let mut event_places = Vec::with_capacity(changes.events.len());
+        let mut event_places = Vec::with_capacity(changes.events.len() - held.len());
+        let mut in_blocks = held.iter().peekable();
         for event in &changes.events {
+            sum.add(digest::event(event));
+            if in_blocks.next_if_eq(&&event.sequence).is_some() {
+                continue;
+            }
             let start = bytes.len() as u32;
             events::write_value(log_index, event, &mut bytes);
-            sum.add(digest::event(event));
             event_places.push(EventAt {
                 sequence: event.sequence,
                 start,
@@ -58,6 +64,8 @@ impl Chunk {
         *digest = sum;
         Ok(Self {
             log_index,
+            is_dense,
+            has_details: !held.is_empty(),
             has_holds: !changes.pendings.is_empty(),
             bytes: bytes.into(),
             blocks: blocks.into(),
@@ -74,7 +82,11 @@ fn encoded_estimate(changes: &Changes) -> usize {
     const BLOCK_BYTES: usize = 16;
     let transfers = changes.transfers.len() * 112 + BLOCK_BYTES;
     let rows = changes.accounts.len() * 96 + changes.pendings.len() * 144;
-    transfers + rows + changes.events.len() * 144 + changes.records.len() * 256
+    let records = changes
+        .records
+        .iter()
+        .map(|change| 64 + change.key.key().len() + change.after.value.len());
+    transfers + rows + changes.events.len() * 224 + records.sum::<usize>()
 }
 
 /// Appends every mutable row the entry changed and returns their starts.

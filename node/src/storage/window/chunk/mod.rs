@@ -4,11 +4,12 @@
 
 mod encode;
 
-use farthing_ledger::TransferRow;
+use farthing_ledger::{TransferRow, packed};
 
 use super::index::Locator;
+use crate::storage::rows::details::Details;
 use crate::storage::rows::put;
-use crate::storage::rows::transfers::{self, Block, BlockAt};
+use crate::storage::rows::transfers::{self, Block, BlockAt, Item};
 use crate::storage::rows::user_data::Field;
 
 /// Before each mutable row: `previous u64 (locator word), key_length u8, value_length u16`.
@@ -28,6 +29,10 @@ pub(crate) struct Chunk {
     pub(crate) log_index: u64,
     /// Whether it begins or ends a hold.
     pub(crate) has_holds: bool,
+    /// Whether the feature level allowed the dense forms.
+    pub(crate) is_dense: bool,
+    /// Whether its blocks hold events of transactions.
+    pub(crate) has_details: bool,
     bytes: Box<[u8]>,
     blocks: Box<[BlockAt]>,
     events: Box<[EventAt]>,
@@ -109,7 +114,22 @@ impl Chunk {
             .unwrap_or(self.bytes.len())
     }
 
-    /// Each event's sequence and value, in order.
+    /// The events of transactions that its blocks hold, with their sequences.
+    pub(crate) fn details(&self) -> impl Iterator<Item = (u64, Details<'_>)> {
+        self.blocks()
+            .take_while(|_| self.has_details)
+            .flat_map(|(first, block)| {
+                Block::read(block)
+                    .into_iter()
+                    .flat_map(|block| block.items())
+                    .filter_map(move |(offset, item)| match item {
+                        Item::Details(details) => Some((first + u64::from(offset), details)),
+                        Item::Transfer(_) => None,
+                    })
+            })
+    }
+
+    /// Each other event's sequence and value, in order.
     pub(crate) fn events(&self) -> impl Iterator<Item = (u64, &[u8])> {
         self.events.iter().map(|event| {
             (
@@ -121,12 +141,8 @@ impl Chunk {
 
     /// Every transfer with its sequence and its place in its block, in order.
     pub(crate) fn transfers(&self) -> impl Iterator<Item = (u64, u8, [u8; TransferRow::BYTES])> {
-        self.blocks.iter().flat_map(|at| {
-            let rows = Block::read(&self.bytes[at.start as usize..]);
-            let rows = rows.into_iter().flat_map(|block| block.rows().flatten());
-            rows.enumerate()
-                .map(|(offset, row)| (at.first_sequence + offset as u64, offset as u8, row))
-        })
+        self.packed_rows()
+            .filter_map(|(sequence, offset, row)| Some((sequence, offset, packed::unpack(row)?.0)))
     }
 
     /// Every transfer as it is packed, with its sequence and its place in its block, in order.
@@ -134,20 +150,19 @@ impl Chunk {
         self.blocks().flat_map(|(first, block)| {
             let rows = Block::read(block);
             let rows = rows.into_iter().flat_map(|block| block.packed_rows());
-            rows.enumerate()
-                .map(move |(offset, row)| (first + offset as u64, offset as u8, row))
+            rows.map(move |(offset, row)| (first + u64::from(offset), offset, row))
         })
     }
 
-    /// The transfer with a sequence.
-    pub(crate) fn transfer(&self, sequence: u64) -> Option<[u8; TransferRow::BYTES]> {
+    /// What its blocks hold for a sequence.
+    pub(crate) fn item(&self, sequence: u64) -> Option<Item<'_>> {
         let block = self
             .blocks
             .partition_point(|at| at.first_sequence <= sequence)
             .checked_sub(1)?;
         let at = self.blocks[block];
         let offset = usize::try_from(sequence - at.first_sequence).ok()?;
-        Block::read(&self.bytes[at.start as usize..])?.row(offset)
+        Block::read(&self.bytes[at.start as usize..])?.item(offset)
     }
 
     /// The value of the event with a sequence.
@@ -181,8 +196,12 @@ impl Chunk {
             .partition_point(|at| at.first_sequence <= sequence)
             .checked_sub(1)?;
         let at = self.blocks[block];
-        let count = Block::read(&self.bytes[at.start as usize..])?.count as u64;
-        Some(sequence.min(at.first_sequence + count - 1))
+        match Block::read(&self.bytes[at.start as usize..])?
+            .last_transfer_up_to(sequence - at.first_sequence)
+        {
+            Some(offset) => Some(at.first_sequence + offset),
+            None => self.last_transfer_up_to(sequence - 1),
+        }
     }
 
     /// Timestamp of its last transfer.
@@ -214,10 +233,11 @@ impl Chunk {
         if let Some(refused) = position.checked_sub(self.transfer_count()) {
             return self.refused.get(refused).map(|_| IdEntry::Refused);
         }
-        let (at, block, offset) = self.block_of(position)?;
+        let (at, block, number) = self.block_of(position)?;
+        let (offset, row) = block.packed_rows().nth(number)?;
         Some(IdEntry::Transfer(Found {
-            sequence: at.first_sequence + offset as u64,
-            row: block.row(offset)?,
+            sequence: at.first_sequence + u64::from(offset),
+            row: packed::unpack(row)?.0,
         }))
     }
 
@@ -229,7 +249,7 @@ impl Chunk {
         let row = self
             .block_of(position)
             .and_then(|(_, block, offset)| block.packed_rows().nth(offset));
-        row.is_some_and(|row| transfers::packed_id(row) == id)
+        row.is_some_and(|(_, row)| transfers::packed_id(row) == id)
     }
 
     fn row_parts(&self, position: usize) -> (&[u8], &[u8], &[u8]) {
@@ -237,6 +257,13 @@ impl Chunk {
         let value_length = usize::from(u16::from_le_bytes([header[9], header[10]]));
         let (key, rest) = rest.split_at(usize::from(header[8]));
         (header, key, &rest[..value_length])
+    }
+
+    /// The positions of the mutable rows with a tag. Tags ascend.
+    pub(crate) fn positions(&self, tag: u8) -> std::ops::Range<usize> {
+        let tag_at = |start: &u32| self.bytes[*start as usize + ROW_HEADER_BYTES];
+        self.rows.partition_point(|start| tag_at(start) < tag)
+            ..self.rows.partition_point(|start| tag_at(start) <= tag)
     }
 
     /// Key of the mutable row at a position, with its tag.

@@ -1,0 +1,72 @@
+//! An account's changes between two points of the log. They are the points of reports, so that the balances agree.
+
+use std::ops::ControlFlow;
+
+use farthing_ledger::{AccountId, Balances, Transfer, TransferFilter, TransferFlags};
+
+use super::balances::balance_row;
+use super::walk::Walk;
+use super::{BalanceRow, Cause, Chains, Page, Paging, Span};
+use crate::storage::error::Error;
+use crate::storage::reader::Reader;
+use crate::storage::window::ListKey;
+
+/// One page of a statement. Only the posted amounts of its balances are those of the period's ends.
+pub(crate) struct Statement {
+    pub(crate) opening: Balances,
+    pub(crate) closing: Balances,
+    pub(crate) page: Page<BalanceRow>,
+}
+
+impl Reader {
+    /// The last sequence of a period that ends at `time`. It never divides a transaction.
+    pub(crate) fn statement_boundary(&self, time: Option<u64>) -> Result<u64, Error> {
+        let end = time
+            .map(|time| self.end_of_transaction(time, Chains::Whole))
+            .transpose()?;
+        Ok(self.point(end)?.sequence)
+    }
+
+    /// The statement from the filter's start to sequence `end`.
+    pub(crate) fn statement(
+        &self,
+        account: AccountId,
+        filter: &TransferFilter,
+        posted_only: bool,
+        end: u64,
+        paging: &Paging,
+    ) -> Result<Statement, Error> {
+        let start = match filter.timestamp_min.checked_sub(1) {
+            Some(before) => self.statement_boundary(Some(before))?.min(end),
+            None => 0,
+        };
+        let any_time = TransferFilter {
+            timestamp_min: 0,
+            timestamp_max: None,
+            ..*filter
+        };
+        let unposted = TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER);
+        let matches = |row: &BalanceRow| match row.cause {
+            _ if posted_only && row.transfer.flags.intersects(unposted) => false,
+            Cause::Transfer => row.sequence > start && any_time.matches(&row.transfer),
+            Cause::Expiry => filter.matches(&Transfer {
+                timestamp: row.timestamp,
+                ..row.transfer
+            }),
+        };
+        // Expiries of the period can precede its first transfer.
+        let low = self
+            .transfer_span(filter.timestamp_min, None)?
+            .low
+            .min(start + 1);
+        let span = Span { low, high: end }.behind(paging);
+        let walk = Walk::open(self, &[ListKey::History(account.0)], paging.order, span)?;
+        Ok(Statement {
+            opening: self.balances_before(account, start + 1, 0)?,
+            closing: self.balances_before(account, end + 1, 0)?,
+            page: self.walk_changes(walk, paging, |change| {
+                ControlFlow::Continue(balance_row(account, change).filter(matches))
+            })?,
+        })
+    }
+}

@@ -1,0 +1,119 @@
+//! Reads the rows of wallets.
+
+use farthing_ledger::billing::wallet::{Decline, Draw, Lapse, SpenderLimits, Sweep, Wallet};
+use farthing_ledger::billing::{Outcome, Row};
+use farthing_ledger::{
+    Account, AccountId, Balances, Pending, PendingStatus, Record, Transfer, TransferId,
+};
+
+use crate::storage::rows::current::{record_key, split_record_key};
+use crate::storage::{Error, Reader};
+
+impl Reader {
+    pub(crate) fn wallet(&self, account: &Account) -> Result<Wallet, Error> {
+        let read = || {
+            self.billing_row(Row::Wallet(account.id), |row| {
+                Wallet::from_bytes(&row.value)
+            })
+        };
+        Ok(account
+            .has_wallet()
+            .then(read)
+            .transpose()?
+            .flatten()
+            .unwrap_or_default())
+    }
+
+    pub(crate) fn draw(&self, id: TransferId) -> Result<Option<Draw>, Error> {
+        self.billing_row(Row::Draw(id), |row| Draw::from_bytes(&row.value))
+    }
+
+    /// A declined transaction and its time.
+    pub(crate) fn decline(&self, id: u128) -> Result<Option<(Outcome, Decline, u64)>, Error> {
+        self.billing_row(Row::Declined(id), |row| {
+            Decline::split(&row.value).map(|(outcome, decline)| (outcome, decline, row.timestamp))
+        })
+    }
+
+    pub(crate) fn balances_at_decline(&self, decline: &Decline) -> Result<Balances, Error> {
+        self.balances_before(AccountId(decline.account), decline.sequence + 1, 0)
+    }
+
+    /// The transfer that settled a hold after its expiry.
+    pub(crate) fn late_settlement(&self, hold: &Pending) -> Result<Option<Transfer>, Error> {
+        match self
+            .draw(hold.transfer.id)?
+            .and_then(|draw| draw.settlement)
+        {
+            Some(id) if hold.status == PendingStatus::Expired => self.applied_transfer(id),
+            _ => Ok(None),
+        }
+    }
+
+    /// The cost above a hold, which follows the first transfer of its settlement.
+    pub(crate) fn overrun(
+        &self,
+        hold: TransferId,
+        first: TransferId,
+    ) -> Result<Option<Transfer>, Error> {
+        match self.draw(TransferId(first.0 + 1))? {
+            Some(draw) if draw.settlement == Some(hold.0) => self.applied_transfer(first.0 + 1),
+            _ => Ok(None),
+        }
+    }
+
+    pub(crate) fn applied_transfer(&self, id: u128) -> Result<Option<Transfer>, Error> {
+        Ok(self
+            .transfer(TransferId(id))?
+            .and_then(|lead| lead.row())
+            .map(|row| row.transfer))
+    }
+
+    /// Up to `count` spenders of an account, from a label on. One whose limits were removed has none.
+    pub(crate) fn spenders(
+        &self,
+        account: AccountId,
+        from: &str,
+        count: usize,
+    ) -> Result<Vec<(String, SpenderLimits)>, Error> {
+        let key = |label| record_key(&Row::Spender(account, label).key());
+        let read = |key: &[u8], value: &[u8]| {
+            let label = split_record_key(key)?
+                .key()
+                .get(1 + size_of::<u128>()..)?
+                .to_vec();
+            Some((
+                String::from_utf8(label).ok()?,
+                SpenderLimits::from_bytes(&Record::from_bytes(value)?.value)?,
+            ))
+        };
+        self.current_rows_from(&key(""), &key(from), read)?
+            .take(count)
+            .collect()
+    }
+
+    /// The last sweep; `None` until a transaction has used a wallet option.
+    pub(crate) fn swept(&self) -> Result<Option<Sweep>, Error> {
+        self.billing_row(Row::Swept, |row| Sweep::from_bytes(&row.value))
+    }
+
+    /// The next `count` sweeps that are due at `time` (ns), in order.
+    pub(crate) fn due_sweeps(&self, time: u64, count: usize) -> Result<Vec<Sweep>, Error> {
+        let Some(last) = self.swept()? else {
+            return Ok(Vec::new());
+        };
+        let key = |sweep| record_key(&Row::Lapse(sweep).key());
+        let read = |key: &[u8], value: &[u8]| {
+            let entry = Lapse::from_bytes(&Record::from_bytes(value)?.value)?;
+            Some((!entry.is_done).then_some(Sweep::of_key(split_record_key(key)?.key())?))
+        };
+        let end = key(Sweep {
+            due_at: time.saturating_add(1),
+            ..Sweep::default()
+        });
+        self.current_rows_between(&key(last), end, read)?
+            .filter_map(Result::transpose)
+            .take(count)
+            .collect()
+    }
+}
