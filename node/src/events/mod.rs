@@ -15,6 +15,7 @@ use farthing_proofs::{self as proofs, Hash, Signer, Verifier};
 
 use crate::storage;
 
+pub(crate) use self::read::read_indexed;
 pub use self::read::{Asked, Part, read};
 pub use self::sign::Signed;
 

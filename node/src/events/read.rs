@@ -3,6 +3,7 @@
 use farthing_ledger::EventFilter;
 use farthing_proofs::{Change, change};
 
+use crate::storage::query::{Scope, Selection};
 use crate::storage::{Error, Reader};
 
 /// Events looked at for one part, whether they match or not.
@@ -85,10 +86,58 @@ pub fn read(reader: &Reader, asked: &Asked) -> Result<Part, Error> {
             && bytes < BYTES_MAX
             && part.changes.len() < EVENTS_MAX
     })?;
+    reader.examine((expected - asked.from) as usize);
     match wrong {
         Some(wrong) => Err(Error::damaged("changes", wrong)),
         None => Ok(part),
     }
+}
+
+/// The same, through an index if the filter names accounts or a record `namespace` is given.
+pub(crate) fn read_indexed(
+    reader: &Reader,
+    asked: &Asked,
+    namespace: Option<u32>,
+) -> Result<Part, Error> {
+    let newest = reader.applied().clock.sequence;
+    let end = asked.until.map_or(newest, |until| until.min(newest));
+    let ids: Vec<_> = asked
+        .filter
+        .accounts
+        .iter()
+        .map(|id| (id.0, id.0))
+        .collect();
+    let selection = match namespace {
+        _ if asked.from > end => None,
+        Some(namespace) => reader.writes_to(namespace, asked.from, end)?,
+        // Near the end of the log, a scan costs less than opening the lists.
+        None if !ids.is_empty() && end - asked.from > 64 * ids.len() as u64 => reader
+            .changes_within(
+                &[Scope {
+                    ids,
+                    ..Scope::default()
+                }],
+                asked.from,
+                end,
+            )?,
+        None => None,
+    };
+    let Some(Selection { mut changes, last }) = selection else {
+        return read(reader, asked);
+    };
+    changes.retain(|change| matches(&asked.filter, change));
+    let mut packed = Vec::new();
+    for change in changes.extract_if(.., |_| asked.packed) {
+        let mut bytes = Vec::new();
+        change.write_to(&mut bytes);
+        packed.extend((bytes.len() as u32).to_le_bytes().into_iter().chain(bytes));
+    }
+    Ok(Part {
+        changes,
+        packed,
+        last,
+        newest,
+    })
 }
 
 /// Puts an event into the part if it matches, and says whether it did; `None` when it cannot be read.

@@ -66,7 +66,6 @@ pub(super) async fn watch(context: Context) {
             Err(_) => return,
         }
         let pause = PAUSE_MIN.max(100 * began.elapsed());
-        context.service_accounts().warm(context.storage()).await;
         tokio::time::sleep(pause).await;
     }
 }

@@ -15,7 +15,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// Services that change something: clients find the leader by them.
 const WRITE_SERVICES: [&str; 1] = ["farthing.v1.Write"];
-const READ_SERVICES: [&str; 14] = [
+const READ_SERVICES: [&str; 18] = [
     "",
     "farthing.v1.Packed",
     "farthing.v1.Ledgers",
@@ -24,9 +24,13 @@ const READ_SERVICES: [&str; 14] = [
     "farthing.v1.Queries",
     "farthing.v1.Billing",
     "farthing.v1.Streams",
+    "farthing.v1.Lifecycle",
+    "farthing.v1.Wallets",
     "farthing.v1.Relay",
+    "farthing.v1.Imports",
     "farthing.v1.Records",
     "farthing.v1.Events",
+    "farthing.v1.DecodedEvents",
     "farthing.v1.Admin",
     "farthing.v1.Backups",
     "farthing.v1.Members",

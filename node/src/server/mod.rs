@@ -18,6 +18,7 @@ mod keys;
 mod ledgers;
 mod level;
 mod members;
+mod names;
 mod operators;
 mod own_records;
 mod packed;
@@ -110,10 +111,11 @@ pub async fn serve(
 ) -> anyhow::Result<()> {
     use farthing_proto::v1::{
         accounts_server::AccountsServer, admin_server::AdminServer, backups_server::BackupsServer,
-        billing_server::BillingServer, events_server::EventsServer, ledgers_server::LedgersServer,
+        billing_server::BillingServer, events_server::EventsServer, imports_server::ImportsServer,
+        ledgers_server::LedgersServer, lifecycle_server::LifecycleServer,
         members_server::MembersServer, packed_server::PackedServer, queries_server::QueriesServer,
         records_server::RecordsServer, relay_server::RelayServer, streams_server::StreamsServer,
-        transfers_server::TransfersServer,
+        transfers_server::TransfersServer, wallets_server::WalletsServer,
     };
     let ending = context.clone();
     let stop = async move {
@@ -133,7 +135,27 @@ pub async fn serve(
         .add_service(reflection_v1)
         .add_service(reflection_alpha)
         .add_service(service!(
+            WalletsServer<billing::Service>,
+            billing::Service(context.clone()),
+            context
+        ))
+        .add_service(service!(
+            ImportsServer<billing::Service>,
+            billing::Service(context.clone()),
+            context
+        ))
+        .add_service(service!(
+            farthing_proto::v1::decoded_events_server::DecodedEventsServer<billing::Service>,
+            billing::Service(context.clone()),
+            context
+        ))
+        .add_service(service!(
             RelayServer<billing::Service>,
+            billing::Service(context.clone()),
+            context
+        ))
+        .add_service(service!(
+            LifecycleServer<billing::Service>,
             billing::Service(context.clone()),
             context
         ))
@@ -198,6 +220,7 @@ pub async fn serve(
             context
         ));
     forward::accept(&context, routes.clone());
+    let sweep_task = tokio::spawn(billing::keep_sweeping(context.clone()));
     let growth_task = tokio::spawn(growth::watch(context.clone()));
     let result = listener::server(limits)
         .layer(Weigh {
@@ -210,6 +233,7 @@ pub async fn serve(
         .await;
     context.consensus().serve_forwarded(None);
     growth_task.abort();
+    sweep_task.abort();
     health_task.abort();
     keys_task.abort();
     freshness_task.abort();
@@ -231,8 +255,12 @@ fn reflection() -> tonic_reflection::server::Builder<'static> {
         "Queries",
         "Billing",
         "Streams",
+        "Lifecycle",
+        "Wallets",
+        "Imports",
         "Relay",
         "Events",
+        "DecodedEvents",
         "Records",
         "Admin",
         "Backups",

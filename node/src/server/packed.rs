@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use farthing_ledger::{AccountId, SectionKind, TransferId};
-use farthing_proto::access::{Rights, Verb};
+use farthing_proto::access::Verb;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::packed::{LookupAnswer, check_lookup, check_request, write_results};
 use farthing_proto::v1;
@@ -15,6 +15,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::access::{Access, visible_account, visible_transfer};
 use super::context::{Context, message_deadline, storage_failed, unary_deadline};
 use crate::listener::{Caller, Share};
+use crate::server::access::Rights;
 use crate::storage::Lead;
 
 /// Messages of one stream under way at once; the rest waits in the connection's window.
@@ -106,7 +107,14 @@ impl Service {
                         match account {
                             // What may not be seen is as if it were not there.
                             Some(account) if visible_account(&rights, &account) => {
-                                answer.push_found(&account.to_bytes());
+                                // Clients expect zero where the wallet mark is stored.
+                                answer.push_found(
+                                    &farthing_ledger::Account {
+                                        reserved: 0,
+                                        ..account
+                                    }
+                                    .to_bytes(),
+                                );
                             }
                             _ => answer.push_not_found(),
                         }

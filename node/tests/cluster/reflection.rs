@@ -20,7 +20,7 @@ fn cluster() -> Shared {
 }
 
 /// Every service of the clients' listener that reflection must list, with one method and its input.
-const SERVICES: [(&str, &str, &str); 10] = [
+const SERVICES: [(&str, &str, &str); 11] = [
     (
         "farthing.v1.Accounts",
         "CreateAccounts",
@@ -35,6 +35,11 @@ const SERVICES: [(&str, &str, &str); 10] = [
         "farthing.v1.Billing",
         "CreateTransactions",
         ".farthing.v1.CreateTransactionsRequest",
+    ),
+    (
+        "farthing.v1.Imports",
+        "ImportTransfers",
+        ".farthing.v1.ImportTransfersRequest",
     ),
     (
         "farthing.v1.Ledgers",

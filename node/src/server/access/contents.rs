@@ -3,8 +3,10 @@
 use farthing_ledger::{
     Account, Ledger, RecordItem, RecordKey, SectionKind, Transfer, TransferFlags,
 };
-use farthing_proto::access::{NAMESPACE, Rights, Verb};
+use farthing_proto::access::{NAMESPACE, Verb};
 use farthing_proto::services::CAPS_PREFIX;
+
+use super::Rights;
 
 /// Records of these namespaces and above are whoever's; below they are Farthing's own.
 const FREE_NAMESPACE_MIN: u32 = 1_000;
@@ -50,12 +52,8 @@ fn accounts(rights: &Rights, bytes: &[u8]) -> Option<String> {
         return None;
     }
     items::<{ Account::BYTES }>(bytes).find_map(|(number, item)| {
-        let account = Account::from_bytes(item);
-        let may = rights.may_with(Verb::OpenAccounts, account.ledger, account.id.0);
-        let ledger = account.ledger;
-        (!may).then(|| {
-            format!("accounts[{number}] needs `open_accounts` for its id and ledger {ledger}")
-        })
+        let why = rights.refusal_of_edit(&super::AccountEdit::plain(&Account::from_bytes(item)))?;
+        Some(format!("accounts[{number}] {why}"))
     })
 }
 
@@ -78,6 +76,9 @@ fn transfers(rights: &Rights, bytes: &[u8]) -> Option<String> {
         let may = rights.may_move(Verb::Transfer, ledger, debited, moved)
             && (!closes
                 || rights.may_with(Verb::Transfer, ledger, transfer.credit_account_id.0));
+        if may && !rights.may_credit(&transfer) {
+            return Some(format!("transfers[{number}] needs a credit account within the role's prefixes or payees"));
+        }
         let named = match flags.resolves_pending() && (ledger == 0 || debited == 0) {
             true => "; with limits a post or a void names its ledger and its debit account",
             false => "",

@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::task::{Context as TaskContext, Poll};
 use std::time::Instant;
 
-use farthing_proto::access::{Rights, Verb};
+use farthing_proto::access::Verb;
 use farthing_proto::error::{Reason, Refused};
 use futures::future::BoxFuture;
 use http::{Request, Response};
@@ -12,6 +12,7 @@ use tonic::Code;
 use tonic::body::Body;
 use tower::{Layer, Service};
 
+use super::Rights;
 use super::rules::{self, Needs};
 use super::{Access, Context};
 use crate::admission::Permit;
@@ -110,9 +111,7 @@ async fn let_in(access: &mut Access, path: &str) -> Result<Option<Permit>, Refus
             if needs == Needs::One(Verb::Read) {
                 access.pay(1)?;
             }
-            if path.starts_with("/farthing.v1.Queries/")
-                || path.starts_with("/farthing.v1.Billing/List")
-            {
+            if path.starts_with("/farthing.v1.Queries/") || path.contains("/List") {
                 return access.context.question(&access.principal()).map(Some);
             }
             Ok(None)

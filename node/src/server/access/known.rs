@@ -6,12 +6,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use farthing_ledger::RecordKey;
-use farthing_proto::access::{Member, NAMESPACE, Rights, Role};
+use farthing_proto::access::{Member, NAMESPACE, Role};
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::Refused;
 use farthing_tls::Principal;
 
 use super::super::context::{Context, storage_failed};
+use super::Rights;
 use crate::storage::{Error, Reader};
 
 /// What was read counts for so long: a right that is taken away is gone after it.
@@ -81,7 +82,7 @@ impl Known {
         context.require_fresh().await?;
         let begun = Instant::now();
         let reader = context.reader(consistency, until).await?;
-        let rights = tokio::task::block_in_place(|| read(&reader, principal));
+        let rights = tokio::task::block_in_place(|| read(context, &reader, principal));
         let rights = rights.map_err(|error| storage_failed(context.storage(), &error))?;
         let rights = Arc::new(rights);
         self.keep(principal, &rights, newest, begun, changes);
@@ -136,6 +137,14 @@ impl Known {
         Ok(())
     }
 
+    pub(super) fn charge(&self, principal: &Principal, items: usize) {
+        if let Some(kept) = self.kept().get_mut(principal)
+            && kept.rights.items_per_s.is_some()
+        {
+            kept.allowance -= items as f64;
+        }
+    }
+
     /// Nothing that can panic runs while it is held.
     fn kept(&self) -> MutexGuard<'_, HashMap<Principal, Kept>> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
@@ -143,7 +152,7 @@ impl Known {
 }
 
 /// Rights as the records say. A text that cannot be read gives none.
-fn read(reader: &Reader, principal: &Principal) -> Result<Rights, Error> {
+fn read(context: &Context, reader: &Reader, principal: &Principal) -> Result<Rights, Error> {
     let record = |key: &str| -> Result<Option<Vec<u8>>, Error> {
         let Some(key) = RecordKey::new(NAMESPACE, key.as_bytes()) else {
             return Ok(None);
@@ -165,19 +174,23 @@ fn read(reader: &Reader, principal: &Principal) -> Result<Rights, Error> {
             return Ok(Rights::default());
         }
     };
-    let mut rights = Rights {
+    let mut rights = farthing_proto::access::Rights {
         items_per_s: member.items_per_s,
-        ..Rights::default()
+        ..Default::default()
     };
+    let mut narrow = Vec::new();
     for name in &member.roles {
         let Ok(key) = Role::key(name) else {
             continue;
         };
         match record(&key)?.map(|role| Role::read(&role)) {
-            Some(Ok(role)) => rights.grants.extend(role.into_grants()),
+            Some(Ok(mut role)) => {
+                narrow.append(&mut role.narrow);
+                rights.grants.extend(role.into_grants());
+            }
             Some(Err(why)) => unread(&key, why),
             None => {}
         }
     }
-    Ok(rights)
+    Ok(Rights::new(rights, narrow, Arc::clone(context.names())))
 }

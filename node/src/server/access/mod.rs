@@ -5,11 +5,14 @@
 //! plaintext nobody can say who calls, and everybody may do everything: it was asked for aloud.
 
 mod api_keys;
+mod changes;
 mod contents;
 mod cursors;
 mod gate;
+mod holds;
 mod known;
 mod reservations;
+mod rights;
 mod rules;
 #[cfg(test)]
 mod tests;
@@ -18,7 +21,6 @@ mod trail;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use farthing_proto::access::Rights;
 use farthing_proto::error::{Reason, Refused};
 use farthing_tls::Principal;
 use tonic::Request;
@@ -30,6 +32,7 @@ pub(super) use self::contents::{
 pub(super) use self::gate::Gate;
 pub(super) use self::known::Known;
 pub(super) use self::reservations::ServiceAccounts;
+pub(super) use self::rights::{AccountEdit, Rights};
 #[cfg(test)]
 pub(crate) use self::rules::needed;
 pub(super) use self::trail::{Trail, keep_written};
@@ -187,6 +190,15 @@ impl Access {
         })
     }
 
+    /// Counts the rows of a page, which later requests pay for. The request itself has paid for one.
+    pub(super) fn charge(&self, rows: usize) {
+        if let Who::Known(principal) = &self.who {
+            self.context
+                .known()
+                .charge(principal, rows.saturating_sub(1));
+        }
+    }
+
     /// Lets pass what the caller's rights allow. Before anybody is refused the newest rights are asked for: this node may not
     /// have heard yet of a role that was given.
     ///
@@ -203,16 +215,20 @@ impl Access {
         let rights = self.read(true).await?;
         match denied(&rights) {
             None => Ok(rights),
-            Some(why) => {
-                let who = self.principal();
-                tracing::info!(target: "audit", who, call = self.call, why, "denied");
-                self.context
-                    .trail()
-                    .note(who.clone(), self.call, false, &why);
-                let message =
-                    format!("permission denied for {who}: {why}; ask for a role that allows it");
-                Err(Refused::new(Reason::PermissionDenied, message))
-            }
+            Some(why) => Err(self.deny(&why)),
         }
+    }
+
+    /// Records a denial in the audit trail, and returns it.
+    pub(super) fn deny(&self, why: &str) -> Refused {
+        let who = self.principal();
+        tracing::info!(target: "audit", who, call = self.call, why, "denied");
+        self.context
+            .trail()
+            .note(who.clone(), self.call, false, why);
+        Refused::new(
+            Reason::PermissionDenied,
+            format!("permission denied for {who}: {why}; ask for a role that allows it"),
+        )
     }
 }

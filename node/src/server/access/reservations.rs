@@ -6,19 +6,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use farthing_ledger::custody::payout_key;
-use farthing_ledger::{
-    Account, AccountFilter, AccountId, Clock, Order, SectionKind, Transfer, TransferFlags,
-    TransferId,
-};
-use farthing_proto::access::{NAMESPACE as ROLES, Rights, Verb};
+use farthing_ledger::{Account, AccountId, SectionKind, Transfer, TransferFlags, TransferId};
+use farthing_proto::access::{NAMESPACE as ROLES, Verb};
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::Refused;
 use farthing_proto::services::{PAYOUT_ACCOUNT_CODES, account};
 
 use super::super::context::storage_failed;
+use super::Rights;
 use super::contents::written;
 use super::{Access, namespaces};
-use crate::storage::query::Paging;
 use crate::storage::{self, Error, Reader};
 
 /// A node learns of a new rail or edge at once if it took the request, and otherwise after this long.
@@ -42,28 +39,26 @@ struct Directory {
     edges: Vec<Arc<str>>,
     /// Rail accounts are derived from names that a node does not know, so they are found by code.
     by_code: BTreeSet<AccountId>,
-    /// The accounts up to this clock were examined.
-    scanned: Clock,
+
     derived: Mutex<HashMap<u32, Arc<Derived>>>,
 }
 
 impl Directory {
-    fn read(reader: &Reader, previous: Option<&Self>) -> Result<Self, Error> {
+    fn read(reader: &Reader) -> Result<Self, Error> {
         let mut edges = Vec::new();
-        for row in reader.records(ROLES)? {
+        for row in reader.records_with_prefix(ROLES, b"edge/")? {
             let (key, _) = row?;
-            let name = key.key().strip_prefix(b"edge/");
-            edges.extend(name.map(|name| Arc::from(String::from_utf8_lossy(name))));
+            edges.push(Arc::from(String::from_utf8_lossy(
+                &key.key()[b"edge/".len()..],
+            )));
         }
-        let (mut by_code, scanned) = previous
-            .map(|it| (it.by_code.clone(), it.scanned))
-            .unwrap_or_default();
-        by_code.extend(payout_accounts_since(reader, &scanned)?);
         Ok(Self {
             read_at: Instant::now(),
             edges,
-            scanned: reader.applied().clock,
-            by_code,
+            by_code: reader
+                .accounts_with_codes(PAYOUT_ACCOUNT_CODES)?
+                .into_iter()
+                .collect(),
             derived: Mutex::default(),
         })
     }
@@ -106,42 +101,6 @@ impl Directory {
     }
 }
 
-/// Codes have no index. Accounts are never deleted and their timestamps rise, so only new ones need to be read.
-fn payout_accounts_since(reader: &Reader, scanned: &Clock) -> Result<Vec<AccountId>, Error> {
-    let is_payout = |it: &Account| PAYOUT_ACCOUNT_CODES.contains(&it.code);
-    let count = reader.applied().clock.account_count;
-    let new = count.saturating_sub(scanned.account_count);
-    if new == 0 {
-        return Ok(Vec::new());
-    }
-    // A scan in key order is about ten times as fast per account.
-    if new > count / 10 {
-        let found = reader
-            .all_accounts()?
-            .filter(|it| it.as_ref().map_or(true, is_payout));
-        return found.map(|it| Ok(it?.id)).collect();
-    }
-    let filter = AccountFilter {
-        timestamp_min: scanned.account_timestamp + 1,
-        ..AccountFilter::default()
-    };
-    let (mut found, mut after) = (Vec::new(), None);
-    loop {
-        let paging = Paging {
-            order: Order::default(),
-            after,
-            limit: 1_000,
-            until: Instant::now() + CACHED_FOR,
-        };
-        let page = reader.query_accounts(&filter, &paging, is_payout)?;
-        found.extend(page.rows.iter().map(|it| it.id));
-        after = page.next;
-        if after.is_none() {
-            return Ok(found);
-        }
-    }
-}
-
 /// A node's cached list of service accounts.
 #[derive(Default)]
 pub(in crate::server) struct ServiceAccounts {
@@ -167,24 +126,11 @@ impl ServiceAccounts {
         {
             return Ok(Arc::clone(known));
         }
-        let previous = cached.as_ref().map(|(it, _)| &**it);
-        let read = tokio::task::block_in_place(|| Directory::read(&storage.reader()?, previous));
+
+        let read = tokio::task::block_in_place(|| Directory::read(&storage.reader()?));
         let read = Arc::new(read.map_err(|error| storage_failed(storage, &error))?);
         *cached = Some((Arc::clone(&read), changes));
         Ok(read)
-    }
-
-    /// Keeps the list recent on every node of a cluster with roles, so that a new leader need not read all accounts first.
-    pub(in crate::server) async fn warm(&self, storage: &storage::Handle) {
-        if matches!(
-            storage.reader().and_then(|it| it.namespace(ROLES)),
-            Ok(Some(_))
-        ) {
-            // A failure is logged, and the next request meets it again.
-            let _ = self.directory(storage).await;
-            // A follower does not see the requests that invalidate the list.
-            self.changes.fetch_add(1, Ordering::SeqCst);
-        }
     }
 }
 
@@ -208,7 +154,7 @@ fn opens_payout_account(sections: &Sections<'_>) -> bool {
         .any(|it| PAYOUT_ACCOUNT_CODES.contains(&it.code))
 }
 
-fn resolved_holds(sections: &Sections<'_>) -> Vec<TransferId> {
+pub(super) fn resolved_holds(sections: &Sections<'_>) -> Vec<TransferId> {
     let transfers = items(sections, SectionKind::Transfers, Transfer::from_bytes);
     transfers
         .filter(|it| it.flags.resolves_pending())
@@ -301,7 +247,11 @@ impl Access {
     }
 
     /// A hold's accounts never change, so a quorum is only asked when one is missing locally.
-    async fn holds(&self, ids: &[TransferId], until: Instant) -> Result<Vec<Transfer>, Refused> {
+    pub(super) async fn holds(
+        &self,
+        ids: &[TransferId],
+        until: Instant,
+    ) -> Result<Vec<Transfer>, Refused> {
         let mut holds = Vec::new();
         for consistency in [Consistency::Stale, Consistency::Linearizable] {
             if holds.len() == ids.len() {

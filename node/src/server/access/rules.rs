@@ -96,10 +96,38 @@ const RULES: &[(&str, Needs)] = &[
         Needs::One(Verb::Transfer),
     ),
     ("/farthing.v1.Streams/GetStreams", Needs::One(Verb::Read)),
+    (
+        "/farthing.v1.Lifecycle/ChangeAccountState",
+        Needs::One(Verb::OpenAccounts),
+    ),
+    (
+        "/farthing.v1.Lifecycle/RefundTransaction",
+        Needs::One(Verb::Transfer),
+    ),
+    (
+        "/farthing.v1.Lifecycle/ListStatement",
+        Needs::One(Verb::Read),
+    ),
+    ("/farthing.v1.Lifecycle/ListStreams", Needs::One(Verb::Read)),
+    ("/farthing.v1.Lifecycle/ListPayouts", Needs::WhatItHolds),
+    ("/farthing.v1.Wallets/ChangeWallets", Needs::WhatItHolds),
+    ("/farthing.v1.Wallets/GetWallet", Needs::One(Verb::Read)),
     ("/farthing.v1.Relay/RelayTransactions", Needs::WhatItHolds),
+    (
+        "/farthing.v1.Imports/ImportTransfers",
+        Needs::One(Verb::Transfer),
+    ),
+    (
+        "/farthing.v1.Imports/FindDeclined",
+        Needs::One(Verb::Transfer),
+    ),
     // Which records: by their namespaces.
     ("/farthing.v1.Records/WriteRecords", Needs::WhatItHolds),
     ("/farthing.v1.Records/LookupRecords", Needs::WhatItHolds),
+    (
+        "/farthing.v1.DecodedEvents/PollDecodedEvents",
+        Needs::One(Verb::Follow),
+    ),
     ("/farthing.v1.Events/Subscribe", Needs::One(Verb::Follow)),
     (
         "/farthing.v1.Events/GetCheckpoint",

@@ -7,10 +7,11 @@ use farthing_ledger::{
     Account, AccountId, Ledger, RecordFlags, RecordItem, SectionKind, Transfer, TransferFlags,
     TransferId,
 };
-use farthing_proto::access::{Grant, IdRange, NAMESPACE, Rights, Verb};
+use farthing_proto::access::{Grant, IdRange, NAMESPACE, Verb};
 use prost::Message as _;
 use prost_types::FileDescriptorSet;
 
+use super::Rights;
 use super::gate::denied;
 use super::rules::{self, Needs};
 use super::*;
@@ -48,10 +49,11 @@ fn with(verb: Verb, limit: fn(&mut Grant)) -> Rights {
         amount_max: None,
     };
     limit(&mut grant);
-    Rights {
+    farthing_proto::access::Rights {
         grants: vec![grant],
-        ..Rights::default()
+        ..Default::default()
     }
+    .into()
 }
 
 #[test]
@@ -269,12 +271,17 @@ fn a_ledger_is_registered_whatever_the_accounts_of_the_grant() {
 
 #[test]
 fn a_payment_that_waits_needs_the_right_to_make_it() {
-    let mut rights = with(Verb::Transfer, |grant| {
+    let payer = with(Verb::Transfer, |grant| {
         grant.ledgers = Some(vec![7]);
         grant.accounts = Some(vec![IdRange { from: 10, to: 19 }]);
         grant.amount_max = Some(100);
     });
-    rights.grants.extend(with(Verb::Settle, |_| {}).grants);
+    let grants = [&payer.grants[..], &with(Verb::Settle, |_| {}).grants].concat();
+    let rights: super::Rights = farthing_proto::access::Rights {
+        grants,
+        ..Default::default()
+    }
+    .into();
     let may = |debit: u128, amount: u128| {
         let mut value = [0; 88];
         value[0] = 1;

@@ -31,8 +31,8 @@ const ABOUT_BYTES_MAX: usize = 200;
 /// Longest time that one write may take.
 const WRITE_MAX: Duration = Duration::from_secs(5);
 
-/// One caller, one call, one answer.
-type Kind = (String, &'static str, bool);
+/// One caller, one call, one answer, and the number of a change that is not counted together with others.
+type Kind = (String, &'static str, bool, Option<u64>);
 
 #[derive(Debug, Default)]
 struct Counted {
@@ -49,6 +49,7 @@ struct Inner {
     started: u64,
     kinds: HashMap<Kind, Counted>,
     numbers: u64,
+    changes: u64,
     /// Told, and not yet seen in the log.
     told: Vec<Decision>,
 }
@@ -79,8 +80,21 @@ impl Default for Trail {
 impl Trail {
     /// Counts a decision.
     pub(super) fn note(&self, who: String, call: &'static str, allowed: bool, about: &str) {
+        self.count((who, call, allowed, None), about);
+    }
+
+    /// Records a change of permissions by itself.
+    pub(super) fn note_change(&self, who: String, call: &'static str, about: &str) {
+        let number = {
+            let mut inner = self.inner();
+            inner.changes += 1;
+            inner.changes
+        };
+        self.count((who, call, true, Some(number)), about);
+    }
+
+    fn count(&self, kind: Kind, about: &str) {
         let mut inner = self.inner();
-        let kind = (who, call, allowed);
         if inner.kinds.len() >= KINDS_MAX && !inner.kinds.contains_key(&kind) {
             inner.kinds.retain(|_, counted| !counted.is_over());
             if inner.kinds.len() >= KINDS_MAX {
@@ -128,13 +142,14 @@ impl Trail {
             kinds,
             numbers,
             told,
+            ..
         } = inner;
         let mut due: Vec<_> = kinds.iter_mut().collect();
         due.retain(|(_, counted)| counted.is_due());
-        due.sort_by_key(|(_, counted)| counted.at_ms);
+        due.sort_by_key(|((.., change), counted)| (counted.at_ms, *change));
         due.truncate(PART_MAX);
         let numbered = due.iter().zip(*numbers + 1..);
-        let decisions = numbered.map(|(((who, call, allowed), counted), number)| Decision {
+        let decisions = numbered.map(|(((who, call, allowed, _), counted), number)| Decision {
             number,
             who: who.clone(),
             call: (*call).to_owned(),
@@ -149,6 +164,7 @@ impl Trail {
             (counted.count, counted.told) = (0, Some(Instant::now()));
         }
         *numbers += told.len() as u64;
+        kinds.retain(|(.., change), counted| change.is_none() || counted.count > 0);
     }
 
     /// Nothing that can panic runs while it is held.

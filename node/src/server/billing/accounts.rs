@@ -1,7 +1,7 @@
 //! Opens and updates accounts.
 
 use farthing_ledger::billing::{
-    BillingStatus, Command, METADATA_KEY_BYTES_MAX, METADATA_PAIRS_MAX, OpenAccount, Row,
+    BillingStatus, Command, METADATA_KEY_BYTES_MAX, METADATA_PAIRS_MAX, OpenAccount, Options, Row,
     UpdateAccount,
 };
 use farthing_ledger::{Account, AccountFlags, AccountId, CreateAccountStatus, SectionKind};
@@ -12,7 +12,7 @@ use farthing_proto::v1;
 use super::commit::{Done, Prepared, REFUSED};
 use super::hashes::{Fingerprint, Secret};
 use super::input::{self, invalid};
-use super::transactions::KEY_CONFLICT;
+use super::results::KEY_CONFLICT;
 use super::{Call, Failure, Views};
 
 pub(super) async fn open(
@@ -109,6 +109,7 @@ fn prepare_open<'a>(
             overdraft_limit,
             notes,
         }),
+        options: Options::default(),
         needs: (SectionKind::Accounts, account.to_bytes().to_vec()),
     })
 }
@@ -166,11 +167,37 @@ fn prepare_update<'a>(
     };
     Ok(Prepared {
         command: Command::Update(update),
+        options: Options::default(),
         needs: (
             SectionKind::Accounts,
             account.iter().flat_map(Account::to_bytes).collect(),
         ),
     })
+}
+
+/// Whether this repeats the opening of an account that differs only by a later freeze or closure.
+fn was_closed_since(
+    views: &Views<'_>,
+    sent: &OpenAccount<'_>,
+    status: u32,
+) -> Result<bool, Failure> {
+    if status != CreateAccountStatus::ExistsWithDifferentFlags.code() {
+        return Ok(false);
+    }
+    let found = views.reader.account(sent.account.id)?.unwrap_or_default();
+    let fields = |account: &Account| {
+        (
+            account.ledger,
+            account.code,
+            account.user_data_128,
+            account.user_data_64,
+            account.user_data_32,
+        )
+    };
+    Ok(fields(&found) == fields(&sent.account)
+        && found.flags.without(AccountFlags::CLOSED) == sent.account.flags
+        && views.reader.account_row(found.id)?.details().opened_by == Some(sent.fingerprint)
+        && views.reader.closing_hold(&found)?.is_some())
 }
 
 fn finish(views: &mut Views<'_>, done: Done<'_, '_>) -> Result<v1::AccountResult, Failure> {
@@ -180,7 +207,9 @@ fn finish(views: &mut Views<'_>, done: Done<'_, '_>) -> Result<v1::AccountResult
     };
     let repeated = BillingStatus::Repeated.code();
     let (id, code, replayed) = match &done {
-        Ok((Command::Open(it), [first, ..])) if first.status == repeated => {
+        Ok((Command::Open(it), [first, ..]))
+            if first.status == repeated || was_closed_since(views, it, first.status)? =>
+        {
             (it.account.id.0, 0, true)
         }
         Ok((Command::Open(it), [first, ..])) => (it.account.id.0, first.status, false),

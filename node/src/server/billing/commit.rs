@@ -2,14 +2,14 @@
 
 use std::time::Instant;
 
-use farthing_ledger::billing::{Command, FEATURE_LEVEL, StreamAction};
+use farthing_ledger::billing::{Command, FEATURE_LEVEL, Options, StreamAction, is_closing};
 use farthing_ledger::{ItemResult, RequestBuilder, SETTING_FEATURE_LEVEL, SectionKind};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::v1;
 
-use super::super::access::{Access, refusal_of};
+use super::super::access::Access;
 use super::super::context::Context;
 use super::hashes::Secret;
 use super::{Call, Failure, Views};
@@ -21,6 +21,7 @@ pub(super) const REFUSED: &str = "refused";
 /// A resolved item.
 pub(super) struct Prepared<'a> {
     pub(super) command: Command<'a>,
+    pub(super) options: Options,
     /// The plain accounts or transfers whose permissions it needs.
     pub(super) needs: (SectionKind, Vec<u8>),
 }
@@ -29,10 +30,18 @@ impl Prepared<'_> {
     fn priority(&self) -> Priority {
         let (kind, items) = &self.needs;
         match &self.command {
+            _ if self.options.revoke.is_some() || self.options.limit.is_some() => {
+                Priority::Protective
+            }
             // An unresolved item needs no permission, but still adds a row.
             _ if items.is_empty() => Priority::New,
             Command::Stream(change)
                 if matches!(change.action, StreamAction::Pause | StreamAction::Close) =>
+            {
+                Priority::Protective
+            }
+            Command::Transaction(change)
+                if change.legs.iter().any(|leg| is_closing(&leg.transfer)) =>
             {
                 Priority::Protective
             }
@@ -55,7 +64,7 @@ pub(in crate::server) async fn set_up(context: &Context, until: Instant) -> Resu
 }
 
 /// Keeps the errors of one item from failing the others.
-fn of_item<T>(result: Result<T, Failure>) -> Result<Result<T, v1::Refusal>, Failure> {
+pub(super) fn of_item<T>(result: Result<T, Failure>) -> Result<Result<T, v1::Refusal>, Failure> {
     match result {
         Err(Failure::Refused(it))
             if matches!(
@@ -71,29 +80,39 @@ fn of_item<T>(result: Result<T, Failure>) -> Result<Result<T, v1::Refusal>, Fail
 
 impl Call {
     pub(super) async fn require_level(&self) -> Result<(), Failure> {
+        self.require_feature_level(FEATURE_LEVEL).await
+    }
+
+    pub(super) async fn require_feature_level(&self, level: u16) -> Result<(), Failure> {
         for consistency in [Consistency::Stale, Consistency::Linearizable] {
             let reader = self.context.reader(consistency, self.until).await?;
-            if reader.setting(SETTING_FEATURE_LEVEL)? >= Some(FEATURE_LEVEL.into()) {
+            if reader.setting(SETTING_FEATURE_LEVEL)? >= Some(level.into()) {
                 return Ok(());
             }
         }
         let message = format!(
-            "this call needs feature level {FEATURE_LEVEL}: upgrade every node, then run `farthing cluster raise-level`"
+            "this call needs feature level {level}: upgrade every node, then run `farthing cluster raise-level`"
         );
         Err(Refused::new(Reason::Unsupported, message).into())
     }
 
     pub(super) async fn secret(&self) -> Result<Secret, Failure> {
+        if let Some(secret) = self.context.secret().get() {
+            return Ok(Secret(*secret));
+        }
         let stored = || self.context.storage().reader()?.setup();
         if let Some(setup) = stored()? {
-            return Ok(Secret(setup.secret));
+            return Ok(Secret(*self.context.secret().get_or_init(|| setup.secret)));
         }
         self.require_level().await?;
         let mut random = [0; 16];
         getrandom::fill(&mut random)
             .map_err(|error| Refused::new(Reason::Internal, error.to_string()))?;
         self.propose(
-            vec![&Command::Setup(u128::from_le_bytes(random))],
+            vec![(
+                &Command::Setup(u128::from_le_bytes(random)),
+                &Options::default(),
+            )],
             Priority::New,
         )
         .await?;
@@ -102,21 +121,27 @@ impl Call {
         Ok(Secret(setup.secret))
     }
 
-    async fn propose(
+    pub(super) async fn propose(
         &self,
-        commands: Vec<&Command<'_>>,
+        commands: Vec<(&Command<'_>, &Options)>,
         work: Priority,
     ) -> Result<(Vec<ItemResult>, u64), Refused> {
         if commands.is_empty() {
             return Ok(Default::default());
         }
         let mut items = Vec::with_capacity(commands.len() * 384);
-        commands.iter().for_each(|it| it.write_to(&mut items));
-        let count = commands.iter().map(|it| it.item_count()).sum();
+        commands
+            .iter()
+            .for_each(|(it, options)| it.write_with(options, &mut items));
+        let count = commands.iter().map(|(it, _)| it.item_count()).sum();
         let permit = self.context.admit(&self.access, work, items.len())?;
         // A leg or an account counts as one item, as in the plain calls.
-        self.access
-            .pay(commands.iter().map(|it| (it.item_count() - 1).max(1)).sum())?;
+        self.access.pay(
+            commands
+                .iter()
+                .map(|(it, _)| (it.item_count() - 1).max(1))
+                .sum(),
+        )?;
         let request = RequestBuilder::new(self.principal.as_bytes()).billing(count, &items);
         let answer = self
             .context
@@ -125,31 +150,19 @@ impl Call {
         Ok(super::super::only_section(answer))
     }
 
-    async fn authorise(&self, (kind, items): &(SectionKind, Vec<u8>)) -> Result<(), Failure> {
-        let sections = [(*kind, 0, items.as_slice())];
-        if refusal_of(&self.rights, &sections).is_some() {
-            self.access
-                .require(|rights| refusal_of(rights, &sections))
-                .await?;
-        }
-        Ok(self
-            .access
-            .check_reservations(&self.rights, &sections, self.until)
-            .await?)
-    }
-
-    /// Returns what `finish` makes of each item, and the log index.
+    /// Returns what `finish` makes of each item, in order, and the log index.
     pub(super) async fn commit<'a, I, R>(
         &self,
         items: &'a [I],
         prepare: impl Fn(&mut Views<'_>, &'a I) -> Result<Prepared<'a>, Failure>,
-        finish: impl Fn(&mut Views<'_>, Done<'a, '_>) -> Result<R, Failure>,
+        mut finish: impl FnMut(&mut Views<'_>, Done<'a, '_>) -> Result<R, Failure>,
     ) -> Result<(Vec<R>, u64), Failure> {
         let mut prepared = Vec::with_capacity(items.len());
         // What exists never changes, so a quorum is asked only before something is reported as missing.
         for consistency in [Consistency::Stale, Consistency::Linearizable] {
             let reader = self.context.reader(consistency, self.until).await?;
             let mut views = Views::new(self, &reader, Verb::Read);
+            views.is_write = true;
             prepared.clear();
             blocking(items.len(), || {
                 items
@@ -161,25 +174,19 @@ impl Call {
             }
         }
         if !self.rights.everything {
-            for item in &mut prepared {
-                if let Ok(it) = item
-                    && let Err(refusal) = of_item(self.authorise(&it.needs).await)?
-                {
-                    *item = Err(refusal);
-                }
-            }
+            self.authorise(&mut prepared).await?;
         }
         let accepted: Vec<&Prepared<'_>> = prepared.iter().flatten().collect();
-        let sections: Vec<_> = accepted
-            .iter()
-            .map(|it| (it.needs.0, 0, it.needs.1.as_slice()))
-            .collect();
+        let sections: Vec<_> = accepted.iter().map(|it| it.section()).collect();
         let work = accepted
             .iter()
             .map(|item| item.priority())
             .min()
             .unwrap_or(Priority::New);
-        let commands = accepted.iter().map(|it| &it.command).collect();
+        let commands = accepted
+            .iter()
+            .map(|it| (&it.command, &it.options))
+            .collect();
         let proposed = self.propose(commands, work).await;
         self.context.service_accounts().note_applied(&sections);
         let (results, log_index) = proposed?;
@@ -202,9 +209,9 @@ impl Call {
     }
 }
 
-/// Handing the worker's tasks to another thread costs more than the few point reads of a small request.
-fn blocking<T>(items: usize, work: impl FnOnce() -> T) -> T {
-    if items <= 4 {
+/// Handing the worker's tasks to another thread costs more than the point reads of a small request, which are mostly cached.
+pub(super) fn blocking<T>(items: usize, work: impl FnOnce() -> T) -> T {
+    if items <= 64 {
         work()
     } else {
         tokio::task::block_in_place(work)

@@ -1,108 +1,85 @@
-//! Long polling for events with names and metadata.
+//! `Billing.PollEvents`, which has one event per transfer. `decoded` has one per transaction.
 
-use std::time::{Duration, Instant};
+mod changes;
+mod closed;
+mod decoded;
+mod payout;
+mod wait;
 
-use farthing_ledger::billing::BillingEvent;
-use farthing_ledger::{Account, AccountFlags, AccountId, EventBody, EventFilter, Record, Transfer};
+use farthing_ledger::billing::{BillingEvent, is_name};
+use farthing_ledger::{Account, AccountId, EventBody, Transfer};
 use farthing_proofs::Change;
 use farthing_proto::access::Verb;
-use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::convert::query::page_size;
 use farthing_proto::v1::{self, billing_event::Body};
 
+use self::changes::{Feed, Log, SCANNED_MAX};
+use self::wait::Page;
 use super::{Call, Failure, Views};
-use crate::events;
 use crate::storage::Error;
-
-const WAIT_MAX: Duration = Duration::from_secs(5);
-/// Events examined for one response.
-const SCANNED_MAX: u64 = 65_536;
-/// Pause after a scan without a match, so that an idle poll does not wake for every entry.
-const PAUSE: Duration = Duration::from_millis(20);
 
 pub(super) async fn poll(
     call: &Call,
     request: &v1::PollEventsRequest,
 ) -> Result<v1::EventPage, Failure> {
-    let _place = call.context.subscriber()?;
-    let now = Instant::now();
-    let end = now
-        + Duration::from_millis(request.wait_ms.into())
-            .min(WAIT_MAX)
-            .min(call.until.saturating_duration_since(now) / 2);
-    let mut after = request.after_sequence;
-    loop {
-        // The key or the permissions may have been revoked during the wait.
-        call.access.still().await?;
-        let call = &Call::new(&call.context, call.access.clone(), call.until).await?;
-        let reader = call.context.reader(Consistency::Stale, call.until).await?;
-        let page = tokio::task::block_in_place(|| {
-            scan(&mut Views::new(call, &reader, Verb::Follow), request, after)
-        })?;
-        if !page.events.is_empty() || page.last_sequence < page.newest_sequence {
-            return Ok(page);
-        }
-        call.context.require_fresh().await?;
-        if Instant::now() >= end {
-            return Ok(page);
-        }
-        let next = reader.applied_index() + 1;
-        drop(reader);
-        after = page.last_sequence;
-        tokio::time::sleep(PAUSE).await;
-        let state = call.context.consensus().state();
-        tokio::select! {
-            _ = tokio::time::timeout_at(end.into(), state.wait_applied(next)) => {}
-            () = call.context.stopping() => return Ok(page),
-        }
-    }
+    let page = wait::poll(
+        call,
+        request.after_sequence,
+        u64::MAX,
+        request.wait_ms,
+        |call, views, after| scan(call, views, request, after),
+    )
+    .await?;
+    Ok(v1::EventPage {
+        events: page.events,
+        last_sequence: page.last,
+        newest_sequence: page.newest,
+    })
 }
 
 fn scan(
+    call: &Call,
     views: &mut Views<'_>,
     request: &v1::PollEventsRequest,
     after: u64,
-) -> Result<v1::EventPage, Failure> {
-    let account = (!request.account.is_empty())
-        .then(|| views.find_id("account", &request.account))
-        .transpose()?;
-    let mut page = v1::EventPage {
-        events: vec![],
-        last_sequence: after,
-        newest_sequence: views.reader.applied().clock.sequence,
+) -> Result<Page<v1::BillingEvent>, Failure> {
+    let mut page = Page::empty(views.reader, after);
+    let account = match request.account.as_str() {
+        "" => None,
+        name if is_name(name) => match views.find_visible("account", name)? {
+            Some(account) => Some(account.id),
+            // An old account may still be given the name, so its events must not be passed over.
+            None => {
+                return Ok(Page {
+                    newest: after.min(page.newest),
+                    ..page
+                });
+            }
+        },
+        id => views.find_id("account", id)?,
     };
-    // An old account may still be given the name, so its events must not be passed over.
-    if account == Some(None) {
-        return Ok(v1::EventPage {
-            newest_sequence: after.min(page.newest_sequence),
-            ..page
-        });
-    }
     let wanted = Wanted {
-        account: account.flatten(),
+        account,
         ledger: request.ledger,
     };
-    while page.last_sequence < page.newest_sequence && page.last_sequence - after < SCANNED_MAX {
-        let asked = events::Asked {
-            from: page.last_sequence + 1,
-            until: None,
-            filter: EventFilter::default(),
-            packed: false,
-        };
-        let part = events::read(views.reader, &asked)?;
-        if part.last < asked.from {
-            return Err(Error::Broken(format!("event {} is missing", asked.from)).into());
-        }
-        for change in &part.changes {
-            page.events.extend(wanted.event(views, change)?);
+    let mut feed = Feed {
+        account,
+        tenant: call.rights.scopes(Verb::Follow, request.ledger),
+        after,
+    };
+    while page.last < page.newest && page.last - after < SCANNED_MAX {
+        let (changes, last) = feed.next(views.reader, &page)?;
+        let mut log = Log::new(views.reader, &changes);
+        for change in &changes {
+            page.events.extend(wanted.event(views, &mut log, change)?);
             if page.events.len() >= page_size(request.size) {
-                return Ok(v1::EventPage {
-                    last_sequence: change.sequence(),
+                return Ok(Page {
+                    last: change.sequence(),
                     ..page
                 });
             }
         }
-        page.last_sequence = part.last;
+        page.last = last;
     }
     Ok(page)
 }
@@ -127,6 +104,7 @@ impl Wanted {
     fn event(
         &self,
         views: &mut Views<'_>,
+        log: &mut Log<'_>,
         change: &Change,
     ) -> Result<Option<v1::BillingEvent>, Error> {
         let (timestamp, body) = match change {
@@ -144,7 +122,10 @@ impl Wanted {
                         Body::HoldExpired(views.described_transfer(transfer, None)?)
                     }
                     (EventBody::AccountCreated(it), _) if self.has(views, it.ledger, it.id) => {
-                        Body::AccountCreated(views.described_account(it, &Record::default())?)
+                        let details = log.opening_details(it.id, event.sequence + 1)?;
+                        Body::AccountCreated(
+                            views.described_account(it, &details.unwrap_or_default())?,
+                        )
                     }
                     (
                         EventBody::RecordWritten { record, .. },
@@ -157,7 +138,7 @@ impl Wanted {
                         else {
                             return Ok(None);
                         };
-                        let flags = now.flags.without(AccountFlags::CLOSED);
+                        let flags = closed::flags_before(views.reader, &now, event.sequence)?;
                         let constant = Account {
                             debits_pending: 0,
                             debits_posted: 0,

@@ -1,5 +1,6 @@
 //! Derived ids and content fingerprints. Both are stored, so they must never change.
 
+use farthing_ledger::billing::wallet::Sweep;
 use farthing_ledger::billing::{LEGS_MAX, Notes};
 use farthing_proto::convert::id::parse_id;
 use sha2::{Digest as _, Sha256};
@@ -31,6 +32,18 @@ impl Secret {
 
     pub(super) fn stream_change_id(self, principal: &str, key: &str) -> u128 {
         self.derive(b's', principal, key)
+    }
+
+    pub(super) fn sweep_id(self, sweep: Sweep) -> u128 {
+        self.derive(
+            b'x',
+            "",
+            &format!("{}:{}:{}", sweep.due_at, sweep.queued_at, sweep.grant),
+        )
+    }
+
+    pub(super) fn closure_account_id(self, ledger: u32) -> u128 {
+        self.derive(b'c', "", &ledger.to_string())
     }
 
     pub(super) fn account_id(self, name: &str) -> u128 {

@@ -5,7 +5,7 @@ use farthing_ledger::custody::TRANSIT_CODE;
 use farthing_ledger::{AMOUNT_MAX, CreateTransferStatus, Transfer, TransferFlags};
 use farthing_proto::convert::id::parse_optional_id;
 use farthing_proto::services::{DEPOSIT_CODE, PAYOUT_ACCOUNT_CODES};
-use farthing_proto::v1::{self, LegKind};
+use farthing_proto::v1::{self, LegKind, OnShortfall};
 
 use super::input::{self, invalid};
 use super::{Failure, Views};
@@ -49,6 +49,8 @@ pub(super) fn resolve(views: &mut Views<'_>, leg: &v1::Leg) -> Result<Resolved, 
         it.transfer.amount = amount.unwrap_or(it.transfer.amount);
         let needs = Transfer {
             amount: amount.unwrap_or(most),
+            // A refund follows up on a transfer, as a capture does.
+            pending_id: it.refund_of.unwrap_or(it.transfer.pending_id),
             ..it.transfer
         };
         if leg.ledger != 0 {
@@ -61,7 +63,35 @@ pub(super) fn resolve(views: &mut Views<'_>, leg: &v1::Leg) -> Result<Resolved, 
 fn check_fields(leg: &v1::Leg) -> Result<LegKind, Failure> {
     let kind = LegKind::try_from(leg.kind).map_err(|error| invalid("kind", error))?;
     let moves = matches!(kind, LegKind::Transfer | LegKind::Hold);
+    let policy =
+        OnShortfall::try_from(leg.on_shortfall).map_err(|error| invalid("on_shortfall", error))?;
+    let is_owed = leg.settle || kind == LegKind::Refund;
     let rules = [
+        (
+            "fallback_accounts",
+            kind != LegKind::Transfer && !leg.fallback_accounts.is_empty(),
+            "is only for a transfer",
+        ),
+        (
+            "cash_only",
+            leg.cash_only && !moves,
+            "is only for a transfer or hold",
+        ),
+        (
+            "settle",
+            leg.settle && kind != LegKind::Capture,
+            "is only for a capture",
+        ),
+        (
+            "on_shortfall",
+            policy == OnShortfall::Debt && !is_owed,
+            "debt is only for a settlement or refund",
+        ),
+        (
+            "on_shortfall",
+            policy == OnShortfall::Collect && !is_owed && !moves,
+            "is only for a transfer, hold, settlement or refund",
+        ),
         ("amount", moves && leg.amount.is_none(), "is required"),
         (
             "amount",
@@ -84,6 +114,12 @@ fn check_fields(leg: &v1::Leg) -> Result<LegKind, Failure> {
             "is only for a transfer or hold",
         ),
         (
+            "controlling_payee",
+            !leg.controlling_payee.is_empty()
+                && (kind != LegKind::Hold || !leg.credit_account.is_empty()),
+            "is only for a hold, in place of credit_account",
+        ),
+        (
             "timeout_s",
             kind != LegKind::Hold && leg.timeout_s != 0,
             "is only for a hold",
@@ -96,14 +132,20 @@ fn check_fields(leg: &v1::Leg) -> Result<LegKind, Failure> {
 }
 
 fn movement(views: &mut Views<'_>, leg: &v1::Leg, base: Transfer) -> Result<Found, Failure> {
-    let debit = views.find_id("debit_account", &leg.debit_account)?;
-    let credit = views.find_id("credit_account", &leg.credit_account)?;
     // The state machine checks a given ledger against the accounts, so the debit account need not be read for its scale.
-    let ledger = match leg.ledger != 0 && views.ledger(leg.ledger)?.is_some() {
-        true => Some(leg.ledger),
-        false => views.account_by_id(debit)?.map(|it| it.ledger),
+    let debit = match leg.ledger != 0 && views.ledger(leg.ledger)?.is_some() {
+        true => views
+            .find_id("debit_account", &leg.debit_account)?
+            .map(|id| (id, leg.ledger)),
+        false => views
+            .find_with_ledger("debit_account", &leg.debit_account)?
+            .map(|account| (account.id, account.ledger)),
     };
-    Ok(match (debit.zip(ledger), credit) {
+    let credit = match leg.controlling_payee.as_str() {
+        "" => views.find_id("credit_account", &leg.credit_account)?,
+        payee => views.find_id("controlling_payee", payee)?,
+    };
+    Ok(match (debit, credit) {
         (None, _) => Err(CreateTransferStatus::DebitAccountNotFound.code()),
         (_, None) => Err(CreateTransferStatus::CreditAccountNotFound.code()),
         (Some((debit_account_id, ledger)), Some(credit_account_id)) => {

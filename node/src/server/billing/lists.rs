@@ -1,6 +1,7 @@
 //! Lookups and paged lists.
 
 use farthing_ledger::{Account, Transfer, TransferFilter};
+use farthing_proto::access::Verb;
 use farthing_proto::convert::amount::format_difference;
 use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::convert::query;
@@ -13,7 +14,7 @@ use super::super::queries::Asked;
 use super::super::queries::token::{Kind, Question};
 use super::input::{self, invalid};
 use super::{Call, Failure, Views};
-use crate::storage::query::{Cause, Page};
+use crate::storage::query::{Cause, Page, Scope};
 
 /// Binds a page to its query, which has neither page nor consistency.
 pub(super) fn page_of(
@@ -25,6 +26,7 @@ pub(super) fn page_of(
     Asked::new(
         Question::new(kind, query, page.reversed, 0),
         page,
+        &call.rights,
         call.until,
     )
 }
@@ -90,10 +92,14 @@ pub(super) fn accounts(
         query::accounts_from_wire(&request.filter.unwrap_or_default()).map_err(Refused::invalid)?;
     let matches = |it: &Account| filter.matches(it) && visible_account(&call.rights, it);
     let (reader, paging) = (views.reader, &asked.paging);
+    let prefix = request.name_prefix.as_str();
+    let mut scopes = call.rights.scopes(Verb::Read, filter.ledger.unwrap_or(0));
+    let named = Scope::names_within(call.rights.scope(Verb::Read).as_ref(), prefix);
     let found = if !request.metadata.is_empty() {
-        reader.search_accounts(&request.metadata, &request.name_prefix, paging, matches)?
-    } else if request.name_prefix.is_empty() {
-        reader.query_accounts(&filter, paging, matches)?
+        scopes.extend((!prefix.is_empty()).then_some(named));
+        reader.search_accounts(&request.metadata, prefix, &scopes, paging, matches)?
+    } else if prefix.is_empty() {
+        reader.accounts_within(&filter, &scopes, paging, matches)?
     } else if page.reversed {
         return Err(invalid(
             "page.reversed",
@@ -101,12 +107,21 @@ pub(super) fn accounts(
         ));
     } else {
         let mut rows = Vec::new();
-        let next = reader.each_account(&request.name_prefix, paging, |it| {
-            rows.extend(Some(it).filter(matches));
+        let is_listed = |account: &Account| {
+            Ok(matches(account)
+                && reader
+                    .account_row(account.id)?
+                    .details()
+                    .name
+                    .starts_with(prefix))
+        };
+        let next = reader.each_account(&named, &scopes, paging, is_listed, |account| {
+            rows.push(account);
             Ok(rows.len() < paging.limit)
         })?;
         Page { rows, next }
     };
+    call.access.charge(found.rows.len());
     Ok(v1::AccountPage {
         accounts: found
             .rows
@@ -149,16 +164,21 @@ pub(super) fn transfers(
         .transpose()
         .map_err(|error| invalid("refund_of", error))?;
     let sees = |it: &Transfer| visible_transfer(&call.rights, it);
+    let scopes = call.rights.scopes(Verb::Read, filter.ledger.unwrap_or(0));
     let found = match request.metadata.is_empty() && refund_of.is_none() {
-        true => views.reader.query_transfers(&filter, &asked.paging, sees)?,
+        true => views
+            .reader
+            .transfers_within(&filter, &scopes, &asked.paging, sees)?,
         false => views.reader.search_transfers(
             &filter,
             &request.metadata,
             refund_of,
+            &scopes,
             &asked.paging,
             sees,
         )?,
     };
+    call.access.charge(found.rows.len());
     Ok(v1::TransferPage {
         transfers: found
             .rows
@@ -186,6 +206,7 @@ pub(super) fn holds(
     };
     if let Some(account) = views.find_visible("account", &request.account)? {
         let found = views.reader.open_holds(account.id, &asked.paging)?;
+        call.access.charge(found.rows.len());
         page.transfers = found
             .rows
             .iter()
@@ -221,6 +242,7 @@ pub(super) fn balances(
                 .filtered_balances(account.id, &filter, &asked.paging)?,
             views.scale(account.ledger)?,
         );
+        call.access.charge(found.rows.len());
         for row in found.rows {
             let expired = row.cause == Cause::Expiry;
             page.rows.push(v1::BalanceChange {

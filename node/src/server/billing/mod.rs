@@ -4,22 +4,29 @@
 //! Every rule that depends on changing state is left to the state machine.
 
 mod accounts;
+mod authorise;
 mod commit;
 mod events;
 mod hashes;
+mod imports;
+mod inherit;
 mod input;
 mod legs;
+mod lifecycle;
 mod lists;
 mod relay;
+mod results;
+mod risk;
 mod streams;
 mod totals;
 mod transactions;
 mod views;
+mod wallets;
 
 use std::sync::Arc;
 use std::time::Instant;
 
-use farthing_proto::access::{Rights, Verb};
+use farthing_proto::access::Verb;
 use farthing_proto::error::Refused;
 use farthing_proto::v1;
 use farthing_proto::v1::billing_server::Billing;
@@ -27,8 +34,10 @@ use tonic::{Request, Response, Status};
 
 pub(super) use self::commit::set_up;
 use self::views::Views;
+pub(super) use self::wallets::keep_sweeping;
 use super::access::Access;
 use super::context::{Context, deadline, storage_failed};
+use crate::server::access::Rights;
 use crate::storage;
 
 /// The service.
@@ -83,6 +92,7 @@ impl Call {
     }
 
     fn reply<T>(&self, result: Result<T, Failure>) -> Result<Response<T>, Status> {
+        self.rights.check_complete()?;
         Ok(self
             .context
             .reply(result.map_err(|it| it.refused(&self.context))?))
@@ -150,7 +160,7 @@ impl Billing for Service {
         let (call, request) = self.call(request).await?;
         call.reply(
             call.read(request.consistency, |views| {
-                transactions::get(&call, views, request)
+                results::get(&call, views, request)
             })
             .await,
         )

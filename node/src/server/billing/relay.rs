@@ -42,7 +42,7 @@ async fn relay(
         "transactions and legs",
         transactions
             .iter()
-            .map(|transaction| 1 + transaction.legs.len())
+            .map(|transaction| 1 + transaction.transfers_max())
             .sum(),
     )?;
     if callers

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use farthing_ledger::{Account, Balances};
-use farthing_proto::convert::amount::format_difference;
+use farthing_ledger::{Account, Balances, SETTING_FEATURE_LEVEL};
+use farthing_proto::access::Verb;
 use farthing_proto::convert::id::format_id;
-use farthing_proto::convert::query::balances_to_wire;
+use farthing_proto::convert::total::Total;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::v1::{self, Grouping};
 
-use super::super::queries::token::Kind;
+use super::super::queries::Asked;
+use super::super::queries::token::{Kind, Question};
 use super::input::{self, invalid};
-use super::lists::page_of;
 use super::{Call, Failure, Views};
-use crate::storage::query::{Mark, Point};
+use crate::storage::query::{Chains, Mark, Point, Scope};
 use crate::storage::{Error, Reader};
 
 pub(super) fn list(
@@ -43,8 +43,16 @@ pub(super) fn list(
             ((times >> 64) as u64, times as u64)
         }
     };
-    let asked = page_of(call, Kind::ListTotals, &request, &page)?;
-    let time = Some(request.as_of).filter(|it| *it != 0);
+    let (order, order_mark) = order(call, reader, &request)?;
+    let asked = Asked::new(
+        Question::new(Kind::ListTotals, &request, false, order_mark),
+        &page,
+        &call.rights,
+        call.until,
+    )?;
+    let time = (request.as_of != 0)
+        .then(|| reader.end_of_transaction(request.as_of, Chains::Whole))
+        .transpose()?;
     let point = match asked.paging.after {
         Some(mark) => Point {
             sequence: mark.sequence,
@@ -60,44 +68,53 @@ pub(super) fn list(
         .into());
     }
 
-    let created_by = newest.min(time.unwrap_or(u64::MAX));
-    let mut groups: BTreeMap<(u32, String), (u64, Option<Balances>)> = BTreeMap::new();
-    let next = reader.each_account(&request.name_prefix, &asked.paging, |it| {
-        let matches = [0, it.ledger].contains(&request.ledger)
-            && [0, it.code].contains(&code)
-            && it.timestamp <= created_by;
-        if matches
-            && views.sees(it.ledger, it.id)
-            && let Some(group) = group(reader, &request, &it, began)?
-        {
-            let (count, sum) = groups
-                .entry((it.ledger, group))
-                .or_insert((0, Some(Balances::default())));
-            (*count, *sum) = (*count + 1, add(*sum, reader.balances_at_point(&it, point)?));
-        }
-        Ok(groups.len() < asked.paging.limit)
-    })?;
-
+    let mut groups: BTreeMap<(u32, String), Sum> = BTreeMap::new();
+    let matches = |account: &Account| {
+        Ok([0, account.ledger].contains(&request.ledger)
+            && [0, account.code].contains(&code)
+            && account.timestamp <= newest
+            && views.sees(account.ledger, account.id))
+    };
+    let next = reader.each_account(
+        &order,
+        &call.rights.scopes(Verb::Read, request.ledger),
+        &asked.paging,
+        matches,
+        |account| {
+            if let Some(group) = group(reader, &request, &account, began)? {
+                let balances = reader.balances_at_point(&account, point)?;
+                // Imported history can precede the creation of its account.
+                if time.is_none_or(|time| account.timestamp <= time)
+                    || balances != Balances::default()
+                {
+                    groups
+                        .entry((account.ledger, group))
+                        .or_default()
+                        .add(balances);
+                }
+            }
+            Ok(groups.len() < asked.paging.limit)
+        },
+    )?;
+    call.access.charge(groups.len());
     let mut rows = Vec::new();
-    for ((ledger, group), (account_count, sum)) in groups {
-        let sum = sum.ok_or_else(|| {
-            Refused::new(
-                Reason::TooLarge,
-                "a total exceeds 128 bits: group by account",
-            )
-        })?;
-        let (scale, currency) = (views.scale(ledger)?, views.currency(ledger)?);
-        let (totals, balance) = (
-            Some(balances_to_wire(&sum, scale)),
-            format_difference(sum.credits_posted, sum.debits_posted, scale),
-        );
+    for ((ledger, group), sum) in groups {
+        let scale = views.scale(ledger)?;
+        let totals = v1::BalanceAmounts {
+            debits_pending: sum.debits_pending.format(scale),
+            debits_posted: sum.debits_posted.format(scale),
+            credits_pending: sum.credits_pending.format(scale),
+            credits_posted: sum.credits_posted.format(scale),
+        };
         rows.push(v1::TotalsRow {
             ledger,
             group,
-            account_count,
-            totals,
-            balance,
-            currency,
+            account_count: sum.account_count,
+            totals: Some(totals),
+            balance: sum
+                .credits_posted
+                .format_difference(sum.debits_posted, scale),
+            currency: views.currency(ledger)?,
             scale: scale.into(),
         });
     }
@@ -146,12 +163,51 @@ fn group(
         }))
 }
 
-fn add(sum: Option<Balances>, more: Balances) -> Option<Balances> {
-    let sum = sum?;
-    Some(Balances {
-        debits_pending: sum.debits_pending.checked_add(more.debits_pending)?,
-        debits_posted: sum.debits_posted.checked_add(more.debits_posted)?,
-        credits_pending: sum.credits_pending.checked_add(more.credits_pending)?,
-        credits_posted: sum.credits_posted.checked_add(more.credits_posted)?,
+/// The accounts to visit, and a number that binds the page token to their order. Below feature level 3, an older node may get the
+/// next page, and knows only the order of ids.
+fn order(
+    call: &Call,
+    reader: &Reader,
+    request: &v1::ListTotalsRequest,
+) -> Result<(Scope, u64), Error> {
+    let tenant = call.rights.scope(Verb::Read);
+    if !request.name_prefix.is_empty() {
+        return Ok((
+            Scope::names_within(tenant.as_ref(), &request.name_prefix),
+            0,
+        ));
+    }
+    let may_reorder = reader.setting(SETTING_FEATURE_LEVEL)? >= Some(3);
+    Ok(match tenant.filter(|tenant| tenant.parts().len() == 1) {
+        Some(tenant) if !tenant.ids.is_empty() => (tenant, 0),
+        Some(tenant) if !tenant.prefixes.is_empty() => (tenant, 1),
+        _ if may_reorder && request.ledger != 0 => (Scope::of_ledger(request.ledger), 2),
+        Some(tenant) if may_reorder => (tenant, 2),
+        _ => (
+            Scope {
+                ids: vec![(0, u128::MAX)],
+                ..Scope::default()
+            },
+            0,
+        ),
     })
+}
+
+#[derive(Default)]
+struct Sum {
+    account_count: u64,
+    debits_pending: Total,
+    debits_posted: Total,
+    credits_pending: Total,
+    credits_posted: Total,
+}
+
+impl Sum {
+    fn add(&mut self, balances: Balances) {
+        self.account_count += 1;
+        self.debits_pending += balances.debits_pending.into();
+        self.debits_posted += balances.debits_posted.into();
+        self.credits_pending += balances.credits_pending.into();
+        self.credits_posted += balances.credits_posted.into();
+    }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
+use farthing_ledger::billing::wallet::Draw;
 use farthing_ledger::billing::{AccountDetails, Notes, TransactionDetails, is_name};
 use farthing_ledger::{
     Account, AccountFlags, AccountId, Ledger, PendingStatus, Record, Transfer, TransferFlags,
@@ -14,7 +15,10 @@ use farthing_proto::convert::id::{format_id, format_optional_id, parse_id};
 use farthing_proto::{convert, v1};
 
 use super::input::invalid;
+use super::lifecycle::State;
+use super::wallets::view;
 use super::{Call, Failure};
+use crate::server::names::Named;
 use crate::storage::{Error, Reader};
 
 /// How long one call may search histories for what ended unindexed holds.
@@ -24,7 +28,11 @@ pub(super) struct Views<'a> {
     pub(super) reader: &'a Reader,
     /// Whether a lookup found nothing.
     pub(super) has_missed: bool,
-    call: &'a Call,
+    /// Whether it resolves the items of a write.
+    pub(super) is_write: bool,
+    pub(super) call: &'a Call,
+    /// Whether any transfer has a draw to show, once read.
+    has_draws: Option<bool>,
     verb: Verb,
     search_until: Instant,
     ledgers: BTreeMap<u32, Option<Ledger>>,
@@ -45,6 +53,8 @@ impl<'a> Views<'a> {
         Self {
             reader,
             has_missed: false,
+            is_write: false,
+            has_draws: None,
             call,
             verb,
             search_until,
@@ -69,11 +79,41 @@ impl<'a> Views<'a> {
     ) -> Result<Option<AccountId>, Failure> {
         match parse_id(reference) {
             Ok(id) => Ok(Some(AccountId(id))),
-            Err(_) if is_name(reference) => Ok(self.noted(self.reader.account_named(reference)?)),
+            Err(_) if is_name(reference) => Ok(self.find_named(reference)?.map(|named| named.id)),
             Err(_) => Err(invalid(
                 field,
                 "expected an account id or a name such as users:42:wallet",
             )),
+        }
+    }
+
+    /// A name outside the caller's prefixes gets the same response whether or not it exists.
+    fn find_named(&mut self, name: &str) -> Result<Option<Named>, Failure> {
+        if self.call.rights.may_name(name) {
+            return Ok(self.noted(self.call.context.names().account(self.reader, name)?));
+        }
+        match self.is_write {
+            true => Err(self
+                .call
+                .access
+                .deny(&format!("{name} is outside the role's prefixes and payees"))
+                .into()),
+            false => Ok(None),
+        }
+    }
+
+    /// An account's id and ledger. A name needs no read.
+    pub(super) fn find_with_ledger(
+        &mut self,
+        field: &str,
+        reference: &str,
+    ) -> Result<Option<Named>, Failure> {
+        match is_name(reference) {
+            true => self.find_named(reference),
+            false => Ok(self.find_account(field, reference)?.map(|account| Named {
+                id: account.id,
+                ledger: account.ledger,
+            })),
         }
     }
 
@@ -123,6 +163,29 @@ impl<'a> Views<'a> {
         Ok(found)
     }
 
+    /// The wallet details of a transfer as it was booked.
+    pub(super) fn draw(&mut self, transfer: &Transfer) -> Result<Draw, Error> {
+        if self.has_draws.is_none() {
+            self.has_draws = Some(self.reader.swept()?.is_some());
+        }
+        if self.has_draws == Some(false) {
+            return Ok(Draw::default());
+        }
+        let mut draw = self.reader.draw(transfer.id)?.unwrap_or_default();
+        draw.settlement
+            .take_if(|_| transfer.flags.contains(TransferFlags::PENDING));
+        Ok(draw)
+    }
+
+    /// The time (ns) that a write would get now.
+    pub(super) fn now(&self) -> u64 {
+        self.call
+            .context
+            .consensus()
+            .estimated_time_ns()
+            .max(self.reader.applied().clock.timestamp)
+    }
+
     pub(super) fn scale(&mut self, ledger: u32) -> Result<u8, Error> {
         Ok(self.ledger(ledger)?.map_or(0, |it| it.scale))
     }
@@ -137,7 +200,7 @@ impl<'a> Views<'a> {
     }
 
     /// A name may be personal data, so a counterparty's is shown only to those who may see that account.
-    fn name(&mut self, ledger: u32, id: AccountId) -> Result<String, Error> {
+    pub(super) fn name(&mut self, ledger: u32, id: AccountId) -> Result<String, Error> {
         if !self.names.contains_key(&id) && self.sees(ledger, id) {
             self.names
                 .insert(id, self.reader.account_row(id)?.details().name.to_owned());
@@ -174,6 +237,8 @@ impl<'a> Views<'a> {
             self.reader.account_row(account.id)?,
             self.scale(account.ledger)?,
         );
+        let wallet = self.reader.wallet(account)?;
+        let credit = wallet.credit(self.now());
         let (funds, used) = match account
             .flags
             .contains(AccountFlags::CREDITS_MUST_NOT_EXCEED_DEBITS)
@@ -186,12 +251,24 @@ impl<'a> Views<'a> {
                 account
                     .credits_posted
                     .saturating_add(row.details().overdraft_limit),
-                account.debits_posted + account.debits_pending,
+                wallet.committed(account),
             ),
         };
         Ok(v1::AccountView {
             balance: format_difference(account.credits_posted, account.debits_posted, scale),
-            available: format_difference(funds, used, scale),
+            available: match credit {
+                0 => format_difference(funds, used, scale),
+                // Credit stays usable in debt.
+                _ => format_amount(funds.saturating_sub(used).saturating_add(credit), scale),
+            },
+            credit: if wallet.grants.is_empty() {
+                String::new()
+            } else {
+                format_amount(credit, scale)
+            },
+            state: State::of(account, self.reader.closing_hold(account)?.as_ref())
+                .name()
+                .to_owned(),
             ..self.described_account(account, &row.0)?
         })
     }
@@ -223,9 +300,12 @@ impl<'a> Views<'a> {
             _ => v1::LegKind::Transfer,
         };
         let scale = self.scale(transfer.ledger)?;
+        let draw = self.draw(transfer)?;
         Ok(v1::TransferView {
+            draw: view::draw(&draw, scale),
             transfer: Some(convert::transfer::to_wire(transfer, scale)),
             kind: kind.into(),
+            has_key: Some(!details.key.is_empty()),
             debit_account_name: self.name(transfer.ledger, transfer.debit_account_id)?,
             credit_account_name: self.name(transfer.ledger, transfer.credit_account_id)?,
             key: if details.principal == self.call.principal {
@@ -235,7 +315,11 @@ impl<'a> Views<'a> {
             },
             description: details.notes.description.to_owned(),
             metadata: metadata(&details.notes),
-            original_id: format_optional_id(refund_of.unwrap_or(transfer.pending_id.0)),
+            original_id: format_optional_id(
+                refund_of
+                    .or(draw.settlement)
+                    .unwrap_or(transfer.pending_id.0),
+            ),
             currency: self.currency(transfer.ledger)?,
             scale: scale.into(),
             ..Default::default()
@@ -269,15 +353,19 @@ impl<'a> Views<'a> {
             PendingStatus::Pending => (v1::HoldState::Open, None),
             PendingStatus::Posted => (v1::HoldState::Posted, resolver()?),
             PendingStatus::Voided => (v1::HoldState::Voided, resolver()?),
-            PendingStatus::Expired => (v1::HoldState::Expired, None),
+            PendingStatus::Expired => match self.reader.late_settlement(&hold)? {
+                None => (v1::HoldState::Expired, None),
+                settled => (v1::HoldState::Posted, settled),
+            },
         };
-        let post = resolver.filter(|_| state == v1::HoldState::Posted);
+        let post = resolver.filter(|_| state != v1::HoldState::Voided);
         Ok(Some(v1::Hold {
             state: state.into(),
             resolved_by: resolver.map(|it| format_id(it.id.0)).unwrap_or_default(),
             posted_amount: post
                 .map(|it| format_amount(it.amount, scale))
                 .unwrap_or_default(),
+            payee_controls: self.reader.is_payee_hold(id)?,
             expires_at: hold.transfer.expires_at().unwrap_or(0),
         }))
     }

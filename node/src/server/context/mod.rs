@@ -4,7 +4,7 @@ mod deadlines;
 mod reads;
 mod refusals;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use farthing_ledger::{RequestBuilder, SectionKind};
@@ -20,9 +20,10 @@ use tonic::metadata::MetadataMap;
 
 pub(super) use self::deadlines::{deadline, message_deadline, unary_deadline};
 pub(super) use self::refusals::storage_failed;
-use super::access::{Access, Known, ServiceAccounts, Trail, namespaces, refusal_of};
+use super::access::{Access, Known, ServiceAccounts, Trail, namespaces};
 use super::freshness::Freshness;
 use super::growth::Growth;
+use super::names::Names;
 use super::own_records::CLUSTER;
 use super::scales::Scales;
 use crate::admission::{self, Answer, Permit, Priority, REQUEST_OVERHEAD_BYTES, Room};
@@ -95,6 +96,9 @@ struct Inner {
     log: crate::log::Log,
     scales: Scales,
     known: Known,
+    names: Arc<Names>,
+    /// Mixed into derived ids. It never changes once it is stored.
+    secret: OnceLock<u128>,
     freshness: Freshness,
     service_accounts: ServiceAccounts,
     trail: Trail,
@@ -127,6 +131,8 @@ impl Context {
         } = layers;
         let scales = Scales::default();
         let inner = Inner {
+            names: Arc::new(Names::new(storage.clone())),
+            secret: OnceLock::new(),
             identity,
             doors,
             admission,
@@ -235,6 +241,14 @@ impl Context {
         &self.inner.freshness
     }
 
+    pub(super) fn names(&self) -> &Arc<Names> {
+        &self.inner.names
+    }
+
+    pub(super) fn secret(&self) -> &OnceLock<u128> {
+        &self.inner.secret
+    }
+
     pub(super) fn scales(&self) -> &Scales {
         &self.inner.scales
     }
@@ -289,14 +303,20 @@ impl Context {
             return Err(Refused::new(Reason::Deadline, message));
         }
         // A failed read allows nothing.
-        let requests_payout = |rights: &farthing_proto::access::Rights| {
+        let requests_payout = |rights: &super::access::Rights| {
             let is_allowed = || {
                 super::payouts::requests::is_allowed(&self.storage().reader()?, rights, sections)
             };
-            rights.only_requests_payouts() && is_allowed().unwrap_or(false)
+            super::payouts::requests::opens_shared_accounts(rights, sections)
+                || (rights.only_requests_payouts() && is_allowed().unwrap_or(false))
         };
+        let holds = access.check_holds(sections, deadline).await?;
         let rights = access
-            .require(|rights| refusal_of(rights, sections).filter(|_| !requests_payout(rights)))
+            .require(|rights| {
+                holds
+                    .refusal(rights, sections)
+                    .filter(|_| !requests_payout(rights))
+            })
             .await?;
         let is_nodes = |namespace: u32| matches!(namespace, CLUSTER | KEY_NAMESPACE | DECISIONS);
         if !access.is_own() && namespaces(sections).any(is_nodes) {
@@ -304,9 +324,7 @@ impl Context {
             return Err(Refused::new(Reason::PermissionDenied, message));
         }
         let governs = namespaces(sections).any(|namespace| namespace == ROLES);
-        if governs {
-            access.note_allowed("it wrote roles, or who has them");
-        }
+
         let only_governs = sections
             .iter()
             .all(|(kind, ..)| *kind == SectionKind::Records)
@@ -341,6 +359,9 @@ impl Context {
         self.service_accounts().note_applied(sections);
         if governs {
             self.known().note_change();
+            if !answer.as_ref().is_err_and(Refused::nothing_happened) {
+                access.note_changes(sections, answer.as_ref().ok().map(|answer| &answer.results));
+            }
         }
         answer
     }

@@ -94,7 +94,14 @@ impl Events for Service {
             packed: request.packed,
         };
         let balances = request.include_balances;
-        let subscription = Subscription::new(self.0.clone(), access, asked, balances).await?;
+        let subscription = Subscription::new(
+            self.0.clone(),
+            access,
+            asked,
+            balances,
+            Some(request.record_namespace).filter(|namespace| *namespace != 0),
+        )
+        .await?;
         Ok(self.0.reply(subscription.start()))
     }
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use farthing_ledger::TransferRow;
 use farthing_proofs::Change;
-use farthing_proto::access::{Rights, Verb};
+use farthing_proto::access::Verb;
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::convert::event;
 use farthing_proto::error::{Reason, Refused};
@@ -22,6 +22,7 @@ use tonic::Status;
 use super::super::access::Access;
 use super::super::context::{Context, storage_failed};
 use crate::events::{self, Asked, Part};
+use crate::server::access::Rights;
 use crate::storage::Reader;
 
 /// Parts on their way to the subscriber.
@@ -37,6 +38,7 @@ pub(super) struct Subscription {
     access: Access,
     asked: Asked,
     balances: bool,
+    namespace: Option<u32>,
     /// Scales met so far: a ledger's never changes.
     scales: HashMap<u32, u8>,
     _place: OwnedSemaphorePermit,
@@ -66,6 +68,7 @@ impl Subscription {
         access: Access,
         asked: Asked,
         balances: bool,
+        namespace: Option<u32>,
     ) -> Result<Self, Refused> {
         access
             .require(|rights| denied(rights, &asked, balances))
@@ -76,6 +79,7 @@ impl Subscription {
             access,
             asked,
             balances,
+            namespace,
             scales: HashMap::new(),
             _place: place,
         })
@@ -160,7 +164,7 @@ impl Subscription {
         let reader = self.context.reader(Consistency::Stale, soon).await?;
         let index = reader.applied_index();
         let reply = tokio::task::block_in_place(|| {
-            let part = events::read(&reader, &self.asked)
+            let part = events::read_indexed(&reader, &self.asked, self.namespace)
                 .map_err(|error| storage_failed(self.context.storage(), &error))?;
             self.reply(&reader, part)
         })?;

@@ -78,6 +78,11 @@ pub(super) fn of(context: &Context) -> Result<Vec<Figure>, storage::Error> {
     figures.extend(held(context, &reply)?);
     figures.extend(connections(context));
     figures.push(cursors(context)?);
+    figures.push(counter(
+        "rows_examined",
+        "Rows and index entries that queries have read, whether or not they matched",
+        context.storage().rows_examined(),
+    ));
     Ok(figures)
 }
 

@@ -1,19 +1,24 @@
 //! The `request_payouts` permission. Workers trust a payout's record, so a request must be exactly that of a new payout.
 
-use farthing_ledger::custody::{payout_id, payout_key};
-use farthing_ledger::{Record, RecordFlags, RecordItem, RecordKey, SectionKind, VERSION_ABSENT};
-use farthing_proto::access::Rights;
+use farthing_ledger::billing::wallet::SERVICE_CODES_FROM;
+use farthing_ledger::custody::{TRANSIT_CODE, payout_id, payout_key};
+use farthing_ledger::{
+    Account, Record, RecordFlags, RecordItem, RecordKey, SectionKind, VERSION_ABSENT,
+};
 use farthing_proto::convert::id::format_id;
-use farthing_proto::services::currency_digits;
+use farthing_proto::services::{account, currency_digits};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{DIRECTORY, hold_of, is_slot, listed};
+use crate::server::access::Rights;
 use crate::storage::{Error, Reader};
 
 /// Leaves room for what workers add.
 const RECORD_BYTES_MAX: usize = 3_000;
 const PAGE_SLOTS: u32 = 4_096;
+/// The kinds and codes of the accounts that all rails of a ledger share.
+const SHARED_ACCOUNTS: [(&str, u16); 2] = [("transit", TRANSIT_CODE), ("rail fees", 60_002)];
 
 type Sections<'a> = [(SectionKind, usize, &'a [u8])];
 
@@ -84,6 +89,8 @@ impl NewPayout {
             && (self.phase.is.as_str(), self.phase.at) == ("ready", self.since)
             && (self.attempts, self.safety.orders, self.history.len()) == (0, 0, 0)
             && payment.amount > 0
+// Events and forecasts would take it for a deposit or a treasury move.
+&& payment.code < SERVICE_CODES_FROM
             && payment.currency.len() == 3
             && payment
                 .currency
@@ -123,6 +130,27 @@ fn is_preparation(reader: &Reader, item: &RecordItem<'_>) -> Result<bool, Error>
         }
         _ => Ok(false),
     }
+}
+
+/// Whether the request only opens the accounts that a ledger's first payout needs, exactly as a worker would.
+/// Without them the payout's hold would fail and use up its id.
+pub(in crate::server) fn opens_shared_accounts(rights: &Rights, sections: &Sections<'_>) -> bool {
+    let [(SectionKind::Accounts, 1.., bytes)] = *sections else {
+        return false;
+    };
+    bytes.as_chunks().0.iter().all(|item| {
+        let Account { ledger, code, .. } = Account::from_bytes(item);
+        let expected = |kind: &str| Account {
+            id: account(kind, Some(""), ledger),
+            ledger,
+            code,
+            ..Account::default()
+        };
+        SHARED_ACCOUNTS
+            .iter()
+            .any(|&(kind, shared)| code == shared && *item == expected(kind).to_bytes())
+            && rights.may_start_payouts_on(ledger)
+    })
 }
 
 /// Whether the request only starts a payout within the caller's limits, or prepares that.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use farthing_ledger::{Account, AccountId, Order, Transfer, TransferFilter};
-use farthing_proto::access::Rights;
+use farthing_proto::access::Verb;
 use farthing_proto::convert;
 use farthing_proto::convert::id::parse_id;
 use farthing_proto::convert::query::page_size;
@@ -18,7 +18,8 @@ use tonic::{Request, Response, Status};
 use self::token::{Kind, Question};
 use super::access::{Access, visible_account, visible_transfer};
 use super::context::{Context, deadline, storage_failed};
-use crate::storage::query::{BalanceRow, Cause, Group, Mark, Paging, Sums};
+use crate::server::access::Rights;
+use crate::storage::query::{BalanceRow, Cause, Chains, Group, Mark, Paging, Sums};
 use crate::storage::{Error, Reader};
 
 /// A page takes no longer, whatever the deadline: what is missing is on the next one.
@@ -39,6 +40,7 @@ impl Asked {
     pub(super) fn new(
         question: Question,
         page: &v1::PageRequest,
+        rights: &Rights,
         until: Instant,
     ) -> Result<Self, Refused> {
         let mut after = question.mark(&page.token)?;
@@ -54,7 +56,12 @@ impl Asked {
                 Order::Forward
             },
             after,
-            limit: page_size(page.size),
+            // A larger page would block a rate-limited caller for more than a second.
+            limit: page_size(page.size).min(
+                rights
+                    .items_per_s
+                    .map_or(usize::MAX, |rate| rate.max(1) as usize),
+            ),
             until: until.min(Instant::now() + PAGE_TIME_MAX),
         };
         Ok(Self { question, paging })
@@ -153,20 +160,28 @@ impl Queries for Service {
         request: Request<v1::QueryTransfersRequest>,
     ) -> Result<Response<v1::QueryTransfersReply>, Status> {
         let until = deadline(request.metadata());
-        let rights = Access::of(&request)?.rights().await?;
+        let access = Access::of(&request)?;
+        let rights = access.rights().await?;
         let request = request.into_inner();
         let message = request.filter.unwrap_or_default();
         let filter = transfer_filter(&message)?;
         let page = request.page.unwrap_or_default();
         let question = Question::new(Kind::Transfers, &message, page.reversed, 0);
-        let asked = Asked::new(question, &page, until)?;
+        let asked = Asked::new(question, &page, &rights, until)?;
         // What may not be seen is as if it were not there.
         let sees = |transfer: &Transfer| visible_transfer(&rights, transfer);
         let (reader, found) = self
             .read(request.consistency, until, |reader| {
-                reader.query_transfers(&filter, &asked.paging, sees)
+                reader.transfers_within(
+                    &filter,
+                    &rights.scopes(Verb::Read, filter.ledger.unwrap_or(0)),
+                    &asked.paging,
+                    sees,
+                )
             })
             .await?;
+        rights.check_complete()?;
+        access.charge(found.rows.len());
         let ledgers = found.rows.iter().map(|row| row.transfer.ledger);
         let scales = self.scales(&reader, ledgers)?;
         let transfer = |row: &farthing_ledger::TransferRow| {
@@ -186,19 +201,27 @@ impl Queries for Service {
         request: Request<v1::QueryAccountsRequest>,
     ) -> Result<Response<v1::QueryAccountsReply>, Status> {
         let until = deadline(request.metadata());
-        let rights = Access::of(&request)?.rights().await?;
+        let access = Access::of(&request)?;
+        let rights = access.rights().await?;
         let request = request.into_inner();
         let message = request.filter.unwrap_or_default();
         let filter = convert::query::accounts_from_wire(&message).map_err(Refused::invalid)?;
         let page = request.page.unwrap_or_default();
         let question = Question::new(Kind::Accounts, &message, page.reversed, 0);
-        let asked = Asked::new(question, &page, until)?;
+        let asked = Asked::new(question, &page, &rights, until)?;
         let sees = |account: &Account| visible_account(&rights, account);
         let (reader, found) = self
             .read(request.consistency, until, |reader| {
-                reader.query_accounts(&filter, &asked.paging, sees)
+                reader.accounts_within(
+                    &filter,
+                    &rights.scopes(Verb::Read, filter.ledger.unwrap_or(0)),
+                    &asked.paging,
+                    sees,
+                )
             })
             .await?;
+        rights.check_complete()?;
+        access.charge(found.rows.len());
         let ledgers = found.rows.iter().map(|account| account.ledger);
         let scales = self.scales(&reader, ledgers)?;
         let account = |account: &farthing_ledger::Account| {
@@ -218,7 +241,8 @@ impl Queries for Service {
         request: Request<v1::AccountBalancesRequest>,
     ) -> Result<Response<v1::AccountBalancesReply>, Status> {
         let until = deadline(request.metadata());
-        let rights = Access::of(&request)?.rights().await?;
+        let access = Access::of(&request)?;
+        let rights = access.rights().await?;
         let request = request.into_inner();
         let account = account_id(&request.account_id)?;
         let (min, max) = time_range(request.timestamp_min, request.timestamp_max)?;
@@ -231,7 +255,7 @@ impl Queries for Service {
             ..v1::AccountBalancesRequest::default()
         };
         let question = Question::new(Kind::Balances, &asked, page.reversed, 0);
-        let asked = Asked::new(question, &page, until)?;
+        let asked = Asked::new(question, &page, &rights, until)?;
         let (reader, found) = self
             .read(request.consistency, until, |reader| {
                 reader.balances(account, min, max, &asked.paging)
@@ -244,6 +268,7 @@ impl Queries for Service {
                 ..v1::AccountBalancesReply::default()
             }));
         };
+        access.charge(found.page.rows.len());
         let digits = scale_of(&scale);
         let row = |row: &BalanceRow| v1::BalanceRow {
             timestamp: row.timestamp,
@@ -266,14 +291,19 @@ impl Queries for Service {
         request: Request<v1::BalanceAtRequest>,
     ) -> Result<Response<v1::BalanceAtReply>, Status> {
         let until = deadline(request.metadata());
-        let rights = Access::of(&request)?.rights().await?;
+        let access = Access::of(&request)?;
+        let rights = access.rights().await?;
         let request = request.into_inner();
         let account = account_id(&request.account_id)?;
         let (reader, found) = self
             .read(request.consistency, until, |reader| {
                 match request.timestamp {
                     0 => Ok(reader.account(account)?.map(|account| account.balances())),
-                    time => reader.balances_at(account, time, until),
+                    time => reader.balances_at(
+                        account,
+                        reader.end_of_transaction(time, Chains::Split)?,
+                        until,
+                    ),
                 }
             })
             .await?;
@@ -292,7 +322,8 @@ impl Queries for Service {
         request: Request<v1::SumTransfersRequest>,
     ) -> Result<Response<v1::SumTransfersReply>, Status> {
         let until = deadline(request.metadata());
-        let rights = Access::of(&request)?.rights().await?;
+        let access = Access::of(&request)?;
+        let rights = access.rights().await?;
         let request = request.into_inner();
         let message = request.filter.unwrap_or_default();
         let filter = transfer_filter(&message)?;
@@ -303,7 +334,7 @@ impl Queries for Service {
         let page = request.page.unwrap_or_default();
         let rest = u64::from(request.period_s) << 1 | u64::from(request.by_code);
         let question = Question::new(Kind::Sums, &message, page.reversed, rest);
-        let asked = Asked::new(question, &page, until)?;
+        let asked = Asked::new(question, &page, &rights, until)?;
         let period_ns = u64::from(request.period_s) * NS_PER_S;
         let (reader, found) = self
             .read(request.consistency, until, |reader| {
@@ -318,6 +349,7 @@ impl Queries for Service {
             }));
         }
         let digits = scale.as_ref().map_or(0, scale_of);
+        access.charge(found.rows.len());
         let amount = |amount| convert::amount::format_amount(amount, digits);
         let row = |(group, sums): &(Group, Sums)| v1::SumRow {
             period_start: group.period_start,

@@ -25,6 +25,9 @@ pub(in crate::server) enum Kind {
     ListHolds = 7,
     ListBalances = 8,
     ListTotals = 9,
+    ListStatement = 20,
+    ListStreams = 21,
+    ListPayouts = 22,
 }
 
 /// A question, as far as its pages have to agree.

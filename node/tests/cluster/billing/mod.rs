@@ -32,12 +32,14 @@ macro_rules! list {
 mod accounts;
 mod api_keys;
 mod fingerprints;
+mod lifecycle;
 #[cfg(feature = "failpoints")]
 mod partial_failures;
 mod permissions;
 mod reads;
 mod relay;
 mod reports;
+mod risk;
 mod scenario;
 mod streams;
 mod transactions;

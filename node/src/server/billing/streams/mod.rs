@@ -3,7 +3,8 @@
 mod prepare;
 
 use farthing_ledger::AccountId;
-use farthing_ledger::billing::{BillingStatus, Command, StreamState};
+use farthing_ledger::billing::{BillingStatus, Command, Stream, StreamState};
+use farthing_proto::access::Verb;
 use farthing_proto::convert::amount::format_amount;
 use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::v1;
@@ -13,10 +14,14 @@ use tonic::{Request, Response, Status};
 use self::prepare::{prepare, rate_scale};
 use super::commit::{Done, REFUSED};
 use super::input::{self, invalid};
-use super::transactions::{KEY_CONFLICT, status_name};
+use super::lifecycle::UNKNOWN_ACCOUNT;
+use super::lists::page_of;
+use super::results::{KEY_CONFLICT, status_name};
 use super::{Call, Failure, Service, Views};
 use crate::server::forward;
+use crate::server::queries::token::Kind;
 use crate::storage::Error;
+use crate::storage::query::Scope;
 
 #[tonic::async_trait]
 impl Streams for Service {
@@ -111,12 +116,7 @@ fn finish(views: &mut Views<'_>, done: Done<'_, '_>) -> Result<v1::StreamResult,
 fn get(call: &Call, views: &mut Views<'_>, ids: &[String]) -> Result<v1::StreamPage, Failure> {
     input::count("references", ids.len().max(1))?;
     call.access.pay(ids.len())?;
-    // The log's clock stands still while nothing is written.
-    let now = call
-        .context
-        .consensus()
-        .estimated_time_ns()
-        .max(views.reader.applied().clock.timestamp);
+    let now = views.now();
     let mut streams = Vec::with_capacity(ids.len());
     for id in ids {
         let id = parse_id(id).map_err(|error| invalid("references", error))?;
@@ -125,24 +125,76 @@ fn get(call: &Call, views: &mut Views<'_>, ids: &[String]) -> Result<v1::StreamP
     Ok(v1::StreamPage {
         streams,
         applied_index: views.reader.applied_index(),
+        next_page_token: String::new(),
     })
 }
 
-/// `None` if the stream does not exist or the caller may read neither party.
-fn view(views: &mut Views<'_>, id: u128, now: u64) -> Result<Option<v1::StreamView>, Error> {
-    let found = views.reader.stream(id)?.filter(|it| {
-        [it.payer, it.payee]
-            .into_iter()
-            .any(|party| views.sees(it.ledger, AccountId(party)))
-    });
-    let Some(stream) = found.map(|it| it.at(now)) else {
-        return Ok(None);
+pub(super) fn list(
+    call: &Call,
+    views: &mut Views<'_>,
+    mut request: v1::ListStreamsRequest,
+) -> Result<v1::StreamPage, Failure> {
+    let page = request.page.take().unwrap_or_default();
+    request.consistency = None;
+    let asked = page_of(call, Kind::ListStreams, &request, &page)?;
+    if page.reversed {
+        return Err(invalid(
+            "page.reversed",
+            "a list of streams cannot be reversed",
+        ));
+    }
+    if !["", "running", "dry", "paused", "closed"].contains(&request.state.as_str()) {
+        return Err(invalid("state", "expected running, dry, paused or closed"));
+    }
+    let party = match request.account.as_str() {
+        "" => None,
+        reference => Some(
+            views
+                .find_visible("account", reference)?
+                .ok_or_else(|| invalid("account", UNKNOWN_ACCOUNT))?,
+        ),
     };
-    let state = match stream.state {
+    let now = views.now();
+    let mut scopes = call.rights.scopes(Verb::Read, request.ledger);
+    scopes.extend(party.map(|account| Scope::of_account(account.id)));
+    let found = views.reader.streams(&scopes, &asked.paging, |stream| {
+        party.is_none_or(|party| [stream.payer, stream.payee].contains(&party.id.0))
+            && [0, stream.ledger].contains(&request.ledger)
+            && (request.state.is_empty() || request.state == state(&stream.at(now)))
+            && is_visible(views, stream)
+    })?;
+    let mut streams = Vec::with_capacity(found.rows.len());
+    for id in found.rows {
+        streams.extend(view(views, id, now)?);
+    }
+    call.access.charge(streams.len());
+    Ok(v1::StreamPage {
+        streams,
+        next_page_token: asked.token(found.next),
+        applied_index: views.reader.applied_index(),
+    })
+}
+
+fn is_visible(views: &Views<'_>, stream: &Stream) -> bool {
+    [stream.payer, stream.payee]
+        .into_iter()
+        .any(|party| views.sees(stream.ledger, AccountId(party)))
+}
+
+fn state(stream: &Stream) -> &'static str {
+    match stream.state {
         StreamState::Closed => "closed",
         StreamState::Paused => "paused",
         _ if stream.remaining() == 0 => "dry",
         _ => "running",
+    }
+}
+
+/// `None` if the stream does not exist or the caller may read neither party.
+fn view(views: &mut Views<'_>, id: u128, now: u64) -> Result<Option<v1::StreamView>, Error> {
+    let found = views.reader.stream(id)?.filter(|it| is_visible(views, it));
+    let Some(stream) = found.map(|it| it.at(now)) else {
+        return Ok(None);
     };
     let scale = views.scale(stream.ledger)?;
     let (decimals, factor) = rate_scale(scale);
@@ -153,7 +205,7 @@ fn view(views: &mut Views<'_>, id: u128, now: u64) -> Result<Option<v1::StreamVi
         ledger: stream.ledger,
         currency: views.currency(stream.ledger)?,
         scale: scale.into(),
-        state: state.to_owned(),
+        state: state(&stream).to_owned(),
         rate: format_amount(stream.rate / factor, decimals),
         funded: format_amount(stream.funded, scale),
         paid: format_amount(stream.paid, scale),
@@ -163,5 +215,7 @@ fn view(views: &mut Views<'_>, id: u128, now: u64) -> Result<Option<v1::StreamVi
         arrears: format_amount(stream.arrears(), scale),
         runs_dry_at: stream.runs_dry_at(),
         as_of: stream.as_of,
+        payer_name: views.name(stream.ledger, AccountId(stream.payer))?,
+        payee_name: views.name(stream.ledger, AccountId(stream.payee))?,
     }))
 }

@@ -1,7 +1,7 @@
 //! Validates and resolves a stream change, and determines the permission that it needs.
 
 use farthing_ledger::billing::{
-    BillingStatus, Command, Notes, RATE_DECIMALS, StreamAction as Action, StreamChange,
+    BillingStatus, Command, Notes, Options, RATE_DECIMALS, StreamAction as Action, StreamChange,
 };
 use farthing_ledger::{AccountId, CreateTransferStatus, SCALE_MAX, SectionKind, Transfer};
 use farthing_proto::access::Verb;
@@ -67,6 +67,7 @@ pub(super) fn prepare<'a>(
     }
     Ok(Prepared {
         command: Command::Stream(change),
+        options: Options::default(),
         needs: (SectionKind::Transfers, needs),
     })
 }

@@ -1,0 +1,99 @@
+//! Decodes the events of credit, limits and alerts. They have no legs: any transfer is in the event before.
+
+use farthing_ledger::AccountId;
+use farthing_ledger::billing::wallet::{Alert, Limit, NEVER, Notice, Part};
+use farthing_proto::decoded::Kind;
+use serde::Serialize;
+
+use super::decoder::{Decoder, non_empty};
+use super::model::Object;
+use super::scalars::{Decimal, Id, Time};
+use crate::storage::Error;
+
+#[derive(Serialize)]
+pub(super) struct Wallet {
+    pub(super) account_id: Id,
+    name: Option<String>,
+    ledger: u32,
+    currency: Option<String>,
+    #[serde(flatten)]
+    detail: Detail,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Detail {
+    Grant {
+        id: Id,
+        amount: Decimal,
+        expires_at: Option<Time>,
+    },
+    Limit {
+        spender: Option<String>,
+        period: &'static str,
+        amount: Decimal,
+        remaining: Decimal,
+        resets_at: Option<Time>,
+    },
+    Alert {
+        below: Decimal,
+        rearm_at: Decimal,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        funds: Option<Decimal>,
+    },
+}
+
+impl Decoder<'_, '_> {
+    pub(super) fn wallet(
+        &mut self,
+        id: AccountId,
+        notice: Notice,
+    ) -> Result<Option<(Kind, Object<'static>)>, Error> {
+        let ledger = self
+            .views
+            .reader
+            .account(id)?
+            .ok_or_else(|| Error::damaged("accounts", "a wallet's account is missing"))?
+            .ledger;
+        let scale = self.views.scale(ledger)?;
+        let amount = |units| Decimal::new(units, scale);
+        let time = |time| (time != NEVER).then_some(Time(time));
+        let grant = |part: Part| Detail::Grant {
+            id: Id(part.grant),
+            amount: amount(part.amount),
+            expires_at: time(part.expires_at),
+        };
+        let limit = |spender, limit: Limit| Detail::Limit {
+            spender: non_empty(spender),
+            period: limit.period.name(),
+            amount: amount(limit.amount),
+            remaining: amount(limit.remaining()),
+            resets_at: time(limit.resets_at),
+        };
+        let alert = |alert: Alert, funds| Detail::Alert {
+            below: amount(alert.threshold),
+            rearm_at: amount(alert.rearm_at),
+            funds,
+        };
+        let (kind, detail) = match notice {
+            Notice::Granted(new) => (Kind::CreditGranted, grant(new.part(new.amount))),
+            Notice::Expired(part) => (Kind::CreditExpired, grant(part)),
+            Notice::Revoked(part) => (Kind::CreditRevoked, grant(part)),
+            Notice::LimitSet(spender, set) => (Kind::LimitSet, limit(spender, set)),
+            Notice::LimitRemoved(spender, removed) => (Kind::LimitRemoved, limit(spender, removed)),
+            Notice::AlertSet(set) => (Kind::WalletAlertSet, alert(set, None)),
+            Notice::LowBalance(crossed, funds) => {
+                (Kind::WalletLowBalance, alert(crossed, Some(amount(funds))))
+            }
+            _ => return Ok(None),
+        };
+        let wallet = Wallet {
+            account_id: Id(id.0),
+            name: self.party(ledger, id)?.name,
+            ledger,
+            currency: non_empty(self.views.currency(ledger)?),
+            detail,
+        };
+        Ok(Some((kind, Object::Wallet(Box::new(wallet)))))
+    }
+}

@@ -1,0 +1,261 @@
+//! Freezes and closes an account with a closing hold of zero from its ledger's closure account, and reopens it with a void.
+
+use farthing_ledger::billing::{
+    BillingStatus, CLOSE_CODE, CLOSURE_ACCOUNT_CODE, Command, FREEZE_CODE, Leg, Options,
+    Transaction, closed_accounts,
+};
+use farthing_ledger::{
+    AMOUNT_MAX, Account, AccountFlags, AccountId, CreateTransferStatus, SectionKind, Transfer,
+    TransferFlags,
+};
+use farthing_proto::error::{Reason, Refused};
+use farthing_proto::v1::{self, AccountAction as Action};
+
+use super::super::commit::Prepared;
+use super::super::hashes::{Fingerprint, Secret};
+use super::super::input::{self, invalid};
+use super::super::results::{Parts, finish};
+use super::super::{Call, Failure, Views};
+use super::{LEVEL_NEEDED, has_level, replay, response};
+use crate::server::access::Access;
+
+#[derive(Clone, Copy)]
+pub(in crate::server::billing) enum State {
+    Open,
+    Frozen,
+    Closed,
+}
+
+impl State {
+    pub(in crate::server::billing) fn of(
+        account: &Account,
+        closing_hold: Option<&Transfer>,
+    ) -> Self {
+        match closing_hold {
+            Some(hold) if hold.code == FREEZE_CODE => Self::Frozen,
+            _ if account.flags.contains(AccountFlags::CLOSED) => Self::Closed,
+            _ => Self::Open,
+        }
+    }
+
+    pub(in crate::server::billing) fn name(self) -> &'static str {
+        match self {
+            Self::Open => "open",
+            Self::Frozen => "frozen",
+            Self::Closed => "closed",
+        }
+    }
+}
+
+#[derive(Default)]
+struct Plan {
+    account: Option<Account>,
+    declined: Option<u32>,
+    /// The closing hold to void. A new one replaces it, so that a tenant's own freeze cannot pre-empt an operator's.
+    lifted: Option<Transfer>,
+    sweep: Option<Transfer>,
+    closing: Option<Transfer>,
+    /// The ledger's closure account, if it does not exist yet.
+    new_account: Option<Account>,
+}
+
+pub(super) async fn change(
+    call: &Call,
+    request: &v1::AccountStateChange,
+) -> Result<v1::TransactionResults, Failure> {
+    let key = input::key(&request.key)?;
+    let notes = input::notes(&request.description, &request.metadata)?;
+    if request.action() == Action::Unspecified {
+        return Err(invalid("action", "is missing or unknown"));
+    }
+    if request.action() != Action::Close && !request.sweep_to.is_empty() {
+        return Err(invalid("sweep_to", "is only for closing an account"));
+    }
+    let secret = call.secret().await?;
+    let id = secret.transaction_id(&call.principal, key);
+    let fingerprint = Fingerprint::new(&notes)
+        .text(Some("account state"))
+        .number(request.action.unsigned_abs())
+        .reference(&request.account)
+        .reference(&request.sweep_to)
+        .finish();
+    let (replayed, plan) = call
+        .read(None, |views| {
+            views.is_write = true;
+            Ok((
+                replay(views, id, fingerprint)?,
+                Plan::new(views, secret, request)?,
+            ))
+        })
+        .await?;
+    if let Some(reply) = replayed {
+        call.access.pay(1)?;
+        return Ok(reply);
+    }
+
+    let needs = (
+        SectionKind::Accounts,
+        plan.account.iter().flat_map(Account::to_bytes).collect(),
+    );
+    call.authorise_part(&needs).await?;
+    if let Some(hold) = &plan.lifted {
+        call.access.check_reopening(hold).await?;
+        if closed_accounts(hold).count() > 1 {
+            return Err(invalid(
+                "account",
+                "one hold closed it together with another account; void that hold to reopen both",
+            ));
+        }
+    }
+    if let Some(sweep) = plan.sweep {
+        call.authorise_part(&(SectionKind::Transfers, sweep.to_bytes().to_vec()))
+            .await?;
+    }
+    if let Some(account) = plan.new_account {
+        let sections = [(SectionKind::Accounts, 1, &account.to_bytes()[..])];
+        call.context
+            .submit(&Access::own(&call.context), &sections, call.until)
+            .await?;
+    }
+
+    let legs = plan.legs();
+    let mut options = Options::default();
+    options.closed_debits = u64::from(plan.closing.is_some()) << (legs.len() - 1);
+    let declined = plan.declined.map(|status| (0, status));
+    let command = [Command::Transaction(Transaction {
+        id,
+        fingerprint,
+        key,
+        declined,
+        legs,
+        notes,
+    })];
+    let committed = call.commit(
+        &command,
+        |_, command| {
+            Ok(Prepared {
+                command: command.clone(),
+                options: options.clone(),
+                needs: needs.clone(),
+            })
+        },
+        |views, done| Ok(finish(views, done, Parts::ALL)?),
+    );
+    committed.await.map(response)
+}
+
+fn obstacle(action: Action, state: State, has_hold: bool) -> Option<BillingStatus> {
+    match (action, state) {
+        (Action::Unfreeze, State::Open | State::Closed) => Some(BillingStatus::AccountNotFrozen),
+        (Action::Reopen, State::Open | State::Frozen) => Some(BillingStatus::AccountNotClosed),
+        (_, State::Closed) if action == Action::Freeze || !has_hold => {
+            Some(BillingStatus::AccountClosed)
+        }
+        _ => None,
+    }
+}
+
+impl Plan {
+    fn new(
+        views: &mut Views<'_>,
+        secret: Secret,
+        request: &v1::AccountStateChange,
+    ) -> Result<Self, Failure> {
+        if !has_level(views)? {
+            return Err(
+                Refused::new(Reason::Unsupported, format!("this call {LEVEL_NEEDED}")).into(),
+            );
+        }
+        let found = views.find_account("account", &request.account)?;
+        let recipient = (!request.sweep_to.is_empty())
+            .then(|| views.find_id("sweep_to", &request.sweep_to))
+            .transpose()?;
+        let declined = |status| {
+            Ok(Self {
+                account: found,
+                declined: Some(status),
+                ..Self::default()
+            })
+        };
+        let Some(account) = found else {
+            return declined(BillingStatus::AccountNotFound.code());
+        };
+        let lifted = views.reader.closing_hold(&account)?;
+        if let Some(status) = obstacle(
+            request.action(),
+            State::of(&account, lifted.as_ref()),
+            lifted.is_some(),
+        ) {
+            return declined(status.code());
+        }
+        // Debt could hide granted credit in the balance.
+        if request.action() == Action::Close && views.reader.wallet(&account)?.restricted() > 0 {
+            return declined(BillingStatus::AccountNotEmpty.code());
+        }
+        if recipient == Some(None) {
+            return declined(CreateTransferStatus::CreditAccountNotFound.code());
+        }
+        let reopening = Self {
+            account: found,
+            lifted,
+            ..Self::default()
+        };
+        let code = match request.action() {
+            Action::Freeze => FREEZE_CODE,
+            Action::Close => CLOSE_CODE,
+            _ => return Ok(reopening),
+        };
+        let ledger = account.ledger;
+        let closure_account = Account {
+            id: AccountId(secret.closure_account_id(ledger)),
+            ledger,
+            code: CLOSURE_ACCOUNT_CODE,
+            flags: AccountFlags::CLOSED,
+            ..Account::default()
+        };
+        let base = Transfer {
+            ledger,
+            code,
+            ..Transfer::default()
+        };
+        Ok(Self {
+            sweep: recipient.flatten().map(|credit_account_id| Transfer {
+                debit_account_id: account.id,
+                credit_account_id,
+                amount: AMOUNT_MAX,
+                flags: TransferFlags::BALANCING_DEBIT,
+                ..base
+            }),
+            closing: Some(Transfer {
+                debit_account_id: closure_account.id,
+                credit_account_id: account.id,
+                flags: TransferFlags::PENDING.with(TransferFlags::CLOSING_CREDIT),
+                ..base
+            }),
+            new_account: views
+                .reader
+                .account(closure_account.id)?
+                .is_none()
+                .then_some(closure_account),
+            ..reopening
+        })
+    }
+
+    /// Never empty: a declined transaction has a placeholder.
+    fn legs(&self) -> Vec<Leg> {
+        let void = self.lifted.map(|hold| Transfer {
+            pending_id: hold.id,
+            flags: TransferFlags::VOID_PENDING_TRANSFER,
+            ..Transfer::default()
+        });
+        let placeholder = self.declined.map(|_| Transfer::default());
+        [placeholder, void, self.sweep, self.closing]
+            .into_iter()
+            .flatten()
+            .map(|transfer| Leg {
+                transfer,
+                refund_of: None,
+            })
+            .collect()
+    }
+}

@@ -1,0 +1,124 @@
+//! `farthing.v1.Lifecycle`.
+//!
+//! A write is planned from the current state and logged as an ordinary transaction. If that state changes first, the state machine
+//! declines the transaction. Its fingerprint covers the request and not the plan, so that a retry is recognised.
+
+mod closure;
+mod payouts;
+mod refund;
+mod statement;
+
+use farthing_ledger::SETTING_FEATURE_LEVEL;
+use farthing_ledger::billing::OPTIONS_FEATURE_LEVEL;
+use farthing_proto::v1;
+use farthing_proto::v1::lifecycle_server::Lifecycle;
+use tonic::{Request, Response, Status};
+
+pub(super) use self::closure::State;
+use super::results::{KEY_CONFLICT, Parts, status, stored};
+use super::{Failure, Service, Views, streams};
+use crate::server::access::Access;
+use crate::server::forward;
+
+pub(super) const LEVEL_NEEDED: &str =
+    "needs feature level 3: upgrade every node, then run `farthing cluster raise-level`";
+pub(super) const UNKNOWN_ACCOUNT: &str = "no such account, or the caller may not see it";
+
+/// Whether commands may have options.
+pub(super) fn has_level(views: &mut Views<'_>) -> Result<bool, Failure> {
+    let has_level =
+        views.reader.setting(SETTING_FEATURE_LEVEL)? >= Some(OPTIONS_FEATURE_LEVEL.into());
+    views.has_missed |= !has_level;
+    Ok(has_level)
+}
+
+/// The response for a used key. A new plan could need permissions that the first did not.
+fn replay(
+    views: &mut Views<'_>,
+    id: u128,
+    fingerprint: u128,
+) -> Result<Option<v1::TransactionResults>, Failure> {
+    Ok(stored(views, id, Parts::ALL)?.map(|(first, result)| {
+        let result = if first == fingerprint {
+            result
+        } else {
+            status(KEY_CONFLICT)
+        };
+        response((vec![result], views.reader.applied_index()))
+    }))
+}
+
+pub(super) fn response(
+    (mut results, log_index): (Vec<v1::TransactionResult>, u64),
+) -> v1::TransactionResults {
+    // The caller sent no legs.
+    for result in &mut results {
+        result.failed_leg = None;
+    }
+    v1::TransactionResults { results, log_index }
+}
+
+#[tonic::async_trait]
+impl Lifecycle for Service {
+    async fn change_account_state(
+        &self,
+        request: Request<v1::AccountStateChange>,
+    ) -> Result<Response<v1::TransactionResults>, Status> {
+        if let Some(reply) = forward::unary(&self.0, &request).await? {
+            return Ok(reply);
+        }
+        let (call, request) = self.call(request).await?;
+        call.reply(closure::change(&call, &request).await)
+    }
+
+    async fn refund_transaction(
+        &self,
+        request: Request<v1::TransactionRefund>,
+    ) -> Result<Response<v1::TransactionResults>, Status> {
+        if let Some(reply) = forward::unary(&self.0, &request).await? {
+            return Ok(reply);
+        }
+        let (call, request) = self.call(request).await?;
+        call.reply(refund::create(&call, &request).await)
+    }
+
+    async fn list_statement(
+        &self,
+        request: Request<v1::ListStatementRequest>,
+    ) -> Result<Response<v1::StatementPage>, Status> {
+        let (call, request) = self.call(request).await?;
+        call.reply(
+            call.read(request.consistency, |views| {
+                statement::list(&call, views, request)
+            })
+            .await,
+        )
+    }
+
+    async fn list_streams(
+        &self,
+        request: Request<v1::ListStreamsRequest>,
+    ) -> Result<Response<v1::StreamPage>, Status> {
+        let (call, request) = self.call(request).await?;
+        call.reply(
+            call.read(request.consistency, |views| {
+                streams::list(&call, views, request)
+            })
+            .await,
+        )
+    }
+
+    async fn list_payouts(
+        &self,
+        request: Request<v1::ListPayoutsRequest>,
+    ) -> Result<Response<v1::PayoutPage>, Status> {
+        Access::of(&request)?.require(payouts::denial).await?;
+        let (call, request) = self.call(request).await?;
+        call.reply(
+            call.read(request.consistency, |views| {
+                payouts::list(&call, views, request)
+            })
+            .await,
+        )
+    }
+}

@@ -1,0 +1,137 @@
+//! Lists payouts, finished ones too. The first hold of each has the payout's id and is in the history of a transit account.
+
+use farthing_ledger::custody::payout_key;
+use farthing_ledger::{AccountId, Transfer};
+use farthing_proto::access::Verb;
+use farthing_proto::convert::amount::format_amount;
+use farthing_proto::convert::id::format_id;
+use farthing_proto::{services, v1};
+use serde_json::Value;
+
+use super::super::input::invalid;
+use super::super::lists::page_of;
+use super::super::{Call, Failure, Views};
+use super::UNKNOWN_ACCOUNT;
+use crate::server::access::Rights;
+use crate::server::payouts::owner;
+use crate::server::queries::token::Kind;
+use crate::storage::query::Scope;
+
+const STATUSES: [&str; 8] = [
+    "ready",
+    "sent",
+    "review",
+    "paid",
+    "divided",
+    "failed",
+    "cancelled",
+    "returned",
+];
+
+pub(super) fn denial(rights: &Rights) -> Option<String> {
+    (!rights.may(Verb::Settle) && !rights.only_requests_payouts())
+        .then(|| "it needs `request_payouts` or `settle`".to_owned())
+}
+
+pub(super) fn list(
+    call: &Call,
+    views: &mut Views<'_>,
+    mut request: v1::ListPayoutsRequest,
+) -> Result<v1::PayoutPage, Failure> {
+    call.access.pay(1)?;
+    let page = request.page.take().unwrap_or_default();
+    request.consistency = None;
+    let asked = page_of(call, Kind::ListPayouts, &request, &page)?;
+    if !request.status.is_empty() && !STATUSES.contains(&request.status.as_str()) {
+        return Err(invalid(
+            "status",
+            format!("expected one of {}", STATUSES.join(", ")),
+        ));
+    }
+    let sees = |ledger, payer: AccountId| {
+        call.rights.may(Verb::Settle) || call.rights.may_request_payout(ledger, payer.0, 0)
+    };
+    let payer = match request.account.as_str() {
+        "" => None,
+        reference => {
+            let found = views
+                .find_account("account", reference)?
+                .filter(|account| sees(account.ledger, account.id));
+            Some(found.ok_or_else(|| invalid("account", UNKNOWN_ACCOUNT))?)
+        }
+    };
+    let reader = views.reader;
+    let ledgers: Vec<u32> = match (request.ledger, payer) {
+        (0, None) => reader
+            .ledgers()?
+            .iter()
+            .map(|ledger| ledger.ledger)
+            .collect(),
+        (0, Some(payer)) => vec![payer.ledger],
+        (ledger, _) => vec![ledger],
+    };
+    let transit: Vec<_> = ledgers
+        .into_iter()
+        .map(|ledger| services::account("transit", Some(""), ledger))
+        .collect();
+    let transit: Vec<_> = reader
+        .accounts(&transit)?
+        .into_iter()
+        .flatten()
+        .map(|account| account.id)
+        .collect();
+    let payer = payer.map(|account| account.id);
+    let scope = payer
+        .map(Scope::of_account)
+        .or_else(|| call.rights.payout_scope());
+    let found = reader.transfers_of_any(&transit, scope.as_slice(), &asked.paging, |hold| {
+        owner(hold) == Some(hold.id.0)
+            && payer.is_none_or(|id| id == hold.debit_account_id)
+            && sees(hold.ledger, hold.debit_account_id)
+    })?;
+    let mut payouts = Vec::new();
+    for row in &found.rows {
+        payouts.extend(
+            view(views, &row.transfer)?
+                .filter(|payout| request.status.is_empty() || payout.status == request.status),
+        );
+    }
+    call.access.charge(payouts.len());
+    Ok(v1::PayoutPage {
+        payouts,
+        next_page_token: asked.token(found.next),
+        applied_index: reader.applied_index(),
+    })
+}
+
+/// `None` if the hold only looks like that of a payout.
+fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>, Failure> {
+    let row = payout_key(hold.id.0)
+        .map(|key| views.reader.record(&key))
+        .transpose()?
+        .flatten();
+    let Some(record) = row.and_then(|row| serde_json::from_slice::<Value>(&row.value).ok()) else {
+        return Ok(None);
+    };
+    let text = |path| {
+        record
+            .pointer(path)
+            .and_then(Value::as_str)
+            .unwrap_or_default()
+            .to_owned()
+    };
+    let scale = views.scale(hold.ledger)?;
+    Ok(Some(v1::PayoutView {
+        id: format_id(hold.id.0),
+        status: text("/phase/is"),
+        debit_account_id: format_id(hold.debit_account_id.0),
+        ledger: hold.ledger,
+        amount: format_amount(hold.amount, scale),
+        currency: text("/payment/currency"),
+        scale: scale.into(),
+        payee_name: text("/payment/creditor/name"),
+        payee_account: text("/payment/creditor/account"),
+        remittance: text("/payment/remittance"),
+        timestamp: hold.timestamp,
+    }))
+}

@@ -1,0 +1,265 @@
+//! The results of transactions. They are built from stored rows that never change, so a replay gets the same.
+
+use farthing_ledger::billing::wallet::{Decline, spender_of};
+use farthing_ledger::billing::{BillingStatus, Command, TransactionDetails};
+use farthing_ledger::{AccountId, Balances, CreateTransferStatus, TransferId};
+use farthing_proto::convert::{self, id::format_id};
+use farthing_proto::v1;
+
+use super::super::transfers::check_count;
+use super::commit::{Done, REFUSED};
+use super::hashes::Secret;
+use super::wallets::view;
+use super::{Call, Failure, Views, input};
+use crate::storage::{Error, Lead};
+
+pub(super) const KEY_CONFLICT: &str = "key_conflict";
+
+/// The optional parts of a result.
+#[derive(Clone, Copy)]
+pub(super) struct Parts {
+    transfers: bool,
+    balances: bool,
+    movements: bool,
+}
+
+impl Parts {
+    pub(super) const ALL: Self = Self {
+        transfers: true,
+        balances: true,
+        movements: true,
+    };
+
+    pub(super) fn of(sent: &v1::Transaction, transfers: bool) -> Self {
+        let balances = sent.legs.iter().any(|leg| leg.include_balances);
+        Self {
+            transfers,
+            balances,
+            movements: balances || sent.legs.iter().any(v1::Leg::is_flexible),
+        }
+    }
+}
+
+pub(super) fn finish(
+    views: &mut Views<'_>,
+    done: Done<'_, '_>,
+    parts: Parts,
+) -> Result<v1::TransactionResult, Error> {
+    let Ok((Command::Transaction(sent), [first, legs @ ..])) = &done else {
+        return Ok(v1::TransactionResult {
+            refusal: done.err(),
+            ..status(REFUSED)
+        });
+    };
+    let found = match BillingStatus::from_code(first.status) {
+        Some(BillingStatus::Ok) => {
+            return applied(views, sent.id, legs.len(), first.timestamp, parts);
+        }
+        Some(BillingStatus::Repeated) => stored(views, sent.id, parts)?,
+        Some(BillingStatus::Malformed) => return Ok(status(status_name(first.status))),
+        _ => declined(views, sent.id, parts)?,
+    };
+    Ok(match found {
+        Some((fingerprint, result)) if fingerprint == sent.fingerprint => result,
+        _ => status(KEY_CONFLICT),
+    })
+}
+
+pub(super) fn get(
+    call: &Call,
+    views: &mut Views<'_>,
+    request: v1::GetRequest,
+) -> Result<v1::TransactionResults, Failure> {
+    input::count("references", request.references.len().max(1))?;
+    call.access.pay(request.references.len())?;
+    let secret = views.reader.setup()?.map(|setup| Secret(setup.secret));
+    let (mut results, mut items) = (Vec::new(), 0);
+    // Balances would take a large response beyond the message limit of released clients.
+    let is_small = request.references.len() <= 32;
+    let parts = Parts {
+        transfers: true,
+        balances: is_small,
+        movements: is_small,
+    };
+    for key in &request.references {
+        let id = secret.map(|secret| secret.transaction_id(&call.principal, key));
+        let found = id.map(|id| stored(views, id, parts)).transpose()?.flatten();
+        let result = found.map_or_else(|| status("key_not_found"), |(_, result)| result);
+        items += 1 + result.transfers.len();
+        check_count("transactions and legs", items)?;
+        results.push(result);
+    }
+    Ok(v1::TransactionResults {
+        results,
+        log_index: views.reader.applied_index(),
+    })
+}
+
+/// The fingerprint and result of a used key.
+pub(super) fn stored(
+    views: &mut Views<'_>,
+    id: u128,
+    parts: Parts,
+) -> Result<Option<(u128, v1::TransactionResult)>, Error> {
+    let found = match views.reader.transfer(TransferId(id))? {
+        None => None,
+        Some(Lead::Refused) => declined(views, id, parts)?,
+        Some(Lead::Transfer(first)) => {
+            let (row, _) = views
+                .reader
+                .transaction_of(TransferId(id), first.sequence)?
+                .unwrap_or_default();
+            match TransactionDetails::from_bytes(&row.value) {
+                Some(details) => Some((
+                    details.fingerprint,
+                    applied(views, id, details.refunds.len(), row.timestamp, parts)?,
+                )),
+                None => None,
+            }
+        }
+    };
+    Ok(found.map(|(fingerprint, result)| {
+        (
+            fingerprint,
+            v1::TransactionResult {
+                replayed: true,
+                ..result
+            },
+        )
+    }))
+}
+
+pub(super) fn status(name: &str) -> v1::TransactionResult {
+    v1::TransactionResult {
+        status: name.to_owned(),
+        ..Default::default()
+    }
+}
+
+pub(super) fn status_name(code: u32) -> &'static str {
+    BillingStatus::from_code(code)
+        .map(BillingStatus::name)
+        .or(CreateTransferStatus::from_code(code).map(CreateTransferStatus::name))
+        .unwrap_or_default()
+}
+
+fn declined(
+    views: &mut Views<'_>,
+    id: u128,
+    parts: Parts,
+) -> Result<Option<(u128, v1::TransactionResult)>, Error> {
+    let Some((outcome, decline, timestamp)) = views.reader.decline(id)? else {
+        return Ok(None);
+    };
+    let Decline {
+        account,
+        exceeded,
+        added_legs,
+        ..
+    } = &decline;
+    let mut result = v1::TransactionResult {
+        failed_leg: Some(outcome.leg.saturating_sub(*added_legs).into()),
+        timestamp,
+        ..status(status_name(outcome.status))
+    };
+    if (parts.balances || exceeded.is_some())
+        && let Some(account) = views.reader.account(AccountId(*account))?
+        && account.timestamp < timestamp
+    {
+        let scale = views.scale(account.ledger)?;
+        result.exceeded_limit = exceeded
+            .as_ref()
+            .filter(|exceeded| {
+                views.sees(account.ledger, account.id)
+                    || spender_of(&views.call.principal) == Some(&exceeded.spender)
+            })
+            .map(|exceeded| view::limit(&exceeded.spender, &exceeded.limit, scale));
+        if parts.balances {
+            let balances = views.reader.balances_at_decline(&decline)?;
+            set_balance(views, &mut result, account.ledger, account.id, &balances)?;
+        }
+    }
+    Ok(Some((outcome.fingerprint, result)))
+}
+
+fn applied(
+    views: &mut Views<'_>,
+    id: u128,
+    legs: usize,
+    timestamp: u64,
+    parts: Parts,
+) -> Result<v1::TransactionResult, Error> {
+    let mut result = v1::TransactionResult {
+        timestamp,
+        transfer_ids: (0..legs as u128).map(|leg| format_id(id + leg)).collect(),
+        ..status(BillingStatus::Ok.name())
+    };
+    if !parts.transfers && !parts.movements {
+        return Ok(result);
+    }
+    for row in views.reader.legs(id, legs)? {
+        let (transfer, scale) = (&row.transfer, views.scale(row.transfer.ledger)?);
+        if parts.transfers {
+            result
+                .transfers
+                .push(convert::transfer::to_wire(transfer, scale));
+        }
+        if parts.movements {
+            result.movements.push(v1::Movement {
+                transfer_id: format_id(transfer.id.0),
+                amount: view::fixed(transfer.amount, scale),
+                draw: view::draw(&views.draw(transfer)?, scale),
+            });
+        }
+        if parts.balances {
+            set_balance(
+                views,
+                &mut result,
+                transfer.ledger,
+                transfer.debit_account_id,
+                &row.debit_after,
+            )?;
+            set_balance(
+                views,
+                &mut result,
+                transfer.ledger,
+                transfer.credit_account_id,
+                &row.credit_after,
+            )?;
+        }
+    }
+    Ok(result)
+}
+
+fn set_balance(
+    views: &mut Views<'_>,
+    result: &mut v1::TransactionResult,
+    ledger: u32,
+    account: AccountId,
+    after: &Balances,
+) -> Result<(), Error> {
+    if !views.sees(ledger, account) {
+        return Ok(());
+    }
+    let scale = views.scale(ledger)?;
+    let balance = v1::AccountBalance {
+        account_id: format_id(account.0),
+        name: views
+            .call
+            .context
+            .names()
+            .name_in(views.reader, account)?
+            .to_string(),
+        balance: view::difference(after.credits_posted, after.debits_posted, scale),
+        held: view::fixed(after.debits_pending, scale),
+    };
+    match result
+        .balances
+        .iter_mut()
+        .find(|earlier| earlier.account_id == balance.account_id)
+    {
+        Some(earlier) => *earlier = balance,
+        None => result.balances.push(balance),
+    }
+    Ok(())
+}

@@ -1,0 +1,139 @@
+//! The messages that show wallets.
+
+use farthing_ledger::billing::wallet::{Draw, Grant, Limit, NEVER};
+use farthing_proto::convert::amount::format_difference;
+use farthing_proto::convert::id::format_id;
+use farthing_proto::v1;
+
+use super::super::{Failure, Views};
+use super::terms::spender;
+
+const PAGE_SPENDERS: usize = 200;
+
+/// `plus - minus` with all the decimals of the ledger, because these messages have no scale.
+pub(in crate::server::billing) fn difference(plus: u128, minus: u128, scale: u8) -> String {
+    let mut text = format_difference(plus, minus, scale);
+    let decimals = text.split_once('.').map(|(_, decimals)| decimals.len());
+    text.extend((decimals.is_none() && scale > 0).then_some('.'));
+    text.extend((decimals.unwrap_or(0)..scale.into()).map(|_| '0'));
+    text
+}
+
+pub(in crate::server::billing) fn fixed(amount: u128, scale: u8) -> String {
+    difference(amount, 0, scale)
+}
+
+fn or_zero(time: u64) -> u64 {
+    if time == NEVER { 0 } else { time }
+}
+
+pub(in crate::server::billing) fn limit(
+    spender: &str,
+    limit: &Limit,
+    scale: u8,
+) -> v1::SpendingLimit {
+    v1::SpendingLimit {
+        spender: spender.to_owned(),
+        period: limit.period.name().to_owned(),
+        amount: fixed(limit.amount, scale),
+        spent: fixed(limit.spent, scale),
+        remaining: fixed(limit.remaining(), scale),
+        resets_at: or_zero(limit.resets_at),
+    }
+}
+
+pub(in crate::server::billing) fn draw(draw: &Draw, scale: u8) -> Option<v1::Draw> {
+    let amounts = [
+        draw.credit(),
+        draw.shortfall.unwrap_or(0),
+        draw.debt.unwrap_or(0),
+    ];
+    (amounts != [0; 3]).then(|| {
+        let [credit_amount, shortfall, debt] = amounts.map(|amount| fixed(amount, scale));
+        v1::Draw {
+            credit_amount,
+            shortfall,
+            debt,
+        }
+    })
+}
+
+fn grant(grant: &Grant, scale: u8) -> v1::CreditGrant {
+    v1::CreditGrant {
+        id: format_id(grant.id),
+        amount: fixed(grant.amount, scale),
+        remaining: fixed(grant.remaining, scale),
+        held: fixed(grant.held, scale),
+        expires_at: or_zero(grant.expires_at),
+        priority: grant.priority.into(),
+        payee_id: grant.payee.map(format_id).unwrap_or_default(),
+    }
+}
+
+pub(super) fn get(
+    views: &mut Views<'_>,
+    request: &v1::GetWalletRequest,
+) -> Result<v1::GetWalletReply, Failure> {
+    views.call.access.pay(1)?;
+    let (reader, from) = (
+        views.reader,
+        spender("from_spender", &request.from_spender)?,
+    );
+    let applied_index = reader.applied_index();
+    let Some(account) = views.find_visible("account", &request.account)? else {
+        return Ok(v1::GetWalletReply {
+            wallet: None,
+            applied_index,
+        });
+    };
+    let (wallet, scale, now) = (
+        reader.wallet(&account)?,
+        views.scale(account.ledger)?,
+        views.now(),
+    );
+    let spenders = match wallet.spender_count {
+        0 => Vec::new(),
+        _ => reader.spenders(account.id, &from, PAGE_SPENDERS + 1)?,
+    };
+    views.call.access.charge(spenders.len());
+    let own = from.is_empty().then_some(("", &wallet.limits));
+    let others = spenders
+        .iter()
+        .take(PAGE_SPENDERS)
+        .map(|(label, row)| (label.as_str(), &row.limits));
+    let view = v1::WalletView {
+        account_id: format_id(account.id.0),
+        name: views.name(account.ledger, account.id)?,
+        currency: views.currency(account.ledger)?,
+        cash: difference(account.credits_posted, wallet.committed(&account), scale),
+        credit: fixed(wallet.credit(now), scale),
+        grants: wallet
+            .grants
+            .iter()
+            .filter(|each| now < each.expires_at)
+            .map(|each| grant(each, scale))
+            .collect(),
+        limits: own
+            .into_iter()
+            .chain(others)
+            .flat_map(|(label, limits)| {
+                limits
+                    .iter()
+                    .map(move |each| limit(label, &each.at(now), scale))
+            })
+            .collect(),
+        next_spender: spenders
+            .get(PAGE_SPENDERS)
+            .map(|(label, _)| label.clone())
+            .unwrap_or_default(),
+        alert: wallet.alert.map(|alert| v1::LowBalanceAlert {
+            below: fixed(alert.threshold, scale),
+            rearm_at: fixed(alert.rearm_at, scale),
+            is_low: alert.is_low,
+        }),
+    };
+    Ok(v1::GetWalletReply {
+        wallet: Some(view),
+        applied_index,
+    })
+}
