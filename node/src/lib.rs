@@ -23,6 +23,7 @@ pub mod events;
 pub mod fuzzing;
 pub mod inspect;
 pub mod log;
+mod log_dir;
 pub mod meta;
 mod node;
 #[doc(hidden)]
@@ -38,4 +39,4 @@ pub mod storage;
 pub mod telemetry;
 pub mod vitals;
 
-pub use node::{Error, run, run_with};
+pub use node::{Error, run, run_with, run_with_log_dir};

@@ -15,6 +15,9 @@ use farthing_node::{inspect, restore, telemetry};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     let matches = farthing_node::config::command()
         .version(farthing_version::version!())
@@ -44,7 +47,10 @@ fn main() -> ExitCode {
     let end_with_stdin = flags.end_with_stdin;
     let command = flags.command.clone();
     let sizes = ResourceFlags::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    let (config, resources) = match Config::load_with(flags, &sizes) {
+    let loaded = sizes
+        .log_dir(&flags)
+        .and_then(|log_dir| Ok((Config::load_with(flags, &sizes)?, log_dir)));
+    let ((config, resources), log_dir) = match loaded {
         Ok(loaded) => loaded,
         Err(error) => {
             telemetry::tell(format_args!("farthing-node: {error}"));
@@ -88,7 +94,7 @@ fn main() -> ExitCode {
             // Keep the sender: a dropped one would look like a signal that never came.
             std::future::pending::<()>().await;
         });
-        farthing_node::run_with(config, resources, stopped, |ready| {
+        farthing_node::run_with_log_dir(config, resources, log_dir.as_deref(), stopped, |ready| {
             if let Ok(line) = serde_json::to_string(ready) {
                 // The one line that whoever starts a node waits for; a node that nobody waits for serves as well, even
                 // when its standard output is a pipe that takes nothing.

@@ -141,10 +141,25 @@ pub async fn run(
 pub async fn run_with(
     config: Config,
     resources: Resources,
+    stop: watch::Receiver<bool>,
+    ready: impl FnOnce(&Ready),
+) -> Result<(), Error> {
+    run_with_log_dir(config, resources, None, stop, ready).await
+}
+
+/// Like [`run_with`], after moving the log below `log_dir`.
+///
+/// # Errors
+/// See [`Error`].
+pub async fn run_with_log_dir(
+    config: Config,
+    resources: Resources,
+    log_dir: Option<&std::path::Path>,
     mut stop: watch::Receiver<bool>,
     ready: impl FnOnce(&Ready),
 ) -> Result<(), Error> {
     let claim = meta::claim(&config.dir, config.cluster_id, config.node_id)?;
+    crate::log_dir::place(&config, log_dir).map_err(|error| anyhow::anyhow!("{error:#}"))?;
     let limits = server::limits(
         config.connections.keepalive,
         config.connections.keepalive_timeout,

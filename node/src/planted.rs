@@ -8,7 +8,7 @@ thread_local! {
 }
 
 /// The mistakes that the simulator can make: those that show without a network and callers with rights.
-pub const NAMES: [&str; 8] = [
+pub const NAMES: [&str; 12] = [
     "ack-before-sync",
     "append-before-durable",
     "stale-read",
@@ -17,6 +17,10 @@ pub const NAMES: [&str; 8] = [
     "expiry-by-own-clock",
     "refund-total-overwritten",
     "stream-payment-forgotten",
+    "limit-checked-late",
+    "credit-or-cash",
+    "expired-credit-spent",
+    "refund-becomes-cash",
 ];
 
 /// Switches a mistake on, and every other one off; an unknown name switches all off.

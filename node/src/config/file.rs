@@ -45,6 +45,7 @@ pub(super) struct File {
 #[derive(Debug, Default, Clone, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct FileLog {
+    pub(super) dir: Option<PathBuf>,
     pub(super) keep_bytes: Option<u64>,
     pub(super) segment_bytes: Option<u64>,
 }

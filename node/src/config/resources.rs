@@ -1,5 +1,7 @@
 //! Memory and threads: defaults from the machine, and how the memory budget is divided.
 
+use std::path::PathBuf;
+
 use clap::Args;
 use farthing_support::machine;
 
@@ -32,6 +34,22 @@ pub struct ResourceFlags {
     /// Serve metrics and probes without TLS, also when admin_address is not loopback.
     #[arg(long, env = "FARTHING_NODE_METRICS_PUBLIC")]
     metrics_public: bool,
+    /// Existing directory for the log, usually on a separate disk. The node moves its log there at startup.
+    #[arg(long, env = "FARTHING_NODE_LOG_DIR")]
+    log_dir: Option<PathBuf>,
+}
+
+impl ResourceFlags {
+    /// The setting `log.dir`, from these flags or else from the file that `flags` names.
+    ///
+    /// # Errors
+    /// When that file cannot be read.
+    pub fn log_dir(&self, flags: &super::Flags) -> Result<Option<PathBuf>, Error> {
+        match (&self.log_dir, &flags.config) {
+            (None, Some(path)) => Ok(super::file::read(path)?.log.dir),
+            (given, _) => Ok(given.clone()),
+        }
+    }
 }
 
 /// What a node may use. The default is for one node on this machine.

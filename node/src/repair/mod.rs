@@ -21,7 +21,7 @@ use crate::consensus::{self, Suspicion};
 use crate::disk::RealDisk;
 use crate::log::{self, Log, OpenError};
 use crate::node::{Durable, Error};
-use crate::storage::{self, Storage, put_aside, put_state_aside};
+use crate::storage::{self, Storage, put_state_aside};
 use crate::vitals::{Damage, Verdict};
 
 use finding::About;
@@ -124,7 +124,7 @@ fn open_log(
             match Log::open_before_damage(disk.clone(), config.clone()) {
                 // Not even its first records tell what the vote was: the others know.
                 Err(OpenError::Damaged(damage)) => {
-                    let aside = put_aside(dir, "log")?;
+                    let aside = crate::log_dir::quarantine(dir)?;
                     tracing::error!(%damage, aside = %aside.display(), "quarantined the unusable log; starting with an empty one");
                     Ok(Log::open(disk, config.clone())?)
                 }

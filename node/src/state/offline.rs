@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use bytes::Bytes;
+use farthing_ledger::billing::wallet::Notice;
 use farthing_ledger::{Applied, EntryReader, ItemResult, SectionKind};
 
 use super::backend::{Backend, Stored};
@@ -111,6 +112,13 @@ impl Offline {
 fn wanted(before: &AppliedState, entry: &EntryReader<'_>, did: &Applied, until: &Until) -> usize {
     let results = did.results.iter().flat_map(|request| &request.sections);
     let sections = entry.requests().flat_map(|request| request.sections());
+    // Wallet events come in addition to an item's own change, at its tick of the clock.
+    let (notices, events): (Vec<_>, Vec<_>) = did
+        .changes
+        .events
+        .iter()
+        .partition(|event| Notice::of(event).is_some());
+    let mut notices = notices.into_iter().peekable();
     // An item can succeed without a change, as the legs of a replay do. A change carries its item's timestamp.
     let transfer_times = did
         .changes
@@ -118,7 +126,7 @@ fn wanted(before: &AppliedState, entry: &EntryReader<'_>, did: &Applied, until: 
         .iter()
         .map(|row| row.transfer.timestamp);
     let times: HashSet<u64> = transfer_times
-        .chain(did.changes.events.iter().map(|event| event.timestamp))
+        .chain(events.iter().map(|event| event.timestamp))
         .collect();
     let items = sections.zip(results).flat_map(|(section, results)| {
         let is_pulse = section.kind() == SectionKind::Pulse;
@@ -136,15 +144,18 @@ fn wanted(before: &AppliedState, entry: &EntryReader<'_>, did: &Applied, until: 
     });
     let items: Vec<(bool, u64)> = items.collect();
     // There is one pulse in an entry at most: what the others have not changed, it has.
-    let changes = did.changes.transfers.len() + did.changes.events.len();
+    let changes = did.changes.transfers.len() + events.len();
     let made: u64 = items.iter().map(|(_, made)| made).sum();
     let expired = (changes as u64).saturating_sub(made);
     let (mut sequence, mut now) = (before.clock.sequence, before.clock.timestamp);
     now = now.max(entry.proposed_time().saturating_sub(1));
     for (position, (is_pulse, made)) in items.iter().enumerate() {
-        let changed = if *is_pulse { expired } else { *made };
+        let mut changed = if *is_pulse { expired } else { *made };
         // Each item takes a tick of the clock, and a pulse one for each transfer that it expires.
         now += if *is_pulse { expired.max(1) } else { 1 };
+        while notices.next_if(|notice| notice.timestamp <= now).is_some() {
+            changed += 1;
+        }
         sequence += changed;
         if until.sequence.is_some_and(|last| sequence > last)
             || until.timestamp.is_some_and(|last| now > last)

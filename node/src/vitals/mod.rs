@@ -176,10 +176,16 @@ impl Inner {
         let spares = self.log.stats().spare_segments;
         let free = room.free_bytes;
         let marks = Marks::of(&self.config, room.compaction_bytes, spares);
-        let log_room = free.saturating_add(spares.saturating_mul(self.config.segment_bytes));
+        let log_disk = space::free_on_log_disk(&self.config.dir);
+        let log_room = log_disk
+            .unwrap_or(free)
+            .saturating_add(spares.saturating_mul(self.config.segment_bytes));
         let mut space = lock(&self.space);
         let before = space.level();
         space.update(free, log_room, marks);
+        if log_disk.is_some() {
+            space.update_log_disk(log_room, before);
+        }
         let level = space.level();
         if level != before {
             tracing::warn!(?before, ?level, free, ?marks, "disk space level changed");

@@ -102,12 +102,25 @@ impl Marks {
     }
 }
 
+/// Free bytes on the log's disk; `None` if that is the disk of `dir`.
+pub(super) fn free_on_log_disk(dir: &std::path::Path) -> Option<u64> {
+    let log = dir.join("log");
+    if rustix::fs::stat(&log).ok()?.st_dev == rustix::fs::stat(dir).ok()?.st_dev {
+        return None;
+    }
+    rustix::fs::statvfs(&log)
+        .ok()
+        .map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
 /// One disk: its last reading and its ballast.
 pub(super) struct Space {
     ballast: Ballast,
     level: Level,
     free: u64,
     marks: Option<Marks>,
+    /// Bytes left on a separate disk of the log, while they decide the level.
+    log_disk: Option<u64>,
 }
 
 impl Space {
@@ -117,6 +130,7 @@ impl Space {
             level: Level::Roomy,
             free: 0,
             marks: None,
+            log_disk: None,
         }
     }
 
@@ -146,8 +160,27 @@ impl Space {
         }
     }
 
+    /// After [`Space::update`], for a log on its own disk: refuses new work well before that disk is full.
+    pub(super) fn update_log_disk(&mut self, log_room: u64, before: Level) {
+        let segments = if before >= Level::Low { 7 } else { 6 };
+        self.log_disk = self
+            .marks
+            .filter(|marks| log_room < segments * marks.segment)
+            .map(|_| log_room);
+        if self.log_disk.is_some() {
+            self.level = self.level.max(Level::Low);
+        }
+    }
+
     /// What a person must look at.
     pub(super) fn alarm(&self) -> Option<String> {
+        if let Some(room) = self.log_disk {
+            return Some(format!(
+                "the log's disk has {} MiB free: this node refuses {}; it resumes when space is freed",
+                room >> 20,
+                self.level.refused()
+            ));
+        }
         let marks = self.marks?;
         let mark = match self.level {
             Level::Roomy => return None,
@@ -236,6 +269,29 @@ mod tests {
             10,
             "never below the reserve"
         );
+    }
+
+    #[test]
+    fn a_filling_log_disk_stops_new_work_first() {
+        let mut space = Space::new(Ballast::open(std::path::Path::new("d"), 0));
+        for (room, level) in [
+            (384, Level::Roomy),
+            (383, Level::Low),
+            (127, Level::Full),
+            (447, Level::Low),
+            (448, Level::Roomy),
+        ] {
+            let before = space.level();
+            space.update(9_000 * MIB, room * MIB, MARKS);
+            space.update_log_disk(room * MIB, before);
+            assert_eq!(space.level(), level);
+            assert_eq!(
+                space
+                    .alarm()
+                    .is_some_and(|alarm| alarm.starts_with("the log's disk")),
+                level != Level::Roomy
+            );
+        }
     }
 
     #[test]

@@ -16,7 +16,7 @@ use super::{Config, Error, Flags, ResourceFlags, Resources};
 use source::Source;
 
 /// Every key of the file, in the order in which they are told. With `_` for the dot it is the flag's name.
-const KEYS: [&str; 40] = [
+const KEYS: [&str; 41] = [
     "dir",
     "node_id",
     "cluster_id",
@@ -27,6 +27,7 @@ const KEYS: [&str; 40] = [
     "insecure",
     "members",
     "join",
+    "log.dir",
     "log.keep_bytes",
     "log.segment_bytes",
     "disk.ballast_bytes",
@@ -193,7 +194,8 @@ impl Settings {
             .try_contains_id("memory_bytes")
             .ok()
             .and_then(|_| ResourceFlags::from_arg_matches(matches).ok());
-        let (config, missing) = settle(flags, &sizes.unwrap_or_default(), &source, &mut problems);
+        let sizes = sizes.unwrap_or_default();
+        let (config, missing) = settle(flags, &sizes, &source, &mut problems);
         let setting = |key: &'static str| {
             let origin = origin(matches, &source, key);
             let hidden = key == HIDDEN && origin == Origin::Default;
@@ -204,7 +206,10 @@ impl Settings {
             let value = config
                 .as_ref()
                 .filter(|_| !wrong)
-                .and_then(|config| value(config, key));
+                .and_then(|config| match key {
+                    "log.dir" => Some(sizes.log_dir(flags).ok()??.display().to_string()),
+                    _ => value(config, key),
+                });
             (!hidden).then(|| Setting {
                 key,
                 value,
@@ -367,6 +372,7 @@ fn without(key: &str) -> &'static str {
     match key {
         "disk.low_bytes" => "computed from the other sizes",
         "disk.quota_bytes" => "the whole disk",
+        "log.dir" => "where the log is; at first inside `dir`",
         "certificates" => "none: plaintext",
         "admin_address" => "nowhere",
         "members" => "none: learned on joining",

@@ -126,8 +126,10 @@ fn no_flag_is_left_out() {
         "help",
         "version",
     ];
-    let flags: Vec<&str> = flags.filter(|flag| !others.contains(flag)).collect();
-    let keys: Vec<String> = KEYS.iter().map(|key| key.replace('.', "_")).collect();
+    let mut flags: Vec<&str> = flags.filter(|flag| !others.contains(flag)).collect();
+    let mut keys: Vec<String> = KEYS.iter().map(|key| key.replace('.', "_")).collect();
+    flags.sort_unstable();
+    keys.sort_unstable();
     assert_eq!(flags, keys);
     let settings = look(WHOLE, &[]);
     for setting in &settings.settings {
