@@ -1,6 +1,6 @@
 # The Rust SDK's targets, as described in conformance/README.md.
 
-.PHONY: lint test driver example
+.PHONY: lint test driver example oldest
 CARGO ?= cargo
 ROOT := $(abspath ..)
 TARGET := $(or $(CARGO_TARGET_DIR),$(ROOT)/target)
@@ -15,6 +15,9 @@ driver:
 	$(MAKE) -C .. rust-driver
 	mkdir -p build
 	ln -sf "$(TARGET)/debug/examples/conformance" build/driver
+
+oldest:
+	CARGO="$(CARGO)" CARGO_TARGET_DIR="$(TARGET)/oldest-sdk" tests/oldest
 
 # Installs the last commit, without uncommitted changes.
 example:

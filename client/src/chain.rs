@@ -10,7 +10,8 @@ use crate::client::Client;
 use crate::error::Error;
 
 /// The result of a whole chain.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
 #[must_use = "the chain may have been refused"]
 pub enum ChainOutcome {
     /// This call applied it.
@@ -29,6 +30,7 @@ pub enum ChainOutcome {
         /// That transfer, from 0.
         index: usize,
         /// The reason.
+        #[serde(serialize_with = "crate::outcome::status_name")]
         status: CreateTransferStatus,
     },
 }

@@ -4,7 +4,6 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use farthing_tls::Dialer;
 use tokio::time::{Instant, sleep};
 
 use farthing_proto::convert::consistency::Consistency;
@@ -76,15 +75,16 @@ impl Builder {
         if let Some(key) = &self.api_key {
             key.check()?;
         }
-        if let Some(folder) = &self.identity {
-            let unusable = |message| Error::Identity { message };
-            let dialer = Dialer::open(folder).map_err(|error| unusable(error.to_string()))?;
+        if let Some(identity) = self.identity.take() {
+            let dialer = identity
+                .dialer()?
+                .with_step_timeout(self.connect_timeout.saturating_mul(2));
             let own = dialer.identity();
             // The certificate says which cluster is meant, so that another is noticed before anything is sent to it.
             let expected = *self.cluster_id.get_or_insert(own.cluster_id);
             if expected != own.cluster_id {
                 return Err(Error::ClusterMismatch {
-                    address: format!("the certificate in {}", folder.display()),
+                    address: format!("the certificate in {identity:?}"),
                     expected: format_id(expected),
                     found: format_id(own.cluster_id),
                 });

@@ -1,11 +1,12 @@
 //! What a client is built from.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use farthing_tls::Dialer;
 
 use crate::api_key::ApiKey;
+use crate::identity::Identity;
 
 /// Endpoints remembered at most: given ones and members learned from the cluster.
 pub(crate) const ENDPOINTS_MAX: usize = 64;
@@ -16,10 +17,11 @@ pub(crate) const ENDPOINTS_MAX: usize = 64;
 pub struct Builder {
     pub(crate) endpoints: Vec<String>,
     pub(crate) cluster_id: Option<u128>,
-    pub(crate) identity: Option<PathBuf>,
+    pub(crate) identity: Option<Identity>,
     /// Speaks TLS; plaintext without it.
     pub(crate) dialer: Option<Dialer>,
     pub(crate) api_key: Option<ApiKey>,
+    pub(crate) strict_amounts: bool,
     pub(crate) deadline: Duration,
     pub(crate) attempts_max: u32,
     pub(crate) attempt_timeout: Duration,
@@ -41,6 +43,7 @@ impl Default for Builder {
             identity: None,
             dialer: None,
             api_key: None,
+            strict_amounts: false,
             deadline: Duration::from_secs(10),
             attempts_max: 256,
             attempt_timeout: Duration::from_secs(5),
@@ -85,8 +88,32 @@ impl Builder {
     /// trusts, `ca.pem`, as `farthing cert client NAME` makes it. The files may be replaced at any time; new connections use
     /// them at once. Without it the client speaks plaintext, which nodes understand only when they were started so, on one
     /// machine.
+    ///
+    /// The client keeps its first principal, which owns its idempotency keys. It ignores files that name another, and logs a warning.
     pub fn identity(mut self, folder: impl AsRef<Path>) -> Self {
-        self.identity = Some(folder.as_ref().to_owned());
+        self.identity = Some(Identity::Folder(folder.as_ref().to_owned()));
+        self
+    }
+
+    /// Like [`Builder::identity`], with the contents of the three files, as from a secret store. To renew them, build a new client.
+    pub fn identity_pem(
+        mut self,
+        ca: impl AsRef<[u8]>,
+        certificate: impl AsRef<[u8]>,
+        key: impl AsRef<[u8]>,
+    ) -> Self {
+        self.identity = Some(Identity::Pem {
+            ca: ca.as_ref().into(),
+            certificate: certificate.as_ref().into(),
+            key: key.as_ref().into(),
+        });
+        self
+    }
+
+    /// Makes [`TransferBuilder`](crate::TransferBuilder) refuse a `Decimal`, so that plain transfers take only minor units. Otherwise
+    /// `Decimal::from(1250)`, as from a SQL column of cents, moves 1,250.00.
+    pub fn strict_amounts(mut self) -> Self {
+        self.strict_amounts = true;
         self
     }
 
@@ -145,10 +172,16 @@ impl Builder {
         self
     }
 
-    /// How long a TCP connection may take. Default: 1 s.
+    /// How long one round trip may take while connecting. With TLS, each handshake gets twice as long, because behind a TCP proxy
+    /// one handshake can span two round trips. Default: 1 s.
     pub fn connect_timeout(mut self, timeout: Duration) -> Self {
         self.connect_timeout = timeout;
         self
+    }
+
+    /// The limit for all steps of connecting together.
+    pub(crate) fn handshake_timeout(&self) -> Duration {
+        self.connect_timeout.saturating_mul(4)
     }
 
     /// How often an idle or waiting connection is probed, and how long the other end may

@@ -11,6 +11,8 @@ use farthing_proto::error::{FieldError, Reason, Refused};
 
 use crate::amount::AmountError;
 
+const KEY_CONFLICT: &str = "key_conflict";
+
 /// What can go wrong with a call.
 #[derive(Debug, Clone, thiserror::Error)]
 #[non_exhaustive]
@@ -133,7 +135,8 @@ pub enum Error {
     },
 
     /// The ledger declined a billing write; nothing of it was applied. A repeat with the same key is declined too.
-    #[error("declined: {status}{}", at_leg(*failed_leg))]
+    /// Check [`Error::is_key_conflict`] before you try again under a new key.
+    #[error("declined: {status}{}{}", at_leg(*failed_leg), conflict_note(status))]
     Declined {
         /// The broken rule, such as `exceeds_credits`, `key_conflict` or `name_taken`.
         status: String,
@@ -159,6 +162,19 @@ impl Error {
         match self {
             Error::Declined { status, .. } => Some(status),
             _ => None,
+        }
+    }
+
+    /// True when the key was already used with other content. That first request may have paid: look it up, and do not pay again under
+    /// a new key.
+    #[must_use]
+    pub fn is_key_conflict(&self) -> bool {
+        self.declined() == Some(KEY_CONFLICT)
+    }
+
+    pub(crate) fn invalid(field: &str, description: impl Into<String>) -> Self {
+        Error::InvalidRequest {
+            violations: vec![FieldError::new(field, description)],
         }
     }
 
@@ -219,6 +235,13 @@ impl From<Refused> for Error {
             },
             _ => Error::Refused(Box::new(refused)),
         }
+    }
+}
+
+fn conflict_note(status: &str) -> &'static str {
+    match status {
+        KEY_CONFLICT => "; the key was first used with other content, which may have been applied",
+        _ => "",
     }
 }
 

@@ -12,7 +12,7 @@
 //! for what can go wrong, [`ids`] for identities; [`queries`] for what happened, [`events`]
 //! for following what happens; [`settlement`] for posting later what is initiated now;
 //! [`edge`] for answers in microseconds out of reserved funds.
-//! [`billing`] adds account names, idempotency keys, refunds and reports.
+//! [`billing`] adds account names, idempotency keys, refunds and reports, and [`payouts`] pays to bank accounts.
 //!
 //! ```no_run
 //! use farthing_client::{Account, AccountId, Client, Decimal, Ledger, format_id, ids};
@@ -59,10 +59,12 @@ pub mod document;
 pub mod edge;
 mod error;
 pub mod events;
+mod identity;
 pub mod ids;
 mod ledgers;
 mod members;
 mod outcome;
+pub mod payouts;
 pub mod places;
 pub mod queries;
 mod records;

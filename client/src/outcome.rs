@@ -5,10 +5,12 @@ use farthing_ledger::{
 };
 
 /// The answer to one item. A refusal is an answer too.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+#[serde(bound = "S: Status")]
 #[must_use = "the item may have been refused: check `is_success_or_exists()`"]
 pub struct Outcome<S> {
     /// What became of it.
+    #[serde(serialize_with = "status_name")]
     pub status: S,
     /// Its time in ns; when it existed before, the time of the original.
     pub timestamp: u64,
@@ -18,6 +20,13 @@ pub struct Outcome<S> {
     /// An earlier attempt of this same call, whose answer was lost, had applied the item:
     /// the server said `exists` and the status says success.
     pub by_earlier_attempt: bool,
+}
+
+pub(crate) fn status_name<S: serde::Serializer>(
+    status: &impl Status,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(status)
 }
 
 impl<S: Status> Outcome<S> {

@@ -34,10 +34,14 @@ impl TraceParent {
         self.0.to_str().map_or("", |text| &text[3..35])
     }
 
-    /// Sends this header with the billing calls and queries that `calls` makes. A request that merges several calls carries the
+    /// Sends this header with the billing calls, queries, edge payments and payouts that `calls` makes. A request that merges several calls carries the
     /// header of one, preferring a sampled trace.
     pub async fn scope<F: Future>(self, calls: F) -> F::Output {
         PARENT.scope(Some(self), calls).await
+    }
+
+    pub(crate) fn as_bytes(&self) -> &[u8] {
+        self.0.as_bytes()
     }
 
     fn is_sampled(&self) -> bool {

@@ -1,32 +1,30 @@
 //! Billing operations.
 
-use farthing_client::Error;
 use farthing_client::billing::{
-    AccountResult, AccountView, Billing, BillingEvent, EventBody, ItemResult, LegKind,
-    ListAccountsRequest, ListBalancesRequest, ListHoldsRequest, ListTotalsRequest,
-    ListTransfersRequest, PageRequest, PollEventsRequest, TransactionResult, TransferFilter,
-    TransferView, wire,
+    AccountView, Billing, BillingEvent, EventBody, LegKind, ListAccountsRequest,
+    ListBalancesRequest, ListHoldsRequest, ListTotalsRequest, ListTransfersRequest, OnShortfall,
+    PageRequest, PollDecodedEventsRequest, PollEventsRequest, TransferFilter, TransferView, wire,
 };
-use serde_json::{Value, json};
+use farthing_client::{Client, Error};
+use serde::Serialize;
+use serde_json::{Value, json, to_string};
 
-use crate::request::{Fallible, Item, Request, each, short_name};
+use crate::request::{Fallible, Item, Request, each};
 
 pub(crate) async fn write(billing: &Billing, request: &Request) -> Fallible<Value> {
     match request.op.as_str() {
         "open_accounts" => {
             let items: Vec<_> = request.items.iter().map(new_account).collect();
-            results(billing.open_accounts(items).await?, account_result)
+            results(billing.open_accounts(items).await?)
         }
+        "transact" => Ok(json!(billing.transact(transaction(&request.item)?).await?)),
         "update_accounts" => {
             let items: Vec<_> = request.items.iter().map(update).collect();
-            results(billing.update_accounts(items).await?, account_result)
+            results(billing.update_accounts(items).await?)
         }
         _ => {
             let items = each(&request.items, transaction)?;
-            results(
-                billing.create_transactions(items).await?,
-                transaction_result,
-            )
+            results(billing.decide_all(items).await?)
         }
     }
 }
@@ -44,7 +42,8 @@ pub(crate) async fn read(billing: &Billing, request: &Request) -> Fallible<Value
         ..Default::default()
     });
     Ok(match request.op.as_str() {
-        "get_transactions" => found(&billing.transactions(references).await?, transaction_result),
+        "get_transactions" => json!(billing.transactions(references).await?),
+        "identify" => json!(billing.identify().await?),
         "get_accounts" => found(&billing.accounts(references).await?, account_view),
         "get_transfers" => found(&billing.transfers(references).await?, transfer_view),
         "list_accounts" => {
@@ -96,6 +95,21 @@ pub(crate) async fn read(billing: &Billing, request: &Request) -> Fallible<Value
                 .map(|it| json!({"account_count": it.account_count, "balance": it.balance}))
                 .collect()
         }
+        "decoded_events" => {
+            let mut follower = billing.follow_decoded(PollDecodedEventsRequest {
+                after_sequence: request.after,
+                account,
+                kinds: request.kinds.clone(),
+                name_prefixes: request.name_prefixes.clone(),
+                ..Default::default()
+            });
+            let mut events = Vec::new();
+            for _ in 0..request.count {
+                let event = follower.next().await?.unwrap_or_default();
+                events.push(serde_json::from_str(&event.json).map_err(|error| error.to_string())?);
+            }
+            Value::Array(events)
+        }
         "events" => {
             let mut follower = billing.follow(PollEventsRequest {
                 after_sequence: request.after,
@@ -143,6 +157,12 @@ fn transaction(item: &Item) -> Fallible<wire::Transaction> {
 
 fn leg(item: &Item) -> Fallible<wire::Leg> {
     let kind = LegKind::from_str_name(&format!("LEG_KIND_{}", item.kind.to_uppercase()));
+    let on_shortfall = match item.on_shortfall.as_str() {
+        "" | "decline" => OnShortfall::Decline,
+        "collect" => OnShortfall::Collect,
+        "debt" => OnShortfall::Debt,
+        other => return Err(format!("unknown shortfall policy {other}").into()),
+    };
     Ok(wire::Leg {
         kind: kind.ok_or("unknown kind of leg")?.into(),
         debit_account: item.debit.clone(),
@@ -150,66 +170,65 @@ fn leg(item: &Item) -> Fallible<wire::Leg> {
         amount: item.amount.clone(),
         original_id: item.original.clone(),
         timeout_s: item.timeout_s,
+        controlling_payee: item.controlling_payee.clone(),
+        spender: item.spender.clone(),
+        fallback_accounts: item.fallback_accounts.clone(),
+        on_shortfall: on_shortfall.into(),
+        cash_only: item.cash_only,
+        settle: item.settle,
+        include_balances: item.include_balances,
         ..Default::default()
     })
 }
 
-fn results<T>(items: Vec<ItemResult<T>>, show: fn(&T) -> Value) -> Fallible<Value> {
-    let mut shown = Vec::new();
-    for item in items {
-        shown.push(match item {
-            Ok(applied) => show(&applied.result),
-            Err(Error::Declined {
-                status,
-                failed_leg,
-                replayed,
-                ..
-            }) => json!({"status": status, "failed_leg": failed_leg, "replayed": replayed}),
-            Err(Error::InvalidRequest { .. } | Error::Refused(_)) => json!({"status": "refused"}),
-            Err(error) => return Err(error.into()),
-        });
-    }
-    Ok(Value::Array(shown))
+fn results(items: Vec<Result<impl Serialize, Error>>) -> Fallible<Value> {
+    items.into_iter().map(result).collect()
+}
+
+pub(crate) fn result(item: Result<impl Serialize, Error>) -> Fallible<Value> {
+    Ok(match item {
+        Ok(result) => json!(result),
+        Err(Error::Declined {
+            status,
+            failed_leg,
+            replayed,
+            ..
+        }) => json!({"status": status, "failed_leg": failed_leg, "replayed": replayed}),
+        Err(Error::InvalidRequest { .. } | Error::Refused(_)) => json!({"status": "refused"}),
+        Err(error) => return Err(error.into()),
+    })
+}
+
+pub(crate) async fn serialise(client: &Client, request: &Request) -> Fallible<Value> {
+    let billing = client.billing();
+    let result = billing.transact(transaction(&request.transaction)?).await?;
+    let outcomes = client
+        .create_transfers(vec![crate::ledger::transfer(&request.transfer)?])
+        .await?;
+    Ok(json!([
+        to_string(&result)?,
+        to_string(&outcomes[0])?,
+        to_string(&billing.transfer(&request.transfer.id).await?)?,
+        to_string(&billing.account(&request.transfer.debit).await?)?,
+    ]))
 }
 
 fn found<T>(items: &[Option<T>], show: fn(&T) -> Value) -> Value {
     items.iter().map(|it| it.as_ref().map(show)).collect()
 }
 
-fn account_result(it: &AccountResult) -> Value {
-    json!({"status": it.status, "replayed": it.replayed, "id": it.id})
-}
-
-fn transaction_result(it: &TransactionResult) -> Value {
-    json!({"status": it.status, "replayed": it.replayed, "failed_leg": it.failed_leg, "transfer_ids": it.transfer_ids})
-}
-
 fn account_view(view: &AccountView) -> Value {
-    json!({
-        "id": view.account.as_ref().map(|it| &it.id),
-        "name": view.name,
-        "balance": view.balance,
-        "available": view.available,
-        "metadata": view.metadata,
-    })
+    let mut shown = json!(view);
+    shown["id"] = shown["account"]["id"].clone();
+    shown
 }
 
 fn transfer_view(view: &TransferView) -> Value {
-    let transfer = view.transfer.as_ref();
-    let amount = match transfer.and_then(|it| it.amount_choice.as_ref()) {
-        Some(wire::transfer::AmountChoice::Amount(text)) => Some(text),
-        _ => None,
-    };
-    json!({
-        "id": transfer.map(|it| &it.id),
-        "kind": short_name(view.kind().as_str_name(), "LEG_KIND_"),
-        "amount": amount,
-        "key": view.key,
-        "description": view.description,
-        "metadata": view.metadata,
-        "refunded": view.refunded,
-        "hold_state": view.hold.as_ref().map(|it| short_name(it.state().as_str_name(), "HOLD_STATE_")),
-    })
+    let mut shown = json!(view);
+    shown["id"] = shown["transfer"]["id"].clone();
+    shown["amount"] = shown["transfer"]["amount"].clone();
+    shown["hold_state"] = shown["hold"]["state"].clone();
+    shown
 }
 
 fn event(event: &BillingEvent) -> Value {

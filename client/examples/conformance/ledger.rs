@@ -1,10 +1,10 @@
 //! Operations on ledgers, accounts and transfers by id.
 
-use farthing_client::queries::QueryOptions;
+use farthing_client::queries::{Period, QueryOptions};
 use farthing_client::{
-    Account, AccountFilter, AccountFlags, AccountId, ChainOutcome, Client, CreateTransferStatus,
-    Ledger, Order, Outcome, Sides, Status, Transfer, TransferFilter, TransferFlags, TransferId,
-    format_id,
+    Account, AccountFilter, AccountFlags, AccountId, Balances, ChainOutcome, Client, Consistency,
+    CreateTransferStatus, Ledger, Order, Outcome, Sides, Status, Transfer, TransferFilter,
+    TransferFlags, TransferId, format_id,
 };
 use farthing_proto::v1::{AccountFlag, TransferFlag};
 use futures::TryStreamExt;
@@ -55,11 +55,54 @@ pub(crate) async fn read(client: &Client, request: &Request) -> Fallible<Value> 
     if request.reversed {
         options.order = Order::Reversed;
     }
+    let account_id = request
+        .account
+        .as_deref()
+        .map(id)
+        .transpose()?
+        .map(AccountId);
     Ok(match request.op.as_str() {
+        "lookup_ledgers" => {
+            let show =
+                |ledger: Ledger| json!({"currency": ledger.currency(), "scale": ledger.scale});
+            client
+                .lookup_ledgers(&request.numbers)
+                .await?
+                .into_iter()
+                .map(|found| found.map(show))
+                .collect()
+        }
+        "balance_at" => {
+            let (found, _) = client
+                .balance_at(
+                    account_id.ok_or("no account")?,
+                    0,
+                    Consistency::Linearizable,
+                )
+                .await?;
+            found.map(balances).into()
+        }
+        "sum_transfers" => {
+            let filter = TransferFilter {
+                account_id,
+                ..TransferFilter::default()
+            };
+            let rows = client
+                .sum_transfers(&filter, false, Period::Whole, &options)
+                .await?;
+            rows.iter()
+                .map(
+                    |row| json!({"debit_count": row.debit_count, "credit_count": row.credit_count}),
+                )
+                .collect()
+        }
         "lookup_accounts" => {
             let ids = each(&request.ids, |it| id(it).map(AccountId))?;
             let found = client.lookup_accounts(&ids).await?;
-            found.iter().map(|it| it.as_ref().map(balances)).collect()
+            found
+                .iter()
+                .map(|it| it.map(|account| balances(account.balances())))
+                .collect()
         }
         "lookup_transfers" => {
             let ids = each(&request.ids, |it| id(it).map(TransferId))?;
@@ -78,12 +121,7 @@ pub(crate) async fn read(client: &Client, request: &Request) -> Fallible<Value> 
         }
         _ => {
             let filter = TransferFilter {
-                account_id: request
-                    .account
-                    .as_deref()
-                    .map(id)
-                    .transpose()?
-                    .map(AccountId),
+                account_id,
                 sides: match request.side.as_str() {
                     "debit" => Sides::Debits,
                     "credit" => Sides::Credits,
@@ -148,7 +186,7 @@ fn outcomes<S: Status>(found: &[Outcome<S>]) -> Vec<Value> {
         .collect()
 }
 
-fn balances(account: &Account) -> Value {
+fn balances(account: Balances) -> Value {
     json!({
         "debits_pending": account.debits_pending.to_string(),
         "debits_posted": account.debits_posted.to_string(),

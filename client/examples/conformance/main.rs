@@ -1,22 +1,24 @@
-//! The Rust SDK's driver for the conformance suite. The protocol is in `client/conformance/README.md`.
+//! The Rust SDK's driver for the conformance suite. The protocol is in `client/conformance/protocol.md`.
 
 mod billing;
+mod edge;
 mod ledger;
 mod load;
+mod payouts;
 mod request;
+mod wallets;
 
 use std::collections::HashMap;
 use std::io::Write;
 use std::time::Duration;
 
-use farthing_client::edge::{Paid, Right};
-use farthing_client::{Client, Error, Reason, TransferBuilder, format_id, parse_id};
+use farthing_client::{Client, Error, Reason, TraceParent, TransferBuilder, format_id, parse_id};
 use farthing_proto::convert::amount::{format_amount, parse_amount};
 use futures::future::join_all;
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
-use request::{Fallible, Request, short_name};
+use request::{Fallible, Request, text};
 
 #[tokio::main]
 async fn main() -> Fallible<()> {
@@ -57,18 +59,37 @@ impl Driver {
     }
 
     async fn call(&self, request: &Request) -> Fallible<Value> {
+        match TraceParent::parse(&request.traceparent) {
+            Some(parent) => parent.scope(Box::pin(self.dispatch(request))).await,
+            None => Box::pin(self.dispatch(request)).await,
+        }
+    }
+
+    async fn dispatch(&self, request: &Request) -> Fallible<Value> {
+        if request.op.starts_with("payouts_") {
+            return payouts::call(request).await;
+        }
         let client = self.client.as_ref().ok_or(Error::Closed)?;
         let client = client.with_deadline(deadline(request));
         match request.op.as_str() {
             "pay" => self.pay(&client, request).await,
+            "pay_keyed" | "assess" | "observe" | "report" => edge::call(&client, request).await,
+            "serialise" => billing::serialise(&client, request).await,
+            "change_wallet" | "change_stream" | "change_account_state" | "refund_transaction" => {
+                wallets::write(&client.billing(), request).await
+            }
+            "get_wallet" | "get_stream" | "list_streams" | "list_statement" | "list_payouts" => {
+                wallets::read(&client.billing(), request).await
+            }
             "load" => load::run(&client, request).await,
             "create_ledgers" | "create_accounts" | "create_transfers" => {
                 ledger::write(&client, request).await
             }
-            "lookup_accounts" | "lookup_transfers" | "query_accounts" | "query_transfers" => {
+            "lookup_accounts" | "lookup_transfers" | "query_accounts" | "query_transfers"
+            | "lookup_ledgers" | "balance_at" | "sum_transfers" => {
                 ledger::read(&client, request).await
             }
-            "open_accounts" | "update_accounts" | "create_transactions" => {
+            "open_accounts" | "update_accounts" | "create_transactions" | "transact" => {
                 billing::write(&client.billing(), request).await
             }
             _ => billing::read(&client.billing(), request).await,
@@ -94,16 +115,9 @@ impl Driver {
             .entry(transfer.id.0)
             .or_insert(new)
             .clone();
-        let mut edge = client.edge(&request.edge)?;
-        if !request.token.is_empty() {
-            edge = edge.with_right(&request.token.parse::<Right>()?);
-        }
-        let (via, status) = match edge.pay(&payment).await? {
-            Paid::Here(it) => ("edge", short_name(it.answer.as_str_name(), "ANSWER_")),
-            Paid::Refused(it) => ("refused", short_name(it.answer.as_str_name(), "ANSWER_")),
-            Paid::ByTheLedger(it) => ("ledger", it.status.to_string()),
-        };
-        Ok(json!({"via": via, "status": status}))
+        Ok(edge::paid(
+            &edge::connect(client, request)?.pay(&payment).await?,
+        ))
     }
 }
 
@@ -117,6 +131,12 @@ async fn connect(request: &Request) -> Fallible<Client> {
         .deadline(deadline(request));
     if let Some(identity) = &request.identity {
         builder = builder.identity(identity);
+    }
+    if let Some(pem) = &request.pem {
+        builder = builder.identity_pem(text(pem, "ca"), text(pem, "certificate"), text(pem, "key"));
+    }
+    if let Some(key) = &request.api_key {
+        builder = builder.api_key(key);
     }
     if let Some(id) = &request.cluster_id {
         builder = builder.cluster_id(parse_id(id)?);
@@ -144,8 +164,13 @@ fn response(result: Fallible<Value>) -> Value {
         Some(Error::Overloaded { .. }) => "overloaded",
         Some(Error::Deadline { .. }) => "deadline",
         Some(Error::Closed) => "closed",
+        Some(Error::Declined { .. }) => "declined",
         Some(_) => "refused",
     };
-    let reason = of_sdk.and_then(Error::reason).map(Reason::as_str);
-    json!({"error": kind, "reason": reason, "message": error.to_string()})
+    let reason = of_sdk
+        .and_then(Error::reason)
+        .map(Reason::as_str)
+        .or_else(|| of_sdk?.declined());
+    let is_conflict = of_sdk.is_some_and(Error::is_key_conflict);
+    json!({"error": kind, "reason": reason, "key_conflict": is_conflict, "message": error.to_string()})
 }

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use farthing_client::billing::Money;
 use farthing_client::parse_id;
 use serde::Deserialize;
+use serde_json::Value;
 
 pub(crate) type Fallible<T> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -33,6 +35,8 @@ pub(crate) struct Request {
     pub(crate) size: u32,
     pub(crate) reversed: bool,
     pub(crate) after: u64,
+    pub(crate) kinds: Vec<String>,
+    pub(crate) name_prefixes: Vec<String>,
     pub(crate) count: u64,
     pub(crate) edge: String,
     pub(crate) token: String,
@@ -44,6 +48,30 @@ pub(crate) struct Request {
     pub(crate) first: u64,
     pub(crate) debit: String,
     pub(crate) credit: String,
+    pub(crate) traceparent: String,
+    pub(crate) api_key: Option<String>,
+    pub(crate) pem: Option<Value>,
+    pub(crate) numbers: Vec<u32>,
+    pub(crate) transaction: Item,
+    pub(crate) transfer: Item,
+    /// The fields of wallets, streams, lifecycle, edge payments and payouts.
+    #[serde(flatten)]
+    pub(crate) more: Value,
+}
+
+impl Request {
+    pub(crate) fn field(&self, name: &str) -> String {
+        text(&self.more, name)
+    }
+}
+
+/// An omitted text is empty.
+pub(crate) fn text(object: &Value, name: &str) -> String {
+    object[name].as_str().unwrap_or_default().to_owned()
+}
+
+pub(crate) fn money(object: &Value, name: &str) -> Fallible<Money> {
+    Ok(text(object, name).parse()?)
 }
 
 /// A ledger, account, update, transfer, transaction or leg.
@@ -74,6 +102,13 @@ pub(crate) struct Item {
     pub(crate) kind: String,
     pub(crate) amount: Option<String>,
     pub(crate) original: String,
+    pub(crate) controlling_payee: String,
+    pub(crate) spender: String,
+    pub(crate) fallback_accounts: Vec<String>,
+    pub(crate) on_shortfall: String,
+    pub(crate) cash_only: bool,
+    pub(crate) settle: bool,
+    pub(crate) include_balances: bool,
 }
 
 /// An omitted id is zero.
@@ -83,9 +118,4 @@ pub(crate) fn id(text: &str) -> Fallible<u128> {
 
 pub(crate) fn each<T, U>(items: &[T], convert: impl Fn(&T) -> Fallible<U>) -> Fallible<Vec<U>> {
     items.iter().map(convert).collect()
-}
-
-/// The protocol's name for a protobuf enum value.
-pub(crate) fn short_name(name: &str, prefix: &str) -> String {
-    name.trim_start_matches(prefix).to_lowercase()
 }

@@ -1,19 +1,9 @@
 //! What differs between the kinds of write.
 
-use futures::future::BoxFuture;
-use tonic::transport::Channel;
-use tonic::{Request, Response, Status};
-
-use super::{AccountResult, TransactionResult, service, wire};
+use super::{AccountResult, TransactionResult, wire};
 use crate::Error;
 
 const ACCOUNTS_MAX: usize = 1_000;
-
-/// The items of one call, or of several merged calls.
-pub(super) struct Batch<I> {
-    pub(super) items: Vec<I>,
-    pub(super) include_transfers: bool,
-}
 
 /// One result per item.
 pub(super) struct Results<R> {
@@ -21,11 +11,13 @@ pub(super) struct Results<R> {
     pub(super) log_index: u64,
 }
 
-pub(super) type Sent<R> = BoxFuture<'static, Result<Response<Results<R>>, Status>>;
-
 /// An item of a write request.
-pub(super) trait Item: prost::Message + Clone + Send + Sync + 'static {
+pub(super) trait Item: prost::Message + Default + Clone + Send + Sync + 'static {
     type Result: Verdict;
+    type Reply: prost::Message + Default + 'static;
+
+    /// The gRPC method. Its request has the items in field 1, or is the item itself if `WEIGHT_MAX` is 1.
+    const PATH: &'static str;
 
     /// The request's list, as field paths name it.
     const FIELD: &'static str;
@@ -43,60 +35,53 @@ pub(super) trait Item: prost::Message + Clone + Send + Sync + 'static {
         false
     }
 
-    fn send(channel: Channel, request: Request<Batch<Self>>) -> Sent<Self::Result>;
+    fn results(reply: Self::Reply) -> Results<Self::Result>;
 }
 
 impl Item for wire::Transaction {
     type Result = TransactionResult;
+    type Reply = wire::TransactionResults;
 
+    const PATH: &'static str = "/farthing.v1.Billing/CreateTransactions";
     const FIELD: &'static str = "transactions";
     const WEIGHT_MAX: usize = crate::ITEMS_MAX;
     const WEIGHT_UNIT: &'static str = "transactions and legs";
 
     fn weight(&self) -> usize {
-        1 + self.legs.len()
+        1 + self.transfers_max()
     }
 
     fn only_ends(&self) -> bool {
-        self.legs
-            .iter()
-            .all(|leg| matches!(leg.kind(), wire::LegKind::Capture | wire::LegKind::Void))
+        self.legs.iter().all(|leg| {
+            !leg.settle && matches!(leg.kind(), wire::LegKind::Capture | wire::LegKind::Void)
+        })
     }
 
-    fn send(channel: Channel, request: Request<Batch<Self>>) -> Sent<TransactionResult> {
-        let request = request.map(|batch| wire::CreateTransactionsRequest {
-            transactions: batch.items,
-            include_transfers: batch.include_transfers,
-        });
-        Box::pin(async move {
-            let response = service(channel).create_transactions(request).await?;
-            Ok(response.map(|reply| Results {
-                results: reply.results,
-                log_index: reply.log_index,
-            }))
-        })
+    fn results(reply: Self::Reply) -> Results<Self::Result> {
+        Results {
+            results: reply.results,
+            log_index: reply.log_index,
+        }
     }
 }
 
 impl Item for wire::NewAccount {
     type Result = AccountResult;
+    type Reply = wire::AccountResults;
 
+    const PATH: &'static str = "/farthing.v1.Billing/OpenAccounts";
     const FIELD: &'static str = "accounts";
 
-    fn send(channel: Channel, request: Request<Batch<Self>>) -> Sent<AccountResult> {
-        let request = request.map(|batch| wire::OpenAccountsRequest {
-            accounts: batch.items,
-        });
-        Box::pin(async move {
-            let response = service(channel).open_accounts(request).await?;
-            Ok(response.map(account_results))
-        })
+    fn results(reply: Self::Reply) -> Results<Self::Result> {
+        account_results(reply)
     }
 }
 
 impl Item for wire::AccountUpdate {
     type Result = AccountResult;
+    type Reply = wire::AccountResults;
 
+    const PATH: &'static str = "/farthing.v1.Billing/UpdateAccounts";
     const FIELD: &'static str = "updates";
 
     fn only_ends(&self) -> bool {
@@ -105,14 +90,8 @@ impl Item for wire::AccountUpdate {
             .is_some_and(|limit| limit.bytes().all(|digit| b"0.".contains(&digit)))
     }
 
-    fn send(channel: Channel, request: Request<Batch<Self>>) -> Sent<AccountResult> {
-        let request = request.map(|batch| wire::UpdateAccountsRequest {
-            updates: batch.items,
-        });
-        Box::pin(async move {
-            let response = service(channel).update_accounts(request).await?;
-            Ok(response.map(account_results))
-        })
+    fn results(reply: Self::Reply) -> Results<Self::Result> {
+        account_results(reply)
     }
 }
 

@@ -1,12 +1,18 @@
 //! How the batcher merges billing writes and splits their results.
 
+use std::marker::PhantomData;
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures::future::BoxFuture;
-use tonic::Request;
+use tonic::client::Grpc;
+use tonic::codegen::http::uri::PathAndQuery;
+use tonic::transport::Channel;
+use tonic::{Request, Response, Status};
+use tonic_prost::ProstCodec;
 
 use super::check_limit;
-use super::item::{Batch, Item, Results};
+use super::item::{Item, Results};
 use crate::Error;
 use crate::batch::batcher::MERGED_BYTES_MAX;
 use crate::batch::{Load, Size, deadline_ms};
@@ -18,29 +24,64 @@ const FRAMING_BYTES: usize = 5;
 /// More than any valid item. A larger call is sent alone, so an oversized item cannot fail other calls.
 const JOINED_BYTES_MAX: usize = 64 << 10;
 
-/// One caller's items, which fit in a request.
+/// The wire form of every write request, with its items already encoded.
+#[derive(prost::Message)]
+pub(super) struct Batch {
+    #[prost(bytes = "bytes", repeated, tag = "1")]
+    pub(super) items: Vec<Bytes>,
+    /// Only transactions have this field.
+    #[prost(bool, tag = "2")]
+    include_transfers: bool,
+}
+
+/// Calls a method with a request that is not of its generated type.
+pub(super) async fn call<Q: prost::Message + 'static, R: prost::Message + Default + 'static>(
+    path: &'static str,
+    channel: Channel,
+    request: Request<Q>,
+) -> Result<Response<R>, Status> {
+    let mut client = Grpc::new(channel).max_decoding_message_size(super::RESPONSE_BYTES_MAX);
+    client
+        .ready()
+        .await
+        .map_err(|error| Status::unknown(format!("Service was not ready: {error}")))?;
+    client
+        .unary(
+            request,
+            PathAndQuery::from_static(path),
+            ProstCodec::default(),
+        )
+        .await
+}
+
+/// One caller's items, which fit in a request. They are encoded once for all attempts.
 pub(super) struct Write<I> {
-    pub(super) batch: Batch<I>,
+    pub(super) batch: Batch,
     size: Size,
+    only_ends: bool,
+    kind: PhantomData<I>,
 }
 
 impl<I: Item> Write<I> {
     pub(super) fn new(items: Vec<I>, include_transfers: bool) -> Result<Self, Error> {
+        let encoded: Vec<Bytes> = items
+            .iter()
+            .map(|item| item.encode_to_vec().into())
+            .collect();
         let size = Size {
             items: items.iter().map(I::weight).sum(),
-            bytes: items
-                .iter()
-                .map(|item| item.encoded_len() + FRAMING_BYTES)
-                .sum(),
+            bytes: encoded.iter().map(|item| item.len() + FRAMING_BYTES).sum(),
         };
         check_limit(I::WEIGHT_UNIT, size.items, I::WEIGHT_MAX)?;
         check_limit("bytes", size.bytes, MERGED_BYTES_MAX)?;
         Ok(Self {
             batch: Batch {
-                items,
-                include_transfers,
+                items: encoded,
+                include_transfers: include_transfers && I::FIELD == "transactions",
             },
             size,
+            only_ends: items.iter().all(I::only_ends),
+            kind: PhantomData,
         })
     }
 }
@@ -48,13 +89,23 @@ impl<I: Item> Write<I> {
 impl<I: Item> Load for Write<I> {
     type Part = Self;
     type Answer = Results<I::Result>;
-    type Request = Request<Batch<I>>;
+    type Request = Request<Batch>;
     type Reply = Results<I::Result>;
 
     const ITEMS_MAX: usize = I::WEIGHT_MAX;
 
     fn send(node: &Node, request: Self::Request) -> BoxFuture<'_, Result<Self::Reply, Failure>> {
-        Box::pin(node.unary(request, I::send))
+        Box::pin(node.unary(request, |channel, request| async {
+            let reply = match request.get_ref().items.as_slice() {
+                [item] if I::WEIGHT_MAX == 1 => {
+                    let item = I::decode(item.clone())
+                        .map_err(|error| Status::internal(error.to_string()))?;
+                    call(I::PATH, channel, request.map(|_| item)).await?
+                }
+                _ => call(I::PATH, channel, request).await?,
+            };
+            Ok(reply.map(I::results))
+        }))
     }
 
     fn size(part: &Self) -> Size {
@@ -104,6 +155,6 @@ impl<I: Item> Load for Write<I> {
     }
 
     fn only_ends(part: &Self) -> bool {
-        part.batch.items.iter().all(I::only_ends)
+        part.only_ends
     }
 }

@@ -19,8 +19,11 @@
 //! ```
 
 mod account;
+mod decoded;
 mod follower;
+mod import;
 mod item;
+mod lifecycle;
 mod load;
 mod lookup;
 mod money;
@@ -29,6 +32,7 @@ mod relay;
 mod stream;
 mod totals;
 mod transaction;
+mod wallet;
 mod write;
 
 use farthing_proto::limits::MESSAGE_BYTES_MAX;
@@ -40,6 +44,10 @@ use crate::unary::Repeat;
 use crate::{Client, Consistency, Error};
 
 pub use account::{AccountUpdate, NewAccount};
+pub use decoded::{
+    DECODED_EVENT_SCHEMA, DecodedEvent, DecodedEventPage, DecodedFollower, DecodedKind,
+    PollDecodedEventsRequest,
+};
 pub use farthing_proto::v1 as wire;
 pub use farthing_proto::v1::billing_event::Body as EventBody;
 pub use farthing_proto::v1::{
@@ -49,14 +57,20 @@ pub use farthing_proto::v1::{
     ListTransfersRequest, PageRequest, PollEventsRequest, StreamResult, StreamView, TotalsPage,
     TotalsRow, TransactionResult, TransferFilter, TransferPage, TransferView,
 };
+pub use farthing_proto::v1::{
+    ListPayoutsRequest, ListStatementRequest, ListStreamsRequest, OnShortfall, PayoutPage,
+    PayoutView, StatementPage, StatementSummary, StreamPage, WalletView,
+};
 pub use follower::Follower;
+pub use lifecycle::{AccountStateChange, TransactionRefund};
 pub use money::Money;
 pub use query::Query;
 pub(crate) use relay::Relay;
 pub use stream::StreamChange;
 pub use transaction::{Leg, Transaction};
+pub use wallet::{CreditGrant, Period, SpendingLimit, WalletChange};
 pub(crate) use write::Queues;
-pub use write::{Applied, ItemResult};
+pub use write::{Applied, Decision, ItemResult};
 
 /// Enough for the largest response: 1,000 transactions of 64 transfers.
 const RESPONSE_BYTES_MAX: usize = 8 * MESSAGE_BYTES_MAX;

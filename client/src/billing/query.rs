@@ -28,7 +28,7 @@ pub trait Query: Clone + Send + Sync + 'static {
 }
 
 macro_rules! queries {
-    ($($call:ident($request:ident) -> $page:ident { $rows:ident: $row:ident })+) => {$(
+    ($service:path; $($call:ident($request:ident) -> $page:ident { $rows:ident: $row:ident })+) => {$(
         impl Query for wire::$request {
             type Page = wire::$page;
             type Row = wire::$row;
@@ -40,7 +40,7 @@ macro_rules! queries {
                 };
                 self.consistency = consistency.into();
                 Box::pin(billing.read(consistency, self, |channel, request| async move {
-                    service(channel).$call(request).await
+                    $service(channel).$call(request).await
                 }))
             }
 
@@ -60,11 +60,19 @@ macro_rules! queries {
 }
 
 queries! {
+    service;
     list_accounts(ListAccountsRequest) -> AccountPage { accounts: AccountView }
     list_transfers(ListTransfersRequest) -> TransferPage { transfers: TransferView }
     list_holds(ListHoldsRequest) -> TransferPage { transfers: TransferView }
     list_balances(ListBalancesRequest) -> BalancePage { rows: BalanceChange }
     list_totals(ListTotalsRequest) -> TotalsPage { rows: TotalsRow }
+}
+
+queries! {
+    super::lifecycle::service;
+    list_statement(ListStatementRequest) -> StatementPage { rows: BalanceChange }
+    list_streams(ListStreamsRequest) -> StreamPage { streams: StreamView }
+    list_payouts(ListPayoutsRequest) -> PayoutPage { payouts: PayoutView }
 }
 
 impl Billing {

@@ -5,7 +5,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use farthing_proto::v1::relay_client::RelayClient;
+use bytes::Bytes;
 use futures::future::BoxFuture;
 use tokio::time::Instant;
 use tonic::Request;
@@ -109,6 +109,15 @@ impl Relay {
     }
 }
 
+/// [`wire::RelayTransactionsRequest`] with its transactions already encoded.
+#[derive(prost::Message)]
+struct RelayedBatch {
+    #[prost(bytes = "bytes", repeated, tag = "1")]
+    transactions: Vec<Bytes>,
+    #[prost(message, repeated, tag = "2")]
+    callers: Vec<wire::RelayedCaller>,
+}
+
 struct Relayed {
     key: ApiKey,
     write: Arc<Write>,
@@ -121,15 +130,15 @@ fn writes<'a>(parts: &[&'a Relayed]) -> Vec<&'a Write> {
 impl Load for Relayed {
     type Part = Self;
     type Answer = Results<TransactionResult>;
-    type Request = Request<wire::RelayTransactionsRequest>;
+    type Request = Request<RelayedBatch>;
     type Reply = wire::TransactionResults;
 
     /// Keeps a request within the limit on callers.
     const ITEMS_MAX: usize = 1_000;
 
     fn send(node: &Node, request: Self::Request) -> BoxFuture<'_, Result<Self::Reply, Failure>> {
-        Box::pin(node.unary(request, |channel, request| async move {
-            RelayClient::new(channel).relay_transactions(request).await
+        Box::pin(node.unary(request, |channel, request| {
+            super::load::call("/farthing.v1.Relay/RelayTransactions", channel, request)
         }))
     }
 
@@ -154,7 +163,7 @@ impl Load for Relayed {
                 .map(|part| part.write.batch.items.len() as u32)
                 .sum(),
         });
-        Write::request(&writes(parts), remaining).map(|batch| wire::RelayTransactionsRequest {
+        Write::request(&writes(parts), remaining).map(|batch| RelayedBatch {
             transactions: batch.items,
             callers: callers.collect(),
         })

@@ -1,10 +1,8 @@
 //! Payment streams.
 
 use farthing_proto::v1::streams_client::StreamsClient;
-use tonic::Request;
-use tonic::transport::Channel;
 
-use super::item::{Batch, Item, Results, Sent, Verdict};
+use super::item::{Item, Results, Verdict};
 use super::lookup::found;
 use super::wire::{self, StreamAction};
 use super::write::only;
@@ -160,7 +158,9 @@ impl Billing {
 
 impl Item for wire::StreamChange {
     type Result = StreamResult;
+    type Reply = wire::StreamResults;
 
+    const PATH: &'static str = "/farthing.v1.Streams/ChangeStreams";
     const FIELD: &'static str = "changes";
 
     fn only_ends(&self) -> bool {
@@ -170,17 +170,11 @@ impl Item for wire::StreamChange {
         )
     }
 
-    fn send(channel: Channel, request: Request<Batch<Self>>) -> Sent<StreamResult> {
-        let request = request.map(|batch| wire::ChangeStreamsRequest {
-            changes: batch.items,
-        });
-        Box::pin(async move {
-            let response = StreamsClient::new(channel).change_streams(request).await?;
-            Ok(response.map(|reply| Results {
-                results: reply.results,
-                log_index: reply.log_index,
-            }))
-        })
+    fn results(reply: Self::Reply) -> Results<Self::Result> {
+        Results {
+            results: reply.results,
+            log_index: reply.log_index,
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use farthing_proto::convert::amount::{format_amount, format_difference, parse_balance};
+use farthing_proto::convert::total::Total;
 use futures::StreamExt;
 
 use super::query::ROWS_MAX;
@@ -14,7 +14,7 @@ impl Billing {
     /// A whole report at one point in the log, with one row per ledger and group, in that order.
     ///
     /// # Errors
-    /// [`Error::TooLarge`] above 1,000,000 rows, [`Error::Unreadable`] if a total exceeds 128 bits.
+    /// [`Error::TooLarge`] above 1,000,000 rows.
     pub async fn totals(&self, query: ListTotalsRequest) -> Result<TotalsPage, Error> {
         self.totals_up_to(query, ROWS_MAX).await
     }
@@ -60,19 +60,19 @@ fn merge(sum: &mut TotalsRow, row: TotalsRow) -> Result<(), Error> {
     add(&mut totals.credits_pending, &more.credits_pending, scale)?;
     let debits = add(&mut totals.debits_posted, &more.debits_posted, scale)?;
     let credits = add(&mut totals.credits_posted, &more.credits_posted, scale)?;
-    sum.balance = format_difference(credits, debits, scale);
+    sum.balance = credits.format_difference(debits, scale);
     sum.account_count = sum.account_count.saturating_add(row.account_count);
     Ok(())
 }
 
 /// Adds `more` to `total`, and returns the sum in minor units.
-fn add(total: &mut String, more: &str, scale: u8) -> Result<u128, Error> {
-    let units =
-        |text: &str| parse_balance(text, scale).map_err(|error| unreadable(error.to_string()));
-    let sum = units(total.as_str())?
-        .checked_add(units(more)?)
-        .ok_or_else(|| unreadable("a total exceeds 128 bits: narrow the report"))?;
-    *total = format_amount(sum, scale);
+fn add(total: &mut String, more: &str, scale: u8) -> Result<Total, Error> {
+    let units = |text: &str| {
+        Total::parse(text, scale).ok_or_else(|| unreadable(format!("invalid total {text:?}")))
+    };
+    let mut sum = units(total)?;
+    sum += units(more)?;
+    *total = sum.format(scale);
     Ok(sum)
 }
 
@@ -107,7 +107,8 @@ mod tests {
         merge(&mut sum, row(["0.2", "0.01", "7", "0.75"])).unwrap();
         assert_eq!(sum.totals, row(["0.3", "5.01", "7", "2"]).totals);
         assert_eq!((sum.balance.as_str(), sum.account_count), ("-3.01", 2));
-        let most = format_amount(u128::MAX, 2);
-        assert!(merge(&mut sum, row(["", &most, "", ""])).is_err());
+        let most = Total::from(u128::MAX).format(2);
+        merge(&mut sum, row(["", &most, "", ""])).unwrap();
+        assert_eq!(sum.balance, "-3402823669209384634633746074317682117.56");
     }
 }

@@ -1,51 +1,73 @@
 //! Builders of transactions and their legs.
 
-use super::{LegKind, Money, wire};
+use super::{LegKind, Money, OnShortfall, wire};
 use crate::format_id;
 
 /// Up to 64 legs, applied in order, atomically and at most once.
 #[derive(Debug, Clone, PartialEq)]
 #[must_use]
-pub struct Transaction(wire::Transaction);
+pub struct Transaction {
+    message: wire::Transaction,
+    spender: String,
+    include_balances: bool,
+}
 
 impl Transaction {
     /// `key` is the idempotency key: 1 to 255 bytes, private to the caller's principal. Derive it from the business event, such as an
     /// invoice number, so that it survives a restart.
     pub fn new(key: impl Into<String>) -> Self {
-        Self(wire::Transaction {
-            key: key.into(),
-            ..Default::default()
-        })
+        Self {
+            message: wire::Transaction {
+                key: key.into(),
+                ..Default::default()
+            },
+            spender: String::new(),
+            include_balances: false,
+        }
     }
 
     /// Appends a leg.
     pub fn leg(mut self, leg: Leg) -> Self {
-        self.0.legs.push(leg.0);
+        self.message.legs.push(leg.0);
         self
     }
 
     /// Appends legs.
     pub fn legs(mut self, legs: impl IntoIterator<Item = Leg>) -> Self {
-        self.0.legs.extend(legs.into_iter().map(|leg| leg.0));
+        self.message.legs.extend(legs.into_iter().map(|leg| leg.0));
+        self
+    }
+
+    /// Sets the label whose spending limits apply.
+    pub fn spender(mut self, label: impl Into<String>) -> Self {
+        self.spender = label.into();
+        self
+    }
+
+    /// Asks for the resulting balances. To get them for a decline too, use [`super::Billing::decide`].
+    pub fn include_balances(mut self) -> Self {
+        self.include_balances = true;
         self
     }
 
     /// Sets the description, of up to 256 bytes.
     pub fn description(mut self, text: impl Into<String>) -> Self {
-        self.0.description = text.into();
+        self.message.description = text.into();
         self
     }
 
     /// Adds or replaces a metadata pair. The limit is 16 pairs and 2,048 bytes.
     pub fn metadata(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
-        self.0.metadata.insert(key.into(), value.into());
+        self.message.metadata.insert(key.into(), value.into());
         self
     }
 }
 
 impl From<Transaction> for wire::Transaction {
     fn from(builder: Transaction) -> Self {
-        builder.0
+        builder
+            .message
+            .with_options(builder.spender, builder.include_balances)
     }
 }
 
@@ -80,9 +102,27 @@ impl Leg {
         leg
     }
 
+    /// A hold that only its payee, `credit`, can capture or void. It needs feature level 3.
+    pub fn payee_hold(
+        debit: impl Into<String>,
+        credit: impl Into<String>,
+        amount: impl Into<Money>,
+    ) -> Self {
+        let mut leg = Self::hold(debit, "", amount);
+        leg.0.controlling_payee = credit.into();
+        leg
+    }
+
     /// Posts a whole hold. With [`Leg::amount`], posts a part and releases the rest.
     pub fn capture(hold_id: impl Into<String>) -> Self {
         Self::of_original(LegKind::Capture, hold_id.into())
+    }
+
+    /// Ends a hold at its actual cost, which may exceed it. It also works once after the hold has expired.
+    pub fn settle(hold_id: impl Into<String>, cost: impl Into<Money>) -> Self {
+        let mut leg = Self::capture(hold_id).amount(cost);
+        leg.0.settle = true;
+        leg
     }
 
     /// Releases a hold.
@@ -106,6 +146,24 @@ impl Leg {
     /// Sets the amount of a partial capture or refund.
     pub fn amount(mut self, amount: impl Into<Money>) -> Self {
         self.0.amount = Some(amount.into().0);
+        self
+    }
+
+    /// Appends an account that pays what the earlier accounts of a transfer cannot.
+    pub fn fallback(mut self, account: impl Into<String>) -> Self {
+        self.0.fallback_accounts.push(account.into());
+        self
+    }
+
+    /// Sets what happens if funds or limits do not cover it. Default: the transaction is declined.
+    pub fn on_shortfall(mut self, policy: OnShortfall) -> Self {
+        self.0.set_on_shortfall(policy);
+        self
+    }
+
+    /// Keeps a transfer or hold from spending granted credit.
+    pub fn cash_only(mut self) -> Self {
+        self.0.cash_only = true;
         self
     }
 

@@ -11,9 +11,10 @@ use crate::transport::router::Router;
 use crate::{Error, Refused};
 
 /// A write that was applied, by this request or, if `replayed` is set, by an earlier one.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, serde::Serialize)]
 pub struct Applied<T> {
     /// The result, whose status is `ok`.
+    #[serde(flatten)]
     pub result: T,
     /// Reads at this [log index](crate::Consistency::MinLogIndex) see the write.
     pub log_index: u64,
@@ -31,6 +32,34 @@ impl<T> std::ops::Deref for Applied<T> {
 /// get one of them. Any other error means that this call did not apply the item.
 pub type ItemResult<T> = Result<Applied<T>, Error>;
 
+/// The final result of an item. Unlike [`Error::Declined`], a decline keeps its balances and the limit that caused it.
+#[derive(Debug, Clone, PartialEq, serde::Serialize)]
+#[serde(untagged)]
+#[must_use]
+pub enum Decision<T = TransactionResult> {
+    /// It was booked.
+    Applied(Applied<T>),
+    /// Nothing was booked.
+    Declined(T),
+}
+
+fn applied<T: Verdict>(decision: Decision<T>) -> ItemResult<T> {
+    match decision {
+        Decision::Applied(applied) => Ok(applied),
+        Decision::Declined(result) => Err(result.into_decline()),
+    }
+}
+
+impl Decision {
+    /// The result as [`Billing::transact`] returns it.
+    ///
+    /// # Errors
+    /// [`Error::Declined`].
+    pub fn into_result(self) -> ItemResult<TransactionResult> {
+        applied(self)
+    }
+}
+
 /// A client's bounded queues of billing writes.
 pub(crate) struct Queues {
     /// Shared by the clients of a [`crate::KeyPool`].
@@ -39,6 +68,9 @@ pub(crate) struct Queues {
     accounts: Batcher<Write<wire::NewAccount>>,
     updates: Batcher<Write<wire::AccountUpdate>>,
     pub(super) streams: Batcher<Write<wire::StreamChange>>,
+    pub(super) states: Batcher<Write<wire::AccountStateChange>>,
+    pub(super) wallets: Batcher<Write<wire::WalletChange>>,
+    pub(super) refunds: Batcher<Write<wire::TransactionRefund>>,
 }
 
 impl Queues {
@@ -49,6 +81,9 @@ impl Queues {
             accounts: Batcher::start(Arc::clone(router)),
             updates: Batcher::start(Arc::clone(router)),
             streams: Batcher::start(Arc::clone(router)),
+            states: Batcher::start(Arc::clone(router)),
+            wallets: Batcher::start(Arc::clone(router)),
+            refunds: Batcher::start(Arc::clone(router)),
         }
     }
 }
@@ -62,13 +97,36 @@ impl Billing {
         &self,
         transaction: impl Into<wire::Transaction>,
     ) -> ItemResult<TransactionResult> {
+        applied(self.decide(transaction).await?)
+    }
+
+    /// Like [`Billing::create_transactions`], with the details of each decline.
+    ///
+    /// # Errors
+    /// The outer [`Error`] concerns every item.
+    pub async fn decide_all(
+        &self,
+        transactions: Vec<impl Into<wire::Transaction>>,
+    ) -> Result<Vec<Result<Decision, Error>>, Error> {
+        self.send(&self.client.billing_queues().transactions, transactions)
+            .await
+    }
+
+    /// Like [`Billing::transact`], with the details of a decline.
+    ///
+    /// # Errors
+    /// As for [`ItemResult`], but never [`Error::Declined`].
+    pub async fn decide(
+        &self,
+        transaction: impl Into<wire::Transaction>,
+    ) -> Result<Decision, Error> {
         let queues = self.client.billing_queues();
         let (Some(relay), Some(key), false) = (
             &queues.relay,
             &self.client.router().config.api_key,
             self.include_transfers,
         ) else {
-            return only(self.create_transactions(vec![transaction]).await?);
+            return only(self.decide_all(vec![transaction]).await?);
         };
         let write = Arc::new(Write::new(vec![transaction.into()], false)?);
         let delivered = relay
@@ -140,6 +198,19 @@ impl Billing {
         queue: &Batcher<Write<I>>,
         items: Vec<impl Into<I>>,
     ) -> Result<Vec<ItemResult<I::Result>>, Error> {
+        Ok(self
+            .send(queue, items)
+            .await?
+            .into_iter()
+            .map(|decision| applied(decision?))
+            .collect())
+    }
+
+    async fn send<I: Item>(
+        &self,
+        queue: &Batcher<Write<I>>,
+        items: Vec<impl Into<I>>,
+    ) -> Result<Vec<Result<Decision<I::Result>, Error>>, Error> {
         if items.is_empty() {
             return Ok(Vec::new());
         }
@@ -150,16 +221,18 @@ impl Billing {
     }
 }
 
-fn interpret<I: Item>(delivered: Delivered<Results<I::Result>>) -> Vec<ItemResult<I::Result>> {
+fn interpret<I: Item>(
+    delivered: Delivered<Results<I::Result>>,
+) -> Vec<Result<Decision<I::Result>, Error>> {
     let (log_index, after_unknown) = (delivered.answer.log_index, delivered.after_unknown);
     let interpret = |result: I::Result| match result.status() {
-        "ok" => Ok(Applied { result, log_index }),
+        "ok" => Ok(Decision::Applied(Applied { result, log_index })),
         "refused" => Err(refusal_error(
             result.into_refusal().unwrap_or_default().into(),
             I::FIELD,
             after_unknown,
         )),
-        _ => Err(result.into_decline()),
+        _ => Ok(Decision::Declined(result)),
     };
     delivered
         .answer
@@ -169,7 +242,7 @@ fn interpret<I: Item>(delivered: Delivered<Results<I::Result>>) -> Vec<ItemResul
         .collect()
 }
 
-pub(super) fn only<T>(mut results: Vec<ItemResult<T>>) -> ItemResult<T> {
+pub(super) fn only<T>(mut results: Vec<Result<T, Error>>) -> Result<T, Error> {
     results
         .pop()
         .ok_or_else(|| unreadable("the result is missing"))?

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use farthing_ledger::{AccountId, Transfer, TransferId};
 use farthing_proto::convert::id::format_id;
 use farthing_proto::edge::v1::edge_client::EdgeClient as Calls;
+use farthing_proto::edge::v1::payments_client::PaymentsClient;
 use farthing_proto::edge::v1::risk_client::RiskClient;
 use farthing_proto::edge::v1::{
     Allowance, Answer, AuthoriseRequest, AuthoriseWithContextRequest, LabelReply, LabelRequest,
@@ -32,16 +33,17 @@ pub const IN_DOUBT_HEADER: &str = "farthing-in-doubt";
 /// A connection that is refused is refused at once; what takes longer is a machine that does not answer.
 const SLOW: Duration = Duration::from_millis(500);
 /// How long nobody else tries it then: attempts to connect come one after the other, and each takes as long as it may.
-const AWAY: Duration = Duration::from_secs(2);
+const AWAY: Duration = Duration::from_secs(3);
 
 /// What an edge says about a payment.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct Decision {
     /// Yes, or why not.
     pub answer: Answer,
     /// Counts what the edge has accepted, from 1; 0 when it was refused.
     pub sequence: u64,
     /// What was thought of the payment, as `farthing-risk` reads it; empty when nobody was asked.
+    #[serde(skip)]
     pub verdict: Bytes,
 }
 
@@ -51,7 +53,7 @@ pub struct EdgeClient {
     pub(super) client: Client,
     pub(super) address: String,
     channel: Channel,
-    right: Bytes,
+    pub(super) right: Bytes,
     /// Until when nobody tries to connect, after the machine did not answer.
     away: Arc<Mutex<Option<Instant>>>,
 }
@@ -320,6 +322,10 @@ impl EdgeClient {
         self.away.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(super) fn payment_calls(&self) -> PaymentsClient<Channel> {
+        PaymentsClient::new(self.channel.clone())
+    }
+
     pub(super) fn risk_calls(&self) -> RiskClient<Channel> {
         RiskClient::new(self.channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
@@ -336,7 +342,7 @@ impl EdgeClient {
     }
 
     /// Every call may be made again: the edge knows what it has accepted, and terms are set, not added.
-    async fn again<M: Clone, R, F>(
+    pub(super) async fn again<M: Clone, R, F>(
         &self,
         message: M,
         call: impl Fn(Calls<Channel>, Request<M>) -> F,
@@ -373,6 +379,7 @@ impl EdgeClient {
             let mut request = Request::new(message.clone());
             let left = deadline.saturating_duration_since(Instant::now());
             request.set_timeout(left.max(Duration::from_millis(1)));
+            crate::trace::stamp(request.metadata_mut());
             if in_doubt {
                 request
                     .metadata_mut()

@@ -19,7 +19,9 @@
 //! # }
 //! ```
 
+mod assess;
 mod client;
+mod keyed;
 mod lessons;
 mod pay;
 mod records;
@@ -27,7 +29,9 @@ mod right;
 mod score;
 mod terms;
 
+pub use assess::{ASSESSED_MAX, CONTEXT_FIELD_BYTES_MAX};
 pub use client::{Decision, EdgeClient, IN_DOUBT_HEADER};
+pub use keyed::{Payment, Receipt, is_keyed_id, keyed_id};
 pub use lessons::{Lesson, LessonRow, lesson_key, lesson_values, read_lessons, seed_key};
 pub use pay::Paid;
 pub use records::{
@@ -38,6 +42,6 @@ pub use right::{RIGHT_BYTES_MAX, Right, RightError, RightLimits, RightScope};
 pub use terms::{AllowanceId, Cap, Terms, TermsError, reserve_account, second_id};
 
 pub use farthing_proto::edge::v1::{
-    Advice, Allowance, Answer, LabelReply, Outstanding, PaymentContext, Score, ScoreReason,
-    SettleReply, StatusReply,
+    Advice, Allowance, Answer, Assessment, BookedPayment, LabelReply, NamedPayment, Outstanding,
+    PaymentContext, ReportReply, Score, ScoreReason, SettleReply, StatusReply,
 };

@@ -16,7 +16,8 @@ use crate::transfer_builder::{Attempts, TransferBuilder};
 const LOOKUP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// How a payment was made, or not.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Paid {
     /// The edge accepted it: it is paid, and reaches the ledger soon.
     Here(Decision),
@@ -162,7 +163,7 @@ impl EdgeClient {
         Ok(Paid::ByTheLedger(outcome))
     }
 
-    async fn fall_back(
+    pub(super) async fn fall_back(
         &self,
         transfer: Transfer,
         attempts: &mut Attempts,
@@ -198,7 +199,7 @@ async fn claim(client: &Client, transfer: Transfer) -> Result<(), Error> {
 }
 
 /// The payment if the ledger has it. An edge settles it as part of a chain, or under its second id.
-async fn settled(
+pub(super) async fn settled(
     client: &Client,
     transfer: &Transfer,
     log_index: u64,

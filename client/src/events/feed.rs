@@ -34,6 +34,8 @@ pub(super) struct Feed {
     client: Client,
     options: EventsOptions,
     packed: bool,
+    /// See [`Client::record_events`]; 0 = none.
+    pub(super) namespace: u32,
     /// Everything up to here was given or did not match.
     position: u64,
     newest: u64,
@@ -63,6 +65,7 @@ impl Feed {
             client,
             options,
             packed,
+            namespace: 0,
             open: None,
             opening: JoinSet::new(),
             turn: rand::rng().random_range(0..1 << 16),
@@ -154,8 +157,14 @@ impl Feed {
             if self.opening.is_empty() {
                 let (client, options) = (self.client.clone(), self.options.clone());
                 let (position, turn) = (self.position, self.turn);
-                self.opening
-                    .spawn(connect(client, options, self.packed, position, turn));
+                self.opening.spawn(connect(
+                    client,
+                    options,
+                    self.packed,
+                    self.namespace,
+                    position,
+                    turn,
+                ));
             }
             let opened = self.opening.join_next().await.and_then(Result::ok);
             let open = opened.ok_or_else(|| Failure::NotSent {
@@ -230,6 +239,7 @@ async fn connect(
     client: Client,
     options: EventsOptions,
     packed: bool,
+    record_namespace: u32,
     position: u64,
     turn: usize,
 ) -> Result<Open, Failure> {
@@ -254,6 +264,7 @@ async fn connect(
         include_balances: options.include_balances,
         until_sequence: options.until.unwrap_or(0),
         packed,
+        record_namespace,
     });
     router.identity.stamp(request.metadata_mut());
     let mut events = EventsClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);

@@ -14,16 +14,18 @@ macro_rules! kinds {
         #[non_exhaustive]
         pub enum EventKind {
             $($(#[doc = $doc])+ $name = $number,)+
+            /// Marks a [decoded event](crate::billing::DecodedEvent) in a sink. No subscription has this kind.
+            Decoded = 255,
         }
 
         impl EventKind {
-            /// Every kind.
+            /// Every kind of raw event.
             pub const ALL: &'static [EventKind] = &[$(EventKind::$name,)+];
 
             /// The name, such as `transfer_created`.
             #[must_use]
             pub const fn name(self) -> &'static str {
-                match self { $(EventKind::$name => $text,)+ }
+                match self { $(EventKind::$name => $text,)+ EventKind::Decoded => "decoded" }
             }
         }
     };

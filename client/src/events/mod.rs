@@ -131,6 +131,19 @@ impl Client {
         Subscription::new(Feed::new(self.clone(), options, false))
     }
 
+    /// Subscribes to record writes, in place of the filter in `options`. Nodes find those of a `namespace` from 1 to 999 through an
+    /// index. Older nodes send the writes of every namespace, so check each event.
+    #[must_use]
+    pub fn record_events(&self, namespace: u32, options: EventsOptions) -> Subscription {
+        let filter = EventFilter {
+            kinds: vec![EventKind::RecordWritten],
+            ..EventFilter::default()
+        };
+        let mut feed = Feed::new(self.clone(), EventsOptions { filter, ..options }, false);
+        feed.namespace = namespace;
+        Subscription::new(feed)
+    }
+
     /// Subscribes to events as the bytes that are hashed, which is cheaper than reading them. Nothing is sent before
     /// the first [`PackedSubscription::next`].
     #[must_use]

@@ -233,7 +233,7 @@ pub(crate) async fn connect_alone(address: &str, config: &Builder) -> Result<Cha
 }
 
 async fn connect(address: &str, endpoint: &Endpoint, config: &Builder) -> Result<Channel, Failure> {
-    let patience = config.connect_timeout;
+    let patience = connect_timeout(config);
     let connecting = async {
         match &config.dialer {
             Some(dialer) => endpoint.connect_with_connector(dialer.connector()).await,
@@ -257,12 +257,20 @@ pub(crate) fn connect_lazily(address: &str, config: &Builder) -> Result<Channel,
     })
 }
 
+/// With TLS, the dialer also limits each step.
+fn connect_timeout(config: &Builder) -> std::time::Duration {
+    match config.dialer {
+        Some(_) => config.handshake_timeout(),
+        None => config.connect_timeout,
+    }
+}
+
 /// How every connection of this client is set up.
 fn endpoint(address: &str, config: &Builder) -> Result<Endpoint, Failure> {
     let endpoint = Endpoint::from_shared(format!("http://{address}"))
         .map_err(|error| not_connected(address, &error))?;
     Ok(endpoint
-        .connect_timeout(config.connect_timeout)
+        .connect_timeout(connect_timeout(config))
         .tcp_nodelay(true)
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)

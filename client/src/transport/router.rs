@@ -309,7 +309,8 @@ impl Router {
         let mut words = Vec::new();
         let mut denied = None;
         let mut is_accepted = false;
-        let mut until = Instant::now() + STATUS_TIMEOUT * 2;
+        let begun = Instant::now();
+        let mut until = begun + self.discovery_timeout() + STATUS_TIMEOUT;
         // As long as nobody has said which cluster is meant, everybody is heard: endpoints
         // of two clusters must be noticed before money goes to either.
         let hurry = self.identity.get().is_some();
@@ -317,6 +318,9 @@ impl Router {
             match answer {
                 Ok(status) => {
                     is_accepted = true;
+                    // One node has responded, so silent ones no longer get the time of a slow link.
+                    until = until
+                        .min((begun + STATUS_TIMEOUT).max(Instant::now() + CONTRADICTION_TIMEOUT));
                     words.push(format!(
                         "{endpoint}: node {} knows no leader",
                         status.node_id
@@ -339,14 +343,30 @@ impl Router {
         {
             return Err(failure);
         }
+        if !asking.is_empty() {
+            words.push(format!(
+                "{} of {} endpoints timed out",
+                asking.len(),
+                endpoints.len()
+            ));
+        }
         best.ok_or_else(|| Failure::NotSent {
             message: words.join("; "),
         })
     }
 
+    /// A first probe includes the handshakes.
+    fn discovery_timeout(&self) -> Duration {
+        self.config
+            .handshake_timeout()
+            .clamp(STATUS_TIMEOUT, Duration::from_secs(60))
+    }
+
     /// Like [`Router::ask`], but tells a node that requires TLS from one that is down.
     async fn discover(&self, address: &str) -> Result<StatusReply, Failure> {
-        let status = self.ask(address).await;
+        let status = self
+            .ask_on(address, self.channel(address)?, self.discovery_timeout())
+            .await;
         let may_use_tls = self.config.dialer.is_none() && self.addresses().reported.is_none();
         if may_use_tls && matches!(status, Err(Failure::Lost { .. })) && uses_tls(address).await {
             return Err(Failure::NoCertificate {

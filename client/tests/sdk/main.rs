@@ -9,4 +9,5 @@ mod common;
 mod events;
 mod faults;
 mod lost_answers;
+mod services;
 mod settlement;

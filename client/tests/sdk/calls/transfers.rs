@@ -114,6 +114,32 @@ async fn pending_transfers_are_posted_and_voided() {
 }
 
 #[tokio::test]
+async fn strict_amounts_take_only_minor_units() {
+    let (cluster, lenient, alice, bob) = bank().await;
+    let strict = cluster.builder().strict_amounts().build().unwrap();
+    let cents = Decimal::from(1_250);
+    let error = between(&strict, alice, bob)
+        .amount(cents)
+        .send()
+        .await
+        .unwrap_err();
+    assert!(error.to_string().contains("minor units"), "{error}");
+    let paid = between(&strict, alice, bob)
+        .amount(1_250_u32)
+        .send()
+        .await
+        .unwrap();
+    assert_eq!(serde_json::json!(paid)["status"], "created");
+    assert_eq!(cluster.account(bob).credits_posted, 1_250);
+    let built = between(&lenient, alice, bob)
+        .amount(cents)
+        .build()
+        .await
+        .unwrap();
+    assert_eq!(built.amount, 125_000);
+}
+
+#[tokio::test]
 async fn amounts_that_cannot_be_meant_are_never_sent() {
     let (cluster, client, alice, bob) = bank().await;
     let before = cluster.request_count();

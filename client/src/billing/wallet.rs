@@ -1,0 +1,229 @@
+//! Credit grants, spending limits and low-balance alerts.
+
+pub use farthing_ledger::billing::wallet::Period;
+use farthing_proto::v1::wallets_client::WalletsClient;
+
+use super::item::{Item, Results};
+use super::wire::{self, wallet_change::Action};
+use super::write::only;
+use super::{Billing, ItemResult, Money, TransactionResult, WalletView};
+use crate::Error;
+
+/// The terms of a grant.
+#[derive(Debug, Clone, PartialEq)]
+#[must_use]
+pub struct CreditGrant(wire::NewCreditGrant);
+
+impl CreditGrant {
+    /// Credit that never expires. The account `from` pays for it, and gets back what is not used.
+    pub fn new(from: impl Into<String>, amount: impl Into<Money>) -> Self {
+        Self(wire::NewCreditGrant {
+            from_account: from.into(),
+            amount: amount.into().0,
+            ..Default::default()
+        })
+    }
+
+    /// Makes it expire this long after it is granted.
+    pub fn expires_in_s(mut self, seconds: u32) -> Self {
+        self.0.expires_in_s = Some(seconds);
+        self
+    }
+
+    /// Makes it expire at a time, in nanoseconds since 1970.
+    pub fn expires_at(mut self, time: u64) -> Self {
+        self.0.expires_at = Some(time);
+        self
+    }
+
+    /// 0 to 100; lower numbers are spent first. Default: 50.
+    pub fn priority(mut self, priority: u8) -> Self {
+        self.0.priority = Some(priority.into());
+        self
+    }
+
+    /// Lets it pay only this account.
+    pub fn payee(mut self, account: impl Into<String>) -> Self {
+        self.0.payee = account.into();
+        self
+    }
+}
+
+/// A limit on an account's debits. Its period and spender identify it.
+#[derive(Debug, Clone, PartialEq)]
+#[must_use]
+pub struct SpendingLimit(wire::SpendingLimitChange);
+
+impl SpendingLimit {
+    /// The account's own limit. A new one follows the calendar in UTC.
+    pub fn per(period: Period) -> Self {
+        Self(wire::SpendingLimitChange {
+            period: period.name().to_owned(),
+            ..Default::default()
+        })
+    }
+
+    /// Makes it the limit of one spender.
+    pub fn spender(mut self, label: impl Into<String>) -> Self {
+        self.0.spender = label.into();
+        self
+    }
+
+    /// Sets the start of any one window, in nanoseconds since 1970.
+    pub fn anchor(mut self, time: u64) -> Self {
+        self.0.anchor = time;
+        self
+    }
+
+    /// Sets the fixed offset of its calendar.
+    pub fn utc_offset_minutes(mut self, minutes: i16) -> Self {
+        self.0.utc_offset_minutes = Some(minutes.into());
+        self
+    }
+}
+
+/// A change of a wallet. Each constructor takes an idempotency key first.
+#[derive(Debug, Clone, PartialEq)]
+#[must_use]
+pub struct WalletChange(wire::WalletChange);
+
+impl WalletChange {
+    fn new(key: String, account: String, action: Action) -> Self {
+        Self(wire::WalletChange {
+            key,
+            account,
+            action: Some(action),
+            ..Default::default()
+        })
+    }
+
+    /// Grants credit. The result's transfer id is the grant's id.
+    pub fn grant(key: impl Into<String>, account: impl Into<String>, grant: CreditGrant) -> Self {
+        Self::new(key.into(), account.into(), Action::Grant(grant.0))
+    }
+
+    /// Returns what is neither spent nor held of a grant.
+    pub fn revoke(key: impl Into<String>, grant_id: impl Into<String>) -> Self {
+        Self::new(key.into(), String::new(), Action::Revoke(grant_id.into()))
+    }
+
+    /// Sets a limit. An existing one keeps its counter.
+    pub fn set_limit(
+        key: impl Into<String>,
+        account: impl Into<String>,
+        amount: impl Into<Money>,
+        mut limit: SpendingLimit,
+    ) -> Self {
+        limit.0.amount = Some(amount.into().0);
+        Self::new(key.into(), account.into(), Action::Limit(limit.0))
+    }
+
+    /// Removes a limit and its counter.
+    pub fn remove_limit(
+        key: impl Into<String>,
+        account: impl Into<String>,
+        limit: SpendingLimit,
+    ) -> Self {
+        Self::new(key.into(), account.into(), Action::Limit(limit.0))
+    }
+
+    /// Asks for an event when the funds fall below an amount; zero removes the alert. By default it re-arms a fifth higher.
+    pub fn alert(
+        key: impl Into<String>,
+        account: impl Into<String>,
+        below: impl Into<Money>,
+        rearm_at: Option<Money>,
+    ) -> Self {
+        let alert = wire::LowBalanceAlert {
+            below: below.into().0,
+            rearm_at: rearm_at.map(|level| level.0).unwrap_or_default(),
+            is_low: false,
+        };
+        Self::new(key.into(), account.into(), Action::Alert(alert))
+    }
+
+    /// Sets the description of a grant's or revocation's transfer.
+    pub fn description(mut self, text: impl Into<String>) -> Self {
+        self.0.description = text.into();
+        self
+    }
+
+    /// Adds or replaces a metadata pair of that transfer.
+    pub fn metadata(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
+        self.0.metadata.insert(key.into(), value.into());
+        self
+    }
+}
+
+impl From<WalletChange> for wire::WalletChange {
+    fn from(builder: WalletChange) -> Self {
+        builder.0
+    }
+}
+
+impl Billing {
+    /// Applies a [`WalletChange`] at most once, retrying until the deadline. It needs feature level 3.
+    ///
+    /// # Errors
+    /// See [`ItemResult`].
+    pub async fn change_wallet(
+        &self,
+        change: impl Into<wire::WalletChange>,
+    ) -> ItemResult<TransactionResult> {
+        only(self.change_wallets(vec![change]).await?)
+    }
+
+    /// Applies up to 1,000 independent changes in order, with one result each.
+    ///
+    /// # Errors
+    /// The outer [`Error`] concerns every item.
+    pub async fn change_wallets(
+        &self,
+        changes: Vec<impl Into<wire::WalletChange>>,
+    ) -> Result<Vec<ItemResult<TransactionResult>>, Error> {
+        self.write(&self.client.billing_queues().wallets, changes)
+            .await
+    }
+
+    /// An account's cash, grants, alert and first page of limits; `None` if the caller cannot see it.
+    ///
+    /// # Errors
+    /// If the read fails.
+    pub async fn wallet(&self, account: &str) -> Result<Option<WalletView>, Error> {
+        self.wallet_page(account, "").await
+    }
+
+    /// The same with the limits of the spenders from a label on, such as [`WalletView::next_spender`].
+    ///
+    /// # Errors
+    /// If the read fails.
+    pub async fn wallet_page(
+        &self,
+        account: &str,
+        from_spender: &str,
+    ) -> Result<Option<WalletView>, Error> {
+        let request = wire::GetWalletRequest {
+            account: account.to_owned(),
+            from_spender: from_spender.to_owned(),
+            consistency: self.consistency.into(),
+        };
+        let call =
+            |channel, request| async { WalletsClient::new(channel).get_wallet(request).await };
+        Ok(self.read(self.consistency, request, call).await?.wallet)
+    }
+}
+
+impl Item for wire::WalletChange {
+    type Result = TransactionResult;
+    type Reply = wire::TransactionResults;
+    const PATH: &'static str = "/farthing.v1.Wallets/ChangeWallets";
+    const FIELD: &'static str = "changes";
+
+    fn only_ends(&self) -> bool {
+        matches!(self.action, Some(Action::Revoke(_) | Action::Limit(_)))
+    }
+
+    fn results(reply: Self::Reply) -> Results<Self::Result> {
+        wire::Transaction::results(reply)
+    }
+}

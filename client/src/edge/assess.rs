@@ -1,0 +1,122 @@
+//! Risk scores by account name, and feedback on booked payments.
+
+use farthing_proto::edge::v1::{
+    AssessRequest, Assessment, BookedPayment, NamedPayment, ObserveRequest, ReportReply,
+    ReportRequest,
+};
+use tokio::time::timeout_at;
+
+use super::EdgeClient;
+use crate::transport::failure::Failure;
+use crate::{Error, TransferId, format_id};
+
+/// Payments in one request to assess or observe. The SDK splits longer lists.
+pub const ASSESSED_MAX: usize = 1_000;
+/// Bytes of each field of a [`PaymentContext`](super::PaymentContext).
+pub const CONTEXT_FIELD_BYTES_MAX: usize = 256;
+
+impl EdgeClient {
+    /// Scores payments without making them or learning from them. Returns one assessment each, in order.
+    ///
+    /// # Errors
+    /// When the edge runs without `--risk`, or the caller is neither trusted nor an operator. Otherwise see [`Error`].
+    pub async fn assess(&self, payments: &[NamedPayment]) -> Result<Vec<Assessment>, Error> {
+        let mut all = Vec::with_capacity(payments.len());
+        for chunk in payments.chunks(ASSESSED_MAX) {
+            let request = AssessRequest {
+                payments: chunk.to_vec(),
+            };
+            let reply = self
+                .once(request, |_, request| async move {
+                    self.payment_calls().assess(request).await
+                })
+                .await?;
+            if reply.assessments.len() != chunk.len() {
+                return Err(Error::Unreadable {
+                    address: self.address.clone(),
+                    message: "the scores do not match the payments".to_owned(),
+                });
+            }
+            all.extend(reply.assessments);
+        }
+        Ok(all)
+    }
+
+    /// Lets the edge learn from payments that were booked without it. A repeat would count again, so this does not retry.
+    ///
+    /// # Errors
+    /// [`Error::UnknownOutcome`], with the cause: the edge may have learned some of them. After any other error it learned none.
+    pub async fn observe(&self, payments: &[BookedPayment]) -> Result<(), Error> {
+        self.observe_counted(payments).await.map(drop)
+    }
+
+    /// Like [`EdgeClient::observe`], and returns how many of the payments the edge learned from.
+    ///
+    /// # Errors
+    /// As [`EdgeClient::observe`].
+    pub async fn observe_counted(&self, payments: &[BookedPayment]) -> Result<u64, Error> {
+        let mut learned = 0;
+        for chunk in payments.chunks(ASSESSED_MAX) {
+            let request = ObserveRequest {
+                payments: chunk.to_vec(),
+            };
+            let cause = match timeout_at(
+                self.client.ends_at(),
+                self.payment_calls().observe(request),
+            )
+            .await
+            {
+                Ok(Ok(reply)) => {
+                    learned += reply.get_ref().learned_count;
+                    continue;
+                }
+                Ok(Err(status)) => match Failure::from_status(&self.address, &status) {
+                    failure if learned == 0 && failure.nothing_happened() => {
+                        return Err(failure.into_error());
+                    }
+                    failure => failure.to_string(),
+                },
+                Err(_) => "timed out".to_owned(),
+            };
+            return Err(Error::UnknownOutcome {
+                ids: Vec::new(),
+                cause,
+            });
+        }
+        Ok(learned)
+    }
+
+    /// Reports a transfer as fraud. Safe to repeat. `None` if the ledger does not have it, or the caller may not report it.
+    ///
+    /// # Errors
+    /// As [`EdgeClient::assess`].
+    pub async fn report(&self, transfer: TransferId) -> Result<Option<ReportReply>, Error> {
+        self.send_report(ReportRequest {
+            transfer_id: format_id(transfer.0),
+            ..Default::default()
+        })
+        .await
+    }
+
+    /// Like [`EdgeClient::report`], for this client's payment with [`EdgeClient::pay_keyed`].
+    ///
+    /// # Errors
+    /// As [`EdgeClient::assess`].
+    pub async fn report_keyed(&self, key: &str, debit: &str) -> Result<Option<ReportReply>, Error> {
+        self.send_report(ReportRequest {
+            key: key.to_owned(),
+            debit_account: debit.to_owned(),
+            ..Default::default()
+        })
+        .await
+    }
+
+    async fn send_report(&self, request: ReportRequest) -> Result<Option<ReportReply>, Error> {
+        let reply = self
+            .once(request, |_, request| async move {
+                self.payment_calls().report(request).await
+            })
+            .await?;
+        Ok((!reply.transfer_id.is_empty()).then_some(reply))
+    }
+}
