@@ -15,9 +15,9 @@ use crate::caps::Referral;
 use crate::clock::{Moment, NS_PER_S, Now};
 use crate::demand::Demand;
 use crate::note::Note;
-use crate::turn::{Items, Kind, Place, Turn, count};
+use crate::turn::{Items, Kind, NET_PAYMENTS_MAX, Place, Turn, count};
 use crate::window::Window;
-use farthing_client::edge::{AllowanceId, Terms};
+use farthing_client::edge::{AllowanceId, Terms, is_keyed_id};
 
 /// Shortest pause between two turns of one allowance, unless one is asked for.
 pub(crate) const PAUSE_NS: u64 = 100_000_000;
@@ -310,7 +310,12 @@ impl Allowance {
         // turn from being applied until the ledger gives back what is reserved.
         let sound = self.sound.take().filter(|_| has_reservation);
         let waiting = self.unsettled.iter().take(sound.unwrap_or(usize::MAX));
-        let count = count(terms.net && has_reservation, waiting);
+        let has_keyed = terms.net
+            && waiting
+                .clone()
+                .take(NET_PAYMENTS_MAX)
+                .any(|accepted| is_keyed_id(accepted.transfer.id));
+        let count = count(terms.net && has_reservation && !has_keyed, waiting);
         let settled = self.unsettled.iter().take(count);
         let sum: u128 = settled.map(|accepted| accepted.transfer.amount).sum();
         // Accepted, and too much for one turn: the next reservation must hold it.
@@ -349,6 +354,7 @@ impl Allowance {
             floor: wanted.min(held.saturating_sub(sum)),
             since: now.moment,
             terms: terms.clone(),
+            has_keyed,
         })
     }
 

@@ -7,6 +7,9 @@ use crate::allowance::{Allowance, PAUSE_NS, Reservation};
 use crate::clock::Now;
 use crate::turn::{Behind, Kind, Outcome, Turn};
 
+/// How long accepted payments wait before a frozen payer is tried again.
+const FROZEN_PAUSE_NS: u64 = 30 * farthing_ledger::NS_PER_S;
+
 /// Payments that do not go the usual way.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Astray {
@@ -41,7 +44,13 @@ impl Allowance {
         let Some(turn) = self.saved.turn.take() else {
             return Astray::default();
         };
-        match outcome {
+        let frozen = CreateTransferStatus::DebitAccountAlreadyClosed;
+        let is_frozen = match &outcome {
+            Outcome::Refused(_, status) => *status == frozen,
+            Outcome::Each(each) => each.contains(&frozen),
+            Outcome::Applied { .. } | Outcome::Superseded => false,
+        };
+        let astray = match outcome {
             Outcome::Applied { reserved } => {
                 let records = turn.records(&self.place(edge, 0), self.unsettled.iter());
                 self.saved
@@ -83,7 +92,11 @@ impl Allowance {
                 }
                 astray
             }
+        };
+        if is_frozen && !self.unsettled.is_empty() {
+            self.not_before = now.moment.ns.saturating_add(FROZEN_PAUSE_NS);
         }
+        astray
     }
 
     /// The oldest so many are settled.
@@ -154,6 +167,11 @@ impl Allowance {
         status: CreateTransferStatus,
         astray: &mut Astray,
     ) {
+        // The payees were promised these payments, and the funds cannot leave a frozen account. They wait for it.
+        if status == CreateTransferStatus::DebitAccountAlreadyClosed {
+            self.saved.is_closing = true;
+            return;
+        }
         let is_paid = matches!(
             status,
             CreateTransferStatus::Created | CreateTransferStatus::Exists

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::path::Path;
 
 use farthing_client::edge::{
-    ALLOWANCE_NAMESPACE, LessonRow, RecordValue, VerdictRow, lesson_key, read_lessons,
+    ALLOWANCE_NAMESPACE, Lesson, LessonRow, RecordValue, VerdictRow, lesson_key, read_lessons,
     read_verdicts, reserve_account, seed_key,
 };
 use farthing_client::events::{
@@ -18,8 +18,10 @@ use farthing_risk::Baselines;
 use crate::error::Error;
 use crate::lesson::Taught;
 use crate::note::{self, Note};
-use crate::risk::{PaymentTime, new_baselines};
+use crate::risk::PaymentTime;
 use crate::service::{has_baselines, keep_baselines};
+use crate::store::Store;
+use crate::warm_start::{self, Learned};
 
 /// What may wait for something older that does not come: the ledger refused it, or it was never settled.
 const WAITING_MAX: usize = 200_000;
@@ -221,11 +223,14 @@ pub async fn find_baselines(
     }
     let seed = match find_seed(client, edge).await? {
         Some(seed) => seed,
-        None => choose_seed(client, edge).await?,
+        None => choose_seed(client, edge, None).await?,
     };
-    let found = rebuild(client, edge, time, seed).await?;
-    let (baselines, learned) = found.unwrap_or_else(|| (new_baselines(seed), 0));
-    keep_baselines(dir, &baselines.freeze(), learned).map_err(|error| Error::Store(error.into()))
+    let mut state = warm_start::initial(client, edge, time, seed).await?;
+    let learned = rebuild(client, edge, time, &mut state).await?;
+    let (store, _) = Store::open(dir, edge, 16 << 20)?;
+    store.restore_reports(&state.frauds)?;
+    keep_baselines(dir, &state.baselines.freeze(), learned)
+        .map_err(|error| Error::Store(error.into()))
 }
 
 /// The seed of an edge's baselines; `None` when it never had any.
@@ -238,7 +243,12 @@ pub(crate) async fn find_seed(client: &Client, edge: &str) -> Result<Option<u64>
 }
 
 /// Chooses one for good: whoever makes the edge's verdicts again needs the same.
-async fn choose_seed(client: &Client, edge: &str) -> Result<u64, Error> {
+/// `history` is the record of a warm start, which is written with the seed or not at all.
+pub(crate) async fn choose_seed(
+    client: &Client,
+    edge: &str,
+    history: Option<&[u8]>,
+) -> Result<u64, Error> {
     let seed = getrandom::u64();
     let seed =
         seed.map_err(|error| Error::Store(std::io::Error::other(error.to_string()).into()))?;
@@ -251,14 +261,23 @@ async fn choose_seed(client: &Client, edge: &str) -> Result<u64, Error> {
         key: &seed_key(edge),
         value: &seed.to_le_bytes(),
     };
-    client.write_records(&[record]).await?;
+    let key = warm_start::record_key(edge);
+    let history = history.map(|value| RecordItem {
+        operation_id: ids::new(),
+        flags: RecordFlags::LINKED,
+        key: &key,
+        value,
+        ..record
+    });
+    let records: Vec<_> = history.into_iter().chain([record]).collect();
+    client.write_records(&records).await?;
     // Another one of the same name may have been first.
     let found = find_seed(client, edge).await?;
     found.ok_or(Error::Busy("cannot store the baseline seed in the ledger"))
 }
 
 /// The baselines of an edge whose disk is lost, and the place of what they have learned from last: as they were, but for what had not
-/// reached the ledger. `None` when the ledger does not know the edge.
+/// reached the ledger. The place is 0 when the ledger does not know the edge.
 ///
 /// # Errors
 /// When the ledger cannot be read.
@@ -266,8 +285,8 @@ async fn rebuild(
     client: &Client,
     edge: &str,
     time: PaymentTime,
-    seed: u64,
-) -> Result<Option<(Baselines, u64)>, Error> {
+    state: &mut Learned,
+) -> Result<u64, Error> {
     let lessons = RecordKey::new(ALLOWANCE_NAMESPACE, &lesson_key(edge));
     let lessons = client.lookup_records(lessons.as_slice()).await?;
     let ledgers = client.ledgers().await?;
@@ -278,17 +297,22 @@ async fn rebuild(
     let found = client.lookup_accounts(&accounts).await?;
     // One that only judges has no allowances.
     if found.iter().all(Option::is_none) && lessons.iter().all(Option::is_none) {
-        return Ok(None);
+        return Ok(0);
     }
     tracing::info!("rebuilding risk baselines from ledger events");
-    let (mut baselines, mut learned) = (new_baselines(seed), 0);
+    let mut learned = 0;
     let mut history = History::open(client, edge).await?;
     while let Some((place, known, note)) = history.next(edge).await? {
-        known.teach(&mut baselines, time, note);
+        known.teach(&mut state.baselines, time, note);
+        if let Known::Taught(taught) = known
+            && taught.row.lesson == Lesson::Fraud
+        {
+            state.frauds.insert(taught.row.transfer);
+        }
         learned = place;
         if learned % 1_000_000 == 0 {
             tracing::info!(learned, "rebuilt risk baselines");
         }
     }
-    Ok(Some((baselines, learned)))
+    Ok(learned)
 }

@@ -30,6 +30,7 @@ mod server;
 mod service;
 mod store;
 mod turn;
+mod warm_start;
 mod window;
 
 pub use accepted::Accepted;
@@ -48,3 +49,4 @@ pub use server::{Access, listen, serve};
 pub use service::{Config, Handle, Labelled, Service, Settled};
 pub use store::{Lost, StoreError};
 pub use turn::{Items, Outcome, Record};
+pub use warm_start::{WarmStart, load_history};

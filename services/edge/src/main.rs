@@ -7,8 +7,8 @@ use std::time::Duration;
 use clap::Parser;
 use farthing_client::Client;
 use farthing_edge::{
-    Access, Config, PaymentTime, Service, Settings, find_baselines, listen, metrics_registry,
-    replay, serve,
+    Access, Config, PaymentTime, Service, Settings, WarmStart, find_baselines, listen,
+    load_history, metrics_registry, replay, serve,
 };
 use farthing_risk::{Costs, Model, Policy};
 use farthing_support::{logs, machine, service};
@@ -61,7 +61,8 @@ struct Flags {
         default_value = "client/admin"
     )]
     operators: Vec<String>,
-    /// Principals that may pay without a token, such as client/gateway.
+    /// Principals that may pay without a token, such as client/gateway. PRINCIPAL=PREFIX limits one to keyed payments,
+    /// scores and reports of accounts whose names start with the prefix.
     #[arg(long = "trust", env = "FARTHING_EDGE_TRUST", value_delimiter = ',')]
     trusted: Vec<String>,
     /// Approximate time until accepted payments settle in the ledger, in milliseconds.
@@ -117,6 +118,18 @@ struct RiskFlags {
     /// label every payment.
     #[arg(long, env = "FARTHING_EDGE_LABEL_DELAY_DAYS", value_name = "DAYS", default_value_t = Service::LABEL_DELAY_DAYS, value_parser = clap::value_parser!(u32).range(0..=365))]
     label_delay_days: u32,
+    /// On a new edge's first start, learn the baselines from the payments and fraud reports in the ledger.
+    #[arg(long, env = "FARTHING_EDGE_LOAD_HISTORY")]
+    load_history: bool,
+    /// With --load-history, the transfer codes to learn from [default: all].
+    #[arg(
+        long = "history-code",
+        env = "FARTHING_EDGE_HISTORY_CODES",
+        value_delimiter = ',',
+        value_name = "CODE",
+        requires = "load_history"
+    )]
+    history_codes: Vec<u16>,
     /// Cost of denying a genuine payment, in millionths of its amount.
     #[arg(long, env = "FARTHING_EDGE_DENIAL_SHARE", default_value_t = 50_000)]
     denial_share: u32,
@@ -179,6 +192,9 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 impl RiskFlags {
     fn settings(&self) -> Result<Option<(Model, Policy, PaymentTime)>, Failure> {
         if self.risk == Stage::Off {
+            if self.load_history {
+                return Err("--load-history needs --risk watch or --risk act".into());
+            }
             return Ok(None);
         }
         let model = match &self.model {
@@ -277,7 +293,12 @@ async fn run(flags: Flags) -> Result<(), Failure> {
     }
     let risk = flags.risk.settings()?;
     if let Some((_, _, time)) = &risk {
-        find_baselines(&flags.dir, &client, &name, *time).await?;
+        if flags.risk.load_history {
+            let start = WarmStart::new(flags.risk.history_codes, flags.risk.label_delay_days);
+            load_history(&flags.dir, &client, &name, *time, start).await?;
+        } else {
+            find_baselines(&flags.dir, &client, &name, *time).await?;
+        }
     }
     let memory_bytes = flags.memory_bytes.unwrap_or(machine::memory_bytes() / 2);
     let worker_threads = tokio::runtime::Handle::current().metrics().num_workers();

@@ -10,7 +10,8 @@ use farthing_risk::{Baselines, Model, Policy, VERDICT_BYTES, Verdict};
 use crate::error::Error;
 use crate::history::{History, Known, find_seed};
 use crate::note::{self, Note};
-use crate::risk::{PaymentTime, new_baselines};
+use crate::risk::PaymentTime;
+use crate::warm_start;
 
 /// What came of making verdicts again.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -68,7 +69,9 @@ pub async fn replay(
     let referred = referred(client, edge).await?;
     let mut referred = referred.into_iter().peekable();
     let mut judge = Judge {
-        baselines: new_baselines(seed),
+        baselines: warm_start::initial(client, edge, time, seed)
+            .await?
+            .baselines,
         model,
         policy,
         time,

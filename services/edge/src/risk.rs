@@ -205,6 +205,22 @@ impl Risk {
         Answer::Refused { why, verdict }
     }
 
+    /// What there is to learn of a payment that was booked without this edge.
+    pub(crate) fn booked(
+        &self,
+        transfer: &Transfer,
+        context: &PaymentContext,
+        now: &Now,
+    ) -> (Lesson, Context) {
+        let context = self.hash(context);
+        let lesson = Lesson::Elsewhere {
+            after: self.learned,
+            decided_at: now.unix_ns,
+            verdict: self.judge(transfer, &context, now).verdict,
+        };
+        (lesson, context)
+    }
+
     /// Payments that the ledger may have made by now; those that were asked for before `since` are given up.
     pub(crate) fn referred(&mut self, since: u64) -> Vec<TransferId> {
         self.referred.retain(|_, (_, lesson, _)| match lesson {

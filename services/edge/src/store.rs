@@ -1,15 +1,18 @@
 //! What was accepted, on this machine's disk before anybody is told. One thread writes; what comes while it does travels together in
 //! the next transaction, so that one sync is enough for many payments.
 
+mod lookups;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use farthing_client::edge::AllowanceId;
+use farthing_client::edge::{AllowanceId, Lesson};
 use farthing_ledger::CreateTransferStatus;
 use redb::{Database, Durability, ReadableDatabase as _, ReadableTable as _, TableDefinition};
 use tokio::sync::{mpsc, oneshot};
 
+pub(crate) use self::lookups::{Account, Lookups, UsedKey};
 use crate::accepted::Accepted;
 use crate::lesson::Taught;
 use crate::note::Note;
@@ -82,6 +85,8 @@ pub(crate) enum Write {
     Apart(u64, CreateTransferStatus),
     Lesson(Taught),
     Note(Note),
+    Account(Account),
+    Key(UsedKey),
     /// Payments up to the first, and lessons up to the second, are needed no more.
     Forget(u64, u64),
 }
@@ -146,6 +151,7 @@ impl Store {
             transaction.open_table(LESSONS)?;
             transaction.open_table(NOTES)?;
             transaction.open_table(ALLOWANCES)?;
+            lookups::create(&transaction)?;
         }
         transaction.commit()?;
         let database = Arc::new(database);
@@ -243,7 +249,12 @@ fn write(database: &Database, jobs: &[Job]) -> Result<(), StoreError> {
                 }
                 Write::Lesson(taught) => {
                     lessons.insert(taught.row.sequence, taught.to_bytes().as_slice())?;
+                    if taught.row.lesson == Lesson::Fraud {
+                        lookups::put_report(&transaction, taught.row.transfer)?;
+                    }
                 }
+                Write::Account(account) => lookups::put_account(&transaction, account)?,
+                Write::Key(used) => lookups::put_key(&transaction, used, lookups::KEYS_MAX)?,
                 Write::Note(note) => {
                     notes.insert(note.sequence, note.to_bytes().as_slice())?;
                 }

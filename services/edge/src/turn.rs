@@ -27,7 +27,7 @@ use crate::note::{self, Note};
 /// Payments of one turn, when each becomes a transfer: their verdicts fit into sixteen records, and their notes into eight.
 const PAYMENTS_MAX: usize = 1_000;
 /// The same when there is a transfer for each payee.
-const NET_PAYMENTS_MAX: usize = 50_000;
+pub(crate) const NET_PAYMENTS_MAX: usize = 50_000;
 /// Payees of such a turn: with its records it fills a request.
 const PAYEES_MAX: usize = 8_000;
 
@@ -65,6 +65,9 @@ pub(crate) struct Turn {
     pub(crate) since: Moment,
     /// Terms when it was begun: sent again after they have changed it must be the same.
     pub(crate) terms: Terms,
+    /// It has a keyed payment and does not net. Only a transfer under the key's id keeps another edge from paying that key again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_keyed: bool,
 }
 
 /// What a turn sends.
@@ -244,6 +247,11 @@ pub(crate) fn is_same_payment(one: &Transfer, other: &Transfer) -> bool {
     bare(one) == bare(other)
 }
 
+/// Whether a transfer is the reservation, the void or a netted sum of the turn with this base.
+pub(crate) fn is_bookkeeping(base: u128, id: TransferId) -> bool {
+    (id.0 ^ base) & !((RENAMED as u128 - 1) << 44) == 0
+}
+
 impl Turn {
     /// An id of this turn. Those that [`farthing_client::ids`] makes elsewhere differ from it in lower bits.
     fn id(&self, number: usize) -> u128 {
@@ -258,7 +266,7 @@ impl Turn {
     /// Whether one transfer pays all of a payee. Without a reservation each goes by itself, and then under its own id: what there is
     /// may suffice for some of them.
     pub(crate) fn nets(&self) -> bool {
-        self.terms.net && self.kind != Kind::Late
+        self.terms.net && !self.has_keyed && self.kind != Kind::Late
     }
 
     /// The transfers, and what stands behind each.

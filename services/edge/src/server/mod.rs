@@ -2,6 +2,9 @@
 
 mod access;
 mod answers;
+mod caller;
+mod named;
+mod payments;
 mod risk;
 
 use std::path::Path;
@@ -11,9 +14,10 @@ use farthing_client::AccountId;
 use farthing_client::edge::{IN_DOUBT_HEADER, Terms};
 use farthing_ledger::{Transfer, TransferId};
 use farthing_listener::{HeldMax, Limits, Listener, Weigh};
-use farthing_proto::convert::id::parse_id;
+use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::edge::v1 as wire;
 use farthing_proto::edge::v1::edge_server::{Edge, EdgeServer};
+use farthing_proto::edge::v1::payments_server::PaymentsServer;
 use farthing_proto::edge::v1::risk_server::RiskServer;
 use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::limits::{ITEMS_MAX, MESSAGE_BYTES_MAX};
@@ -23,7 +27,7 @@ use tonic::{Request, Response, Status};
 pub use self::access::Access;
 use crate::answer::{Answer, Refusal};
 use crate::error::Error;
-use crate::service::Handle;
+use crate::service::{Handle, Remember};
 
 const LIMITS: Limits = Limits {
     stream_window_bytes: 1 << 20,
@@ -108,6 +112,8 @@ pub async fn serve(
         refused.with_retry_after(RETRY_AFTER).into()
     };
     let service = EdgeService { handle, access };
+    let payments =
+        PaymentsServer::new(service.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let risk = RiskServer::new(service.clone())
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
@@ -121,6 +127,7 @@ pub async fn serve(
         })
         .add_service(service)
         .add_service(risk)
+        .add_service(payments)
         .serve_with_incoming_shutdown(incoming, stop)
         .await
         .map_err(|error| failed(error.to_string()))
@@ -166,6 +173,19 @@ fn ids(field: &str, bytes: &[u8]) -> Result<Vec<TransferId>, Status> {
 }
 
 impl EdgeService {
+    /// The account that an operator gave by id or name; `None` for empty text.
+    async fn selected(&self, text: &str) -> Result<Option<AccountId>, Status> {
+        if let Ok(id) = account("account", text) {
+            return Ok(id);
+        }
+        let found = self.handle.account(text).await.map_err(status)?;
+        Ok(Some(
+            found
+                .ok_or_else(|| invalid("account", "not found in the ledger"))?
+                .id,
+        ))
+    }
+
     async fn decide(
         &self,
         who: &access::Who,
@@ -195,9 +215,14 @@ impl EdgeService {
             .filter(|(_, may)| **may)
             .map(|(it, _)| it)
             .collect();
+        let remember = if in_doubt {
+            Remember::Refusals
+        } else {
+            Remember::Nothing
+        };
         let (answers, has_room) = self
             .handle
-            .decide(&asked, &contexts, in_doubt)
+            .decide(&asked, &contexts, remember)
             .await
             .map_err(status)?;
         if !has_room {
@@ -233,8 +258,22 @@ impl Edge for EdgeService {
         request: Request<wire::Terms>,
     ) -> Result<Response<wire::AllowReply>, Status> {
         self.access.check_operator(&access::who(&request))?;
-        let terms = Terms::try_from(request.into_inner())
-            .map_err(|error| invalid(error.field, error.why.clone()))?;
+        let mut terms = request.into_inner();
+        // This also stores the payer's name for use during a partition.
+        match self.handle.account(&terms.account).await {
+            Ok(Some(account)) => {
+                terms.account = format_id(account.id.0);
+                if terms.ledger == 0 {
+                    terms.ledger = account.ledger;
+                }
+            }
+            // Nodes from before billing have no names.
+            _ if parse_id(&terms.account).is_ok() && terms.ledger != 0 => {}
+            Ok(None) => return Err(invalid("account", "not found in the ledger")),
+            Err(error) => return Err(status(error)),
+        }
+        let terms =
+            Terms::try_from(terms).map_err(|error| invalid(error.field, error.why.clone()))?;
         let (id, right) = self.handle.allow(terms).await.map_err(status)?;
         let shared = &self.handle.shared;
         let engine = shared.engine();
@@ -251,7 +290,7 @@ impl Edge for EdgeService {
         request: Request<wire::SettleRequest>,
     ) -> Result<Response<wire::SettleReply>, Status> {
         self.access.check_operator(&access::who(&request))?;
-        let account = account("account", &request.into_inner().account)?;
+        let account = self.selected(&request.get_ref().account).await?;
         let settled = self.handle.settle(account).await.map_err(status)?;
         Ok(Response::new(answers::settled(settled)))
     }
@@ -261,7 +300,7 @@ impl Edge for EdgeService {
         request: Request<wire::SettleRequest>,
     ) -> Result<Response<wire::SettleReply>, Status> {
         self.access.check_operator(&access::who(&request))?;
-        let account = account("account", &request.into_inner().account)?;
+        let account = self.selected(&request.get_ref().account).await?;
         let settled = self.handle.release(account).await.map_err(status)?;
         Ok(Response::new(answers::settled(settled)))
     }
@@ -272,7 +311,7 @@ impl Edge for EdgeService {
     ) -> Result<Response<wire::ListReply>, Status> {
         self.access.check_operator(&access::who(&request))?;
         let request = request.into_inner();
-        let only = account("account", &request.account)?;
+        let only = self.selected(&request.account).await?;
         let after = account("after", &request.after)?;
         let most = match request.limit as usize {
             0 => PAGE,

@@ -1,6 +1,6 @@
 //! The `Risk` service: typed scores, and payments with a context.
 
-use farthing_client::edge::IN_DOUBT_HEADER;
+use farthing_client::edge::{CONTEXT_FIELD_BYTES_MAX, IN_DOUBT_HEADER};
 use farthing_ledger::Transfer;
 use farthing_proto::edge::v1 as wire;
 use farthing_proto::edge::v1::risk_server::Risk;
@@ -10,8 +10,6 @@ use tonic::{Request, Response, Status};
 
 use super::access::{self, May};
 use super::{EdgeService, account, invalid};
-
-const CONTEXT_FIELD_BYTES_MAX: usize = 256;
 
 #[tonic::async_trait]
 impl Risk for EdgeService {
@@ -60,7 +58,7 @@ impl Risk for EdgeService {
     }
 }
 
-fn check(at: usize, context: &wire::PaymentContext) -> Result<(), Status> {
+pub(super) fn check(at: usize, context: &wire::PaymentContext) -> Result<(), Status> {
     for (field, value) in [
         ("device_id", &context.device_id),
         ("network", &context.network),
@@ -97,12 +95,15 @@ fn transfer(at: usize, payment: &wire::ScorePayment) -> Result<Transfer, Status>
     })
 }
 
-fn typed(verdict: &Verdict) -> wire::Score {
-    let advice = match verdict.advice {
+pub(super) fn advice(decision: Decision) -> wire::Advice {
+    match decision {
         Decision::Allow => wire::Advice::Allow,
         Decision::Review => wire::Advice::Review,
         Decision::Deny => wire::Advice::Deny,
-    };
+    }
+}
+
+pub(super) fn typed(verdict: &Verdict) -> wire::Score {
     let reasons = verdict
         .reasons
         .iter()
@@ -113,7 +114,7 @@ fn typed(verdict: &Verdict) -> wire::Score {
         });
     wire::Score {
         probability: f64::from(verdict.score) / f64::from(MILLION),
-        advice: advice.into(),
+        advice: advice(verdict.advice).into(),
         reasons: reasons.collect(),
         model: format!("{:016x}", u64::from_be_bytes(verdict.model)),
     }

@@ -74,7 +74,7 @@ impl Handle {
 }
 
 /// Keeps what was learned on disk, in the order in which it was.
-async fn learn(
+pub(super) async fn learn(
     shared: &Shared,
     learn: impl FnOnce(&mut crate::Engine) -> Vec<(Taught, Option<Note>)>,
 ) -> Result<(), Error> {

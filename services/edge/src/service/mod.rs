@@ -1,6 +1,9 @@
 //! An edge at work: decisions under one lock, on disk before they are told, and turns that bring them to the ledger.
 
+mod accounts;
 mod fallback;
+mod feedback;
+mod keys;
 mod lessons;
 mod turns;
 
@@ -24,7 +27,7 @@ use crate::counts::Counts;
 use crate::engine::{Engine, Found, Settings};
 use crate::error::Error;
 use crate::risk::{PaymentTime, Risk};
-use crate::store::{Store, Write, Writer};
+use crate::store::{Lookups, Store, UsedKey, Write, Writer};
 
 pub use self::lessons::Labelled;
 
@@ -53,6 +56,8 @@ pub(crate) struct Shared {
     pub(crate) client: Client,
     engine: Mutex<Engine>,
     writer: Writer,
+    pub(crate) lookups: Lookups,
+    locks: keys::Locks,
     pub(crate) clock: Clock,
     pub(crate) counts: Counts,
     pub(crate) key: SigningKey,
@@ -67,6 +72,16 @@ pub struct Service {
 #[derive(Clone)]
 pub struct Handle {
     pub(crate) shared: Arc<Shared>,
+}
+
+/// Which answers are repeated, besides acceptances.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Remember {
+    Nothing,
+    /// In memory, because an earlier request may still arrive.
+    Refusals,
+    /// Every answer, on disk.
+    Keys,
 }
 
 /// What settling has done.
@@ -130,6 +145,7 @@ impl Service {
             engine.restore_noted_payment(accepted, *is_apart, note(accepted.sequence));
         }
         lessons.for_each(|taught| engine.restore_noted_lesson(taught, note(taught.row.sequence)));
+        let lookups = store.lookups();
         let writer = store.start().map_err(crate::store::StoreError::Io)?;
         tracing::info!(
             allowances = kept.allowances.len(),
@@ -142,6 +158,8 @@ impl Service {
                 client,
                 engine: Mutex::new(engine),
                 writer,
+                lookups,
+                locks: keys::Locks::new(),
                 clock,
                 counts: Counts::new(),
                 key: SigningKey::from_bytes(&seed),
@@ -270,16 +288,16 @@ impl Handle {
         transfers: &[Transfer],
         contexts: &[PaymentContext],
     ) -> Result<Vec<Answer>, Error> {
-        let (answers, _) = self.decide(transfers, contexts, false).await?;
+        let (answers, _) = self.decide(transfers, contexts, Remember::Nothing).await?;
         Ok(answers)
     }
 
-    /// With `in_doubt`, an earlier request may still arrive, so refusals are remembered. Also returns whether there was room for them.
+    /// Also returns whether there was room for the refusals to remember.
     pub(crate) async fn decide(
         &self,
         transfers: &[Transfer],
         contexts: &[PaymentContext],
-        in_doubt: bool,
+        remember: Remember,
     ) -> Result<(Vec<Answer>, bool), Error> {
         let shared = &self.shared;
         let began = Instant::now();
@@ -301,7 +319,13 @@ impl Handle {
                     }
                     None => engine.decide_with_context(transfer, context, &now),
                 };
-                if in_doubt && !answer.is_accepted() {
+                if remember == Remember::Keys {
+                    writes.push(Write::Key(UsedKey {
+                        transfer: *transfer,
+                        answer,
+                    }));
+                }
+                if remember == Remember::Refusals && !answer.is_accepted() {
                     has_room &= engine.refusals.keep(transfer, answer, now.moment.ns);
                 }
                 if let Some((accepted, note)) = accepted {
@@ -323,7 +347,11 @@ impl Handle {
             // before the first answer could be.
             (answers, !referred.is_empty(), place.write(writes))
         };
-        if is_counted || has_repeat || answers.iter().any(Answer::is_accepted) {
+        if remember == Remember::Keys
+            || is_counted
+            || has_repeat
+            || answers.iter().any(Answer::is_accepted)
+        {
             written.await?;
         }
         shared.counts.answered(&answers);

@@ -150,6 +150,39 @@ fn with_net_nothing_is_forgotten_that_may_be_asked_again() {
 }
 
 #[test]
+fn accepted_payments_wait_for_a_frozen_payer() {
+    use CreateTransferStatus as Status;
+    let mut case = Case::new(|_| {});
+    let (id, _) = case.reserve(&terms(1));
+    assert!(case.pay(1, 2).is_accepted());
+    let is_due = |case: &mut Case| {
+        let now = case.now();
+        case.engine.due(&now, usize::MAX) == [id]
+    };
+    for (outcome, pauses) in [
+        (Outcome::Refused(1, Status::DebitAccountAlreadyClosed), true),
+        (Outcome::Refused(0, Status::PendingTransferExpired), false),
+        (Outcome::Each(vec![Status::IdAlreadyFailed]), false),
+        (Outcome::Each(vec![Status::DebitAccountAlreadyClosed]), true),
+    ] {
+        assert!(case.begin(id).is_some());
+        assert_eq!(case.finish(id, outcome), 0);
+        assert!(!case.pay(1, 2).is_accepted());
+        case.at_s += 1;
+        assert_eq!(is_due(&mut case), !pauses);
+        case.at_s += 30;
+        assert!(is_due(&mut case));
+    }
+    let sent = case.begin(id).unwrap().transfers;
+    assert_eq!(
+        (sent.len(), sent[0].credit_account_id.0, sent[0].amount),
+        (1, 2, 1)
+    );
+    case.finish(id, Outcome::Each(vec![Status::Created]));
+    assert_eq!(case.engine.unsettled_count(), 0);
+}
+
+#[test]
 fn payments_to_nobody_are_refused_together() {
     let mut case = Case::new(|_| {});
     let (id, _) = case.reserve(&terms(1));

@@ -1,0 +1,98 @@
+//! Decides each idempotency key once. The answer is written in the same transaction as the payment.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use farthing_client::edge::{PaymentContext, second_id};
+use farthing_ledger::{Transfer, TransferId};
+use tokio::sync::Mutex;
+
+use super::{Handle, Remember};
+use crate::answer::{Answer, Refusal};
+use crate::error::Error;
+use crate::store::Lost;
+use crate::turn::is_same_payment;
+
+const LOCKS: u128 = 4_096;
+/// How long a refusal waits for the ledger, which an edge must work without.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Serialises the work on a transfer id from reading the store until the write is durable.
+pub(super) struct Locks(Vec<Arc<Mutex<()>>>);
+
+impl Locks {
+    pub(super) fn new() -> Self {
+        Self((0..LOCKS).map(|_| Arc::default()).collect())
+    }
+
+    /// The work is a task of its own, so that a caller that disconnects does not release the lock early.
+    pub(super) async fn run<T: Send + 'static>(
+        &self,
+        id: TransferId,
+        work: impl Future<Output = Result<T, Error>> + Send + 'static,
+    ) -> Result<T, Error> {
+        let lock = Arc::clone(&self.0[(id.0 % LOCKS) as usize])
+            .lock_owned()
+            .await;
+        let task = tokio::spawn(async move {
+            let _lock = lock;
+            work.await
+        });
+        task.await.map_err(|_| Lost)?
+    }
+}
+
+pub(crate) struct Decided {
+    pub(crate) answer: Answer,
+    pub(crate) replayed: bool,
+}
+
+impl Handle {
+    /// The key's answer. A caller that lost its permission still gets the answer to the same payment.
+    pub(crate) async fn decide_key(
+        &self,
+        transfer: Transfer,
+        context: PaymentContext,
+        is_permitted: bool,
+    ) -> Result<Decided, Error> {
+        let handle = self.clone();
+        let work = async move {
+            let (answer, replayed) = match handle.shared.lookups.key(&transfer)? {
+                Some(used) if used.transfer == transfer => (used.answer, true),
+                _ if !is_permitted => (Answer::refused(Refusal::NotPermitted), false),
+                Some(_) => (Answer::refused(Refusal::IdTaken), false),
+                None => {
+                    let (answers, _) = handle
+                        .decide(&[transfer], &[context], Remember::Keys)
+                        .await?;
+                    (answers[0], false)
+                }
+            };
+            Ok(Decided { answer, replayed })
+        };
+        self.shared.locks.run(transfer.id, work).await
+    }
+
+    /// When the ledger booked this payment: as a fallback, for another edge, or before this edge lost its disk.
+    pub(crate) async fn booked_at(&self, payment: &Transfer) -> Option<u64> {
+        let client = self.shared.client.with_deadline(LOOKUP_TIMEOUT);
+        let found = client
+            .lookup_transfers(&[payment.id, second_id(payment.id)])
+            .await
+            .ok()?;
+        let is_same = |found: &Transfer| {
+            is_same_payment(
+                payment,
+                &Transfer {
+                    id: payment.id,
+                    ..*found
+                },
+            )
+        };
+        found
+            .into_iter()
+            .flatten()
+            .find(is_same)
+            .map(|found| found.timestamp)
+    }
+}
