@@ -3,12 +3,22 @@
 use std::sync::Arc;
 
 use chrono::{DateTime, SecondsFormat};
+use farthing_client::events::EventKind;
 use farthing_client::format_id;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
+use crate::decoded::{self, Selection};
 use crate::delivery::Delivery;
 use crate::error::Error;
+
+const DECODED_PATH: &str = "/decoded";
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'.')
+    .remove(b':')
+    .remove(b'_')
+    .remove(b'-');
 
 /// What the events come from: the attribute `source`, `farthing://` and the cluster's id.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,6 +29,27 @@ impl Origin {
     #[must_use]
     pub fn of_cluster(cluster_id: u128) -> Origin {
         Origin(format!("farthing://{}", format_id(cluster_id)).into())
+    }
+
+    /// Of a selection of this cluster's decoded events.
+    pub(crate) fn decoded(&self, selection: &Selection) -> Origin {
+        let (mut text, mut separator) = (format!("{}{DECODED_PATH}", self.0), "?");
+        for (name, values) in [
+            ("kind", &selection.kinds),
+            ("name_prefix", &selection.name_prefixes),
+        ] {
+            for value in values {
+                text.extend([separator, name, "="]);
+                text.extend(utf8_percent_encode(value, ESCAPED));
+                separator = "&";
+            }
+        }
+        Origin(text.into())
+    }
+
+    /// Whether its sequences have gaps, as those of decoded events do.
+    pub(crate) fn has_gaps(&self) -> bool {
+        self.0.contains(DECODED_PATH)
     }
 
     /// As text.
@@ -34,7 +65,7 @@ impl Origin {
         }
         Err(Error::permanent(
             format!("{place} holds events of {found}, not of {}", self.as_str()),
-            "use a separate destination for each cluster",
+            "use a separate destination for each cluster, format and filter",
         ))
     }
 }
@@ -46,7 +77,7 @@ pub struct CloudEvent<'a> {
     pub id: String,
     /// What it comes from.
     pub source: &'a str,
-    /// `farthing.v1.` and the kind, such as `farthing.v1.transfer.created`.
+    /// `farthing.v1.` or `farthing.decoded.v1.`, and the kind, such as `farthing.v1.transfer.created`.
     pub kind: String,
     /// What it happened to.
     pub subject: &'a str,
@@ -70,7 +101,10 @@ impl<'a> CloudEvent<'a> {
         CloudEvent {
             id: delivery.sequence.to_string(),
             source: origin.as_str(),
-            kind: format!("farthing.v1.{}", dotted(delivery)),
+            kind: match delivery.kind {
+                EventKind::Decoded => format!("farthing.decoded.v1.{}", dotted(delivery)),
+                _ => format!("farthing.v1.{}", dotted(delivery)),
+            },
             subject: &delivery.subject,
             time: time(delivery.timestamp),
             sequence: format!("{:020}", delivery.sequence),
@@ -131,7 +165,10 @@ impl Stored<'_> {
 
 /// The kind with dots, as types and subjects have it: `transfer.created`.
 pub(crate) fn dotted(delivery: &Delivery) -> String {
-    delivery.kind.name().replace('_', ".")
+    match delivery.kind {
+        EventKind::Decoded => decoded::kind(&delivery.data).unwrap_or_default().to_owned(),
+        kind => kind.name().replace('_', "."),
+    }
 }
 
 fn time(ns: u64) -> String {

@@ -18,7 +18,7 @@ pub struct Delivery {
     pub kind: EventKind,
     /// What it happened to, such as `transfer/UUID`; ASCII without spaces.
     pub subject: String,
-    /// The event as one line of JSON, byte for byte that of an exported history.
+    /// The event as one line of JSON, byte for byte that of an exported history or of a decoded event.
     pub data: Bytes,
     /// A cursor's record was written: no reason to save a cursor, or a quiet ledger would never be quiet.
     pub is_cursor: bool,

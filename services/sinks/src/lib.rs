@@ -8,13 +8,14 @@
 //! Where the place can say what it holds, that is the truth, and nothing else is remembered: a sink that was killed at any
 //! point goes on right behind what arrived. Where it cannot, a cursor in the ledger remembers.
 //!
-//! What is delivered are CloudEvents 1.0 ([`CloudEvent`]) around the JSON of exported histories.
+//! What is delivered are CloudEvents 1.0 ([`CloudEvent`]) around the JSON of exported histories, or of [`Decoded`] events.
 //!
 //! It deliberately knows no node and no wire, only the SDK, and prints nothing: progress goes to whoever calls. Start
 //! reading at [`Sink`], then [`run`], then [`mod@file`] as the simplest sink. `docs/services/sinks.md` says what each promises.
 
 mod backoff;
 mod cloud_event;
+mod decoded;
 mod delivery;
 mod error;
 pub mod file;
@@ -28,6 +29,7 @@ mod source;
 pub mod webhook;
 
 pub use cloud_event::{CloudEvent, Origin};
+pub use decoded::{Decoded, Selection};
 pub use delivery::Delivery;
 pub use error::Error;
 pub use progress::Progress;

@@ -71,6 +71,7 @@ pub async fn run<O: Source, S: Sink>(
         failing_since: None,
         pending: VecDeque::new(),
         ended: false,
+        position: 0,
     };
     match runner.work().await {
         Ok(()) | Err(End::Stopped) => {}
@@ -104,6 +105,8 @@ struct Runner<'a, O, S, F> {
     pending: VecDeque<Delivery>,
     /// There are no more events.
     ended: bool,
+    /// The last event in the sink. The reported sequence also covers the gap after it.
+    position: u64,
 }
 
 impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
@@ -112,11 +115,20 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
         self.begin(at);
         while let Some(batch) = self.gather().await? {
             self.deliver(&batch).await?;
+            self.pass_gap();
             if self.progress.since_reported() >= self.options.report_every {
                 self.tell();
             }
         }
+        self.pass_gap();
         Ok(())
+    }
+
+    /// Between batches: sequences without an event are not lag.
+    fn pass_gap(&mut self) {
+        if self.pending.is_empty() {
+            self.progress.last_sequence = self.position.max(self.source.examined());
+        }
     }
 
     /// What the sink has, once it can say so.
@@ -132,6 +144,7 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
     fn begin(&mut self, at: u64) {
         self.pending.clear();
         self.ended = false;
+        self.position = at;
         self.progress.last_sequence = at;
         self.source.begin(at);
     }
@@ -183,6 +196,7 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
     }
 
     async fn idle(&mut self) -> Result<(), End> {
+        self.pass_gap();
         match within(self.stop, self.sink.idle()).await? {
             // Both sides are there and nothing is to be done: what failed before is over.
             Ok(()) if self.source.is_served() => self.recovered(),
@@ -190,7 +204,7 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
             Err(error) => {
                 self.wait(error).await?;
                 let at = self.resume().await?;
-                if at != self.progress.last_sequence {
+                if at != self.position {
                     self.begin(at);
                 }
             }
@@ -203,12 +217,11 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
 
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), End> {
         let mut rest = batch;
-        while let (Some(first), Some(last)) = (rest.first(), rest.last()) {
-            let (first, last) = (first.sequence, last.sequence);
-            let before = self.progress.last_sequence;
+        while let Some(last) = rest.last().map(|event| event.sequence) {
+            let before = self.position;
             match within(self.stop, self.sink.deliver(rest)).await? {
                 Ok(()) => {
-                    self.count(last);
+                    self.count(last, rest.len());
                     return Ok(());
                 }
                 Err(error) => self.wait(error).await?,
@@ -219,9 +232,9 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
                 self.begin(at);
                 return Ok(());
             }
-            let arrived = usize::try_from((at + 1).saturating_sub(first)).unwrap_or(rest.len());
+            let arrived = rest.partition_point(|event| event.sequence <= at);
             if arrived > 0 {
-                self.count(at);
+                self.count(at, arrived);
             }
             rest = rest.get(arrived..).unwrap_or_default();
         }
@@ -229,13 +242,14 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
     }
 
     /// Everything up to here is there.
-    fn count(&mut self, last: u64) {
+    fn count(&mut self, last: u64, events: usize) {
         let dead = self
             .sink
             .dead_letters()
             .saturating_sub(self.progress.dead_letters);
-        self.progress.delivered += last.saturating_sub(self.progress.last_sequence + dead);
+        self.progress.delivered += (events as u64).saturating_sub(dead);
         self.progress.dead_letters += dead;
+        self.position = last;
         self.progress.last_sequence = last;
         self.recovered();
     }

@@ -17,7 +17,7 @@ pub trait Source: Send {
     /// Goes on right behind `sequence`; 0 is the beginning.
     fn begin(&mut self, after: u64);
 
-    /// The next events, in order and without a gap; `None` behind the last one that was asked for. Giving up the call
+    /// The next events, in order and with none left out; `None` behind the last one that was asked for. Giving up the call
     /// before it is answered loses nothing.
     ///
     /// # Errors
@@ -26,6 +26,11 @@ pub trait Source: Send {
 
     /// The last sequence that is known to exist.
     fn newest(&self) -> u64;
+
+    /// For a source whose sequences have gaps: it has returned all its events up to this sequence.
+    fn examined(&self) -> u64 {
+        0
+    }
 
     /// Whether somebody serves the events now.
     fn is_served(&self) -> bool {
@@ -89,7 +94,7 @@ impl Events {
 }
 
 /// Runs until the source is dropped. The signed checkpoint is at most a second old.
-async fn poll_newest(client: Client, newest: Weak<AtomicU64>) {
+pub(crate) async fn poll_newest(client: Client, newest: Weak<AtomicU64>) {
     while let Some(newest) = newest.upgrade() {
         if let Ok(size) = client.checkpoint().await.and_then(|it| it.size()) {
             newest.fetch_max(size, Ordering::Relaxed);

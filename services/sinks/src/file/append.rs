@@ -10,8 +10,8 @@ use crate::error::Error;
 /// A file of the sink that is being written.
 #[derive(Debug)]
 pub(crate) struct Segment {
-    /// The sequence of its first event.
-    pub(crate) first: u64,
+    /// The number of its events.
+    pub(crate) events: u64,
     pub(crate) lines: Lines,
 }
 

@@ -38,7 +38,6 @@ pub struct Files {
     _lock: DirLock,
     /// The file that is being written; `None` before the place was read, and after an error.
     segment: Option<Segment>,
-    last: u64,
     buffer: Vec<u8>,
 }
 
@@ -53,7 +52,6 @@ impl Files {
             config,
             origin,
             segment: None,
-            last: 0,
             buffer: Vec::new(),
         })
     }
@@ -64,22 +62,21 @@ impl Files {
     }
 
     fn write(&mut self, batch: &[Delivery]) -> Result<(), Error> {
-        let (Some(first), Some(last)) = (batch.first(), batch.last()) else {
+        let Some(first) = batch.first() else {
             return Ok(());
         };
         let is_full = |segment: &Segment| {
-            let events = self.last.saturating_add(1) - segment.first;
             segment.lines.bytes() >= self.config.file_bytes_max
                 || self
                     .config
                     .file_events_max
-                    .is_some_and(|most| events >= most)
+                    .is_some_and(|most| segment.events >= most)
         };
         // What is taken out comes back only when all of it is on the disk.
         let mut segment = match self.segment.take() {
             Some(segment) if !is_full(&segment) => segment,
             _ => Segment {
-                first: first.sequence,
+                events: 0,
                 lines: Lines::create(&self.path(first.sequence))?,
             },
         };
@@ -89,8 +86,8 @@ impl Files {
             self.buffer.push(b'\n');
         }
         segment.lines.append(&self.buffer)?;
+        segment.events += batch.len() as u64;
         self.segment = Some(segment);
-        self.last = last.sequence;
         Ok(())
     }
 }
@@ -102,9 +99,8 @@ impl Sink for Files {
 
     async fn resume(&mut self) -> Result<u64, Error> {
         let found = read::read(&self.config.dir, &self.origin)?;
-        self.last = found.last;
         self.segment = found.newest;
-        Ok(self.last)
+        Ok(found.last)
     }
 
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), Error> {

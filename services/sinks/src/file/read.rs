@@ -12,8 +12,8 @@ use crate::error::Error;
 const PREFIX: &str = "events-";
 const SUFFIX: &str = ".ndjson";
 const DIGITS: usize = 20;
-/// A line is shorter: the longest event and its attributes.
-const LINE_BYTES_MAX: u64 = (farthing_proofs::export::LINE_BYTES_MAX + (4 << 10)) as u64;
+/// A line is shorter: the longest event, a decoded transaction of 64 legs, has under 256 KiB.
+const LINE_BYTES_MAX: u64 = 1 << 20;
 
 /// What was found.
 pub(super) struct Found {
@@ -52,15 +52,16 @@ pub(super) fn read(dir: &Path, origin: &Origin) -> Result<Found, Error> {
         // A file is made for an event that is about to be written: everything before it is in the files before.
         last: scanned.next - 1,
         newest: Some(Segment {
-            first,
+            events: scanned.events,
             lines: Lines::open(&path, scanned.bytes)?,
         }),
     })
 }
 
 struct Scanned {
-    /// The sequence that must come next.
+    /// The lowest sequence that may come next.
     next: u64,
+    events: u64,
     /// Bytes up to the end of the last good line.
     bytes: u64,
 }
@@ -71,6 +72,7 @@ fn scan(path: &PathBuf, first: u64, origin: &Origin) -> Result<Scanned, Error> {
     let mut reader = BufReader::with_capacity(256 << 10, File::open(path).map_err(failed)?);
     let mut scanned = Scanned {
         next: first.max(1),
+        events: 0,
         bytes: 0,
     };
     let mut line = Vec::new();
@@ -90,10 +92,13 @@ fn scan(path: &PathBuf, first: u64, origin: &Origin) -> Result<Scanned, Error> {
         }
         number += 1;
         let stored = line.strip_suffix(b"\n").and_then(Stored::parse);
+        let sequence = stored.as_ref().and_then(Stored::sequence).unwrap_or(0);
+        let follows = sequence == scanned.next || (sequence > scanned.next && origin.has_gaps());
         match (stored, bad) {
-            (Some(stored), None) if stored.sequence() == Some(scanned.next) => {
+            (Some(stored), None) if follows => {
                 origin.check(stored.source, &path.display().to_string())?;
-                scanned.next += 1;
+                scanned.next = sequence.saturating_add(1);
+                scanned.events += 1;
                 scanned.bytes += count as u64;
             }
             (Some(_), Some(_)) if is_torn => {}

@@ -39,7 +39,7 @@ pub(super) async fn read(stream: &Stream, origin: &Origin) -> Result<Option<Tail
     // As many numbers as messages as events: then there is no other message and no gap.
     let positions = last.position.checked_sub(first.position);
     let is_dense = positions.is_some()
-        && positions == last.sequence.checked_sub(first.sequence)
+        && (origin.has_gaps() || positions == last.sequence.checked_sub(first.sequence))
         && positions == state.messages.checked_sub(1);
     if is_dense {
         return Ok(Some(last));
