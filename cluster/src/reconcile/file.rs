@@ -140,7 +140,8 @@ fn advice(problem: &Problem) -> Option<&'static str> {
         }
         Problem::Sign { .. } | Problem::NotOneSide => {
             "choose an amount format: a signed --amount-column; --debit-column and --credit-column; or \
-             --amount-column with --direction-column"
+             --amount-column with --direction-column. For a minus in two columns, set --debits-are-negative, or \
+             --debits-are-positive if it marks a reversal"
         }
         Problem::Direction { .. } => {
             "set --debit-words and --credit-words, or --direction-column '' for signed amounts"

@@ -7,16 +7,20 @@
 mod file;
 mod opening;
 mod period;
+pub(crate) mod references;
 mod transfers;
 
 use std::path::PathBuf;
 
 use farthing_client::Client;
-use farthing_ledger::{AccountId, Ledger};
+use farthing_ledger::{AccountId, Balances, Ledger};
 use farthing_reconcile::camt::CamtOptions;
 use farthing_reconcile::csv::CsvOptions;
 use farthing_reconcile::file::{Kind, Member, Options as FileOptions};
-use farthing_reconcile::{Format, LedgerEntry, Limits, OpeningDay, Options, Reading, Statement};
+use farthing_reconcile::{
+    Class, DAY_NS, Format, LedgerEntry, Limits, OpeningDay, Options, Reading, Report, Span,
+    Statement,
+};
 use serde::Serialize;
 
 pub use period::{Period, PeriodSource};
@@ -92,6 +96,8 @@ pub struct Origin {
 pub(crate) struct Remarks {
     pub(crate) members: Vec<Member>,
     pub(crate) notes: Vec<String>,
+    /// The last time that was read.
+    pub(crate) read_until: u64,
 }
 
 /// Reads both sides.
@@ -169,7 +175,61 @@ pub(crate) async fn gather_with(
         },
     };
     let members = contents.members;
-    Ok((gathered, Remarks { members, notes }))
+    Ok((
+        gathered,
+        Remarks {
+            members,
+            notes,
+            read_until: range.last_ns,
+        },
+    ))
+}
+
+/// The account's balance before the transfers that were read.
+pub(crate) async fn balance_before(
+    client: &Client,
+    account: AccountId,
+    cut: &Cut,
+) -> Result<Balances, Failure> {
+    Ok(match cut.from {
+        // Time 0 would be asked as "now".
+        0 | 1 => Balances::default(),
+        from => transfers::balance_at(client, account, from - 1)
+            .await?
+            .unwrap_or_default(),
+    })
+}
+
+/// A date as the period's end means its midnight, unlike in other commands. Says so if that leaves transfers out.
+pub(crate) async fn excluded_day(
+    client: &Client,
+    question: &Question,
+    report: &Report<'_>,
+    read_until: u64,
+) -> Result<Option<String>, Failure> {
+    let Some(midnight) = question
+        .to
+        .filter(|to| to.is_multiple_of(DAY_NS) && *to <= read_until)
+    else {
+        return Ok(None);
+    };
+    let last_ns = midnight + DAY_NS - 1;
+    let outside = report.items(&[Class::Outside]).flat_map(|item| item.ledger);
+    let mut count = outside
+        .filter(|transfer| (midnight..=last_ns).contains(&transfer.timestamp))
+        .count();
+    if read_until < last_ns {
+        let rest = Span {
+            first_ns: read_until + 1,
+            last_ns,
+        };
+        count += transfers::read(client, question.account, rest, question.entries_max)
+            .await?
+            .0
+            .len();
+    }
+    Ok((count > 0).then(|| format!("--to ends the period at the start of its day; transfers of that day left out: {count}. \
+             Give the next day, or use --month")))
 }
 
 /// The ledger of an account. One that nobody registered has no decimals and no currency.

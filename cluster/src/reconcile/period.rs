@@ -135,6 +135,7 @@ pub(super) fn of(
 fn of_entries(statement: &Statement) -> Option<Span> {
     let spans = statement.entries().map(|entry| entry.span());
     spans
+        .chain(statement.skipped_span())
         .filter(|span| span.is_known())
         .reduce(|all, span| Span {
             first_ns: all.first_ns.min(span.first_ns),

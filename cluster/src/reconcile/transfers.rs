@@ -139,12 +139,7 @@ async fn check(
     cut: &Cut,
     entries: &[LedgerEntry],
 ) -> Result<(), Failure> {
-    let before = match cut.from {
-        // Time 0 would be asked as "now".
-        0 | 1 => None,
-        from => balance_at(client, account, from - 1).await?,
-    };
-    let before = before.unwrap_or_default();
+    let before = super::balance_before(client, account, cut).await?;
     let after = balance_at(client, account, cut.to).await?;
     let after = after.unwrap_or_default();
     let sum = |direction| {

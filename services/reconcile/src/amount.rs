@@ -88,6 +88,33 @@ impl Net {
         }
     }
 
+    pub(crate) const ZERO: Self = Self {
+        direction: Direction::Credit,
+        amount: 0,
+    };
+
+    /// The sum, saturating at 2^128 - 1.
+    pub(crate) fn plus(self, other: Self) -> Self {
+        let side = |direction| {
+            [self, other]
+                .iter()
+                .filter(|net| net.direction == direction)
+                .fold(0_u128, |sum, net| sum.saturating_add(net.amount))
+        };
+        Self::new(side(Direction::Debit), side(Direction::Credit))
+    }
+
+    pub(crate) fn minus(self, other: Self) -> Self {
+        self.plus(Self::of(other.direction.opposite(), other.amount))
+    }
+
+    pub(crate) fn of(direction: Direction, amount: u128) -> Self {
+        match direction {
+            Direction::Debit => Self::new(amount, 0),
+            Direction::Credit => Self::new(0, amount),
+        }
+    }
+
     /// `-3.50` when the debits prevail.
     pub(crate) fn text(self, scale: u8) -> String {
         let sign = match self.direction {

@@ -71,12 +71,12 @@ pub use format::Format;
 pub use ledger_entry::{LEDGER_ENTRY_BYTES, LedgerEntry};
 pub use limits::Limits;
 pub use matching::{
-    Class, Doubt, ENTRIES_MAX, Field, Options, ReconcileError, Rule, Sums, reconcile,
-    reconcile_deriving,
+    Class, Doubt, ENTRIES_MAX, Field, Options, ReconcileError, References, Rule, Sums, reconcile,
+    reconcile_deriving, reconcile_with,
 };
 pub use report::{
-    ClassSummary, DetailItem, Finding, Item, LedgerItem, Line, Money, Proof, Reason, Report,
-    RuleSummary, SignedMoney, StatementItem, Summary, Tally,
+    BalanceCheck, ClassSummary, DetailItem, Finding, Item, LedgerItem, Line, Money, Proof, Reason,
+    Report, RuleSummary, SignedMoney, StatementItem, Summary, Tally,
 };
 pub use statement::{
     Balance, Builder, Check, CheckKind, Control, Detail, ENTRY_BYTES, Entry, NewDetail, NewEntry,

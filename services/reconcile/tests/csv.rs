@@ -4,6 +4,8 @@
 use crate::common;
 #[path = "csv/detection.rs"]
 mod detection;
+#[path = "csv/exports.rs"]
+mod exports;
 #[path = "csv/refusals.rs"]
 mod refusals;
 

@@ -5,7 +5,7 @@
 use crate::number::is_digits;
 use crate::row::Kind;
 use crate::time::{ORDERS, date_parts};
-use crate::{Column, Error, NumberFormat, Options, Problem, Row, TimeFormat, short};
+use crate::{Column, Error, NumberFormat, Options, Problem, Row, Side, TimeFormat, short};
 
 /// A value with two readings.
 #[derive(Clone, Debug)]
@@ -70,7 +70,7 @@ impl NumberEvidence {
                 decimal,
                 group: self.group,
             }
-            .decimals(text)
+            .decimals(Side::split(text).0)
         }) {
             [Some(_), None] => self.decimal = Some('.'),
             [None, Some(_)] => self.decimal = Some(','),

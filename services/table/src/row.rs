@@ -4,7 +4,9 @@ use csv::ByteRecord;
 
 use crate::encoding::filled_cells;
 use crate::number::is_number;
-use crate::{Amount, Column, Error, NumberFormat, Problem, SkippedRow, Time, TimeFormat, short};
+use crate::{
+    Amount, Column, Error, NumberFormat, Problem, Side, SkippedRow, Time, TimeFormat, short,
+};
 
 /// The significant digits that a spreadsheet keeps of a number.
 pub(crate) const SPREADSHEET_DIGITS: usize = 15;
@@ -178,7 +180,31 @@ impl<'a> Row<'a> {
         format: NumberFormat,
         scale: u8,
     ) -> Result<Amount<'a>, Error> {
-        let (text, kind) = (self.text(column)?, self.kind(column));
+        self.parse_amount(self.text(column)?, column, format, scale)
+    }
+
+    /// Like [`Row::amount`], for a cell that may end in a debit or credit mark.
+    ///
+    /// # Errors
+    /// As [`Row::amount`].
+    pub fn marked_amount(
+        &self,
+        column: &Column,
+        format: NumberFormat,
+        scale: u8,
+    ) -> Result<(Amount<'a>, Option<Side>), Error> {
+        let (text, side) = Side::split(self.text(column)?);
+        Ok((self.parse_amount(text, column, format, scale)?, side))
+    }
+
+    fn parse_amount(
+        &self,
+        text: &'a str,
+        column: &Column,
+        format: NumberFormat,
+        scale: u8,
+    ) -> Result<Amount<'a>, Error> {
+        let kind = self.kind(column);
         if self.0.cells.len() > self.0.shape.header_width
             && self.delimiter() == Some(b',')
             && !text.contains(['.', ','])

@@ -86,6 +86,8 @@ impl TimeFormat {
                 .map(Time::utc);
         }
         let (date, rest) = self.date(text)?;
+        // Hungarian and Croatian dates end in a point.
+        let rest = rest.strip_prefix('.').unwrap_or(rest);
         let (time, offset_s) = match rest {
             "" => (NaiveTime::MIN, None),
             _ => clock(rest.strip_prefix(['T', ' ', ','])?.trim_start())?,

@@ -2,11 +2,12 @@
 
 use std::fmt;
 
-use farthing_table::{Column, Error, NumberFormat, Problem, Row};
+use farthing_table::{Column, Error, Problem, Row};
 
 use super::TableOptions;
 use super::columns::{Finder, quoted};
 use super::names::{self, Words, same_word};
+use super::signs::{debits_are_negative, is_negative};
 use crate::direction::Direction;
 
 /// [`AmountColumns`](super::AmountColumns), located in a file.
@@ -79,11 +80,11 @@ impl Amounts {
                 debits_are_negative: options.debits_are_negative,
             });
         }
-        let may_detect =
-            finder.detected && options.direction.is_none() && options.positive.is_none();
+        let may_detect = options.direction.is_none() && options.positive.is_none();
         if may_detect
+            && finder.detected
             && options.amount.is_none()
-            && let Some(split) = Self::detect_split(finder)?
+            && let Some(split) = Self::detect_split(options, finder)?
         {
             return Ok(split);
         }
@@ -112,13 +113,13 @@ impl Amounts {
         )
     }
 
-    fn detect_split(finder: &Finder<'_>) -> Result<Option<Self>, Error> {
+    fn detect_split(options: &TableOptions, finder: &Finder<'_>) -> Result<Option<Self>, Error> {
         let sides = finder
             .usual(names::DEBIT, |_| true)?
             .zip(finder.usual(names::CREDIT, |_| true)?);
         Ok(sides.map(|(debit, credit)| Self::Split {
-            debits_are_negative: finder.rows.iter().find_map(|row| is_negative(*row, &debit))
-                == Some(true),
+            debits_are_negative: !options.debits_are_positive
+                && debits_are_negative(finder, &debit, &credit),
             debit,
             credit,
         }))
@@ -134,8 +135,16 @@ impl Amounts {
                 .values(column)
                 .any(|text| words.direction(text).is_some())
         };
-        let Some(direction) = finder.usual(names::DIRECTION, indicates)? else {
-            check_card_signs(finder, &amount)?;
+        let mut direction = finder.usual(names::DIRECTION, indicates)?;
+        if direction.is_none() && finder.detected {
+            direction = finder
+                .usual(names::CATEGORY, indicates)?
+                .or_else(|| indicator_by_values(finder, &words));
+        }
+        let Some(direction) = direction else {
+            if finder.detected {
+                check_card_signs(finder, &amount)?;
+            }
             return Ok(Self::Signed {
                 amount,
                 positive: Direction::Credit,
@@ -158,10 +167,18 @@ impl Amounts {
             Some(is_negative(*row, &amount)? == (indicated == Direction::Debit))
         };
         let positive = match finder.rows.iter().filter_map(agrees).max() {
-            Some(false) => Direction::Debit,
+            Some(false) if finder.detected => Direction::Debit,
             _ => Direction::Credit,
         };
         Ok(Self::Signed { amount, positive })
+    }
+
+    /// The direction of a positive balance.
+    pub(super) const fn positive(&self) -> Direction {
+        match self {
+            Self::Signed { positive, .. } => *positive,
+            _ => Direction::Credit,
+        }
     }
 
     /// The one or two columns that hold numbers.
@@ -188,8 +205,22 @@ impl fmt::Display for Amounts {
                     quoted(amount)
                 )
             }
-            Self::Split { debit, credit, .. } => {
-                write!(f, "debit {}; credit {}", quoted(debit), quoted(credit))
+            Self::Split {
+                debit,
+                credit,
+                debits_are_negative,
+            } => {
+                let sign = if *debits_are_negative {
+                    ", written negative (--debits-are-positive)"
+                } else {
+                    ""
+                };
+                write!(
+                    f,
+                    "debit {}{sign}; credit {}",
+                    quoted(debit),
+                    quoted(credit)
+                )
             }
             Self::Directed {
                 amount, direction, ..
@@ -229,12 +260,20 @@ fn check_card_signs(finder: &Finder<'_>, amount: &Column) -> Result<(), Error> {
     Ok(())
 }
 
-/// The sign of a non-zero number, which does not depend on its format.
-fn is_negative(row: Row<'_>, column: &Column) -> Option<bool> {
-    const ANY_SCALE: u8 = 18;
-    let text = row.text(column).ok()?;
-    let amount = [NumberFormat::POINT, NumberFormat::COMMA]
-        .iter()
-        .find_map(|format| format.parse(text, ANY_SCALE).ok())?;
-    (amount.units != 0).then_some(amount.negative)
+/// A column of any name that holds only indicators. One with a name must show both sides: a lone `C` may mean cleared.
+fn indicator_by_values(finder: &Finder<'_>, words: &Indicators) -> Option<Column> {
+    let names = finder.header.names().iter().cloned().enumerate();
+    names
+        .map(|(index, name)| Column { index, name })
+        .find(|column| {
+            let sides: Option<Vec<_>> = finder
+                .values(column)
+                .map(|text| words.direction(text))
+                .collect();
+            sides.is_some_and(|sides| {
+                sides
+                    .iter()
+                    .any(|side| column.name.is_empty() || *side != sides[0])
+            })
+        })
 }

@@ -4,6 +4,7 @@ use farthing_table::{Column, Error, Header, Row, short};
 
 use super::TableOptions;
 use super::amounts::Amounts;
+use super::balances::End;
 use super::names::{self, Words};
 
 /// The columns of one file.
@@ -15,6 +16,7 @@ pub(super) struct Places {
     pub(super) time: Option<Column>,
     pub(super) description: Option<Column>,
     pub(super) status: Option<Column>,
+    pub(super) balance: Option<Column>,
     balances: Vec<usize>,
     /// See [`Finder::detected`].
     pub(super) detected: bool,
@@ -24,8 +26,8 @@ pub(super) struct Places {
 pub(super) struct Finder<'a> {
     pub(super) header: &'a Header,
     pub(super) rows: &'a [Row<'a>],
-    /// Whether some column has neither its standard name nor a given one. Otherwise the mapping is complete, and no
-    /// other column can change what a row means.
+    /// Whether some column has neither its standard name nor a given one. Otherwise only a status, a balance and a
+    /// debit/credit indicator are looked for.
     pub(super) detected: bool,
 }
 
@@ -68,6 +70,23 @@ impl Finder<'_> {
                 .collect(),
             None => Ok(vec![self.header.column("id")?]),
         }
+    }
+
+    pub(super) fn balance(&self) -> Option<Column> {
+        self.usual(names::RUNNING_BALANCE, |_| true).ok()?
+    }
+
+    fn has_fees(&self) -> bool {
+        !matches!(self.usual(names::FEE, |_| true), Ok(None))
+    }
+
+    fn status(&self) -> Result<Option<Column>, Error> {
+        // German savings banks call it `Info`.
+        let has_statuses =
+            |column: &Column| self.values(column).any(|text| text.starts_with("Umsatz "));
+        Ok(self
+            .usual(names::STATUS, |_| true)?
+            .or_else(|| self.header.find("info").ok()?.filter(has_statuses)))
     }
 
     fn time(&self) -> Result<Column, Error> {
@@ -154,8 +173,17 @@ impl Places {
         };
         let status = match &options.status {
             Some(name) => finder.given(name)?,
-            None if detected => finder.usual(names::STATUS, |_| true)?,
-            None => None,
+            None => finder.status()?,
+        };
+        let balance = match &options.balance {
+            Some(name) => finder.given(name)?,
+            // A balance that includes unread fees does not follow from the amounts.
+            None if finder.has_fees()
+                && !amounts.columns().0.name.to_lowercase().starts_with("net") =>
+            {
+                None
+            }
+            None => finder.balance(),
         };
         if references.is_empty() && options.references.is_none() {
             references.extend(description.clone());
@@ -167,6 +195,7 @@ impl Places {
             time,
             description,
             status,
+            balance,
             balances: (0..header.names().len())
                 .filter(|at| names::BALANCE.occur_in(&header.names()[*at]))
                 .collect(),
@@ -176,29 +205,56 @@ impl Places {
 
     /// Whether a row is a section heading or a balance: it has no amount, and no digit outside the balance columns.
     pub(super) fn is_heading(&self, row: Row<'_>) -> bool {
-        let (first, second) = self.amounts.columns();
         self.detected
-            && [first]
-                .into_iter()
-                .chain(second)
-                .all(|column| row.text(column).is_ok_and(str::is_empty))
+            && self.has_no_amount(row)
             && row.cells().enumerate().all(|(index, cell)| {
                 !cell.iter().any(u8::is_ascii_digit) || self.balances.contains(&index)
             })
     }
 
-    /// Whether a row states a balance as if it were an entry.
-    pub(super) fn is_balance(&self, row: Row<'_>) -> bool {
-        self.detected
-            && self.description.as_ref().is_some_and(|column| {
-                row.text(column)
-                    .is_ok_and(|text| super::names::BALANCE_ROWS.contains(text))
-            })
+    fn has_no_amount(&self, row: Row<'_>) -> bool {
+        let (first, second) = self.amounts.columns();
+        [first]
+            .into_iter()
+            .chain(second)
+            .all(|column| matches!(row.text(column), Ok("" | "-")))
+    }
+
+    /// The balance that a row states in place of an entry. A row with an amount needs exactly a balance's description.
+    pub(super) fn balance_row(&self, row: Row<'_>) -> Option<End> {
+        let has_no_amount = self.has_no_amount(row);
+        let description = self
+            .description
+            .as_ref()
+            .and_then(|column| row.text(column).ok());
+        let says = |words: Words| match has_no_amount {
+            true => row
+                .cells()
+                .any(|cell| words.occur_in(&String::from_utf8_lossy(cell))),
+            false => self.detected && description.is_some_and(|text| words.contains(text)),
+        };
+        if says(names::OPENING_ROWS) {
+            return Some(End::Opening);
+        }
+        if says(names::CLOSING_ROWS) {
+            return Some(End::Closing);
+        }
+        let has_balance = |column| {
+            row.text(column)
+                .is_ok_and(|text| text.contains(|c: char| c.is_ascii_digit()))
+        };
+        (has_no_amount
+            && description.is_some_and(|text| !text.is_empty())
+            && self.balance.as_ref().is_some_and(has_balance)
+            && !self.is_heading(row))
+        .then_some(End::Interim)
     }
 
     /// What the user should know about columns that were detected.
-    pub(super) fn remarks(&self, header: &Header) -> Vec<String> {
-        if !self.detected {
+    pub(super) fn remarks(&self, header: &Header, options: &TableOptions) -> Vec<String> {
+        let found_direction =
+            options.direction.is_none() && matches!(self.amounts, Amounts::Directed { .. });
+        if !self.detected && !found_direction {
             return Vec::new();
         }
         let mut parts = vec![self.amounts.to_string()];
@@ -207,6 +263,7 @@ impl Places {
             ("currency", self.currency.as_slice()),
             ("references", &self.references),
             ("description", self.description.as_slice()),
+            ("balance", self.balance.as_slice()),
         ] {
             let names: Vec<_> = columns.iter().map(quoted).collect();
             parts.push(if names.is_empty() {

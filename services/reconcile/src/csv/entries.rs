@@ -1,13 +1,17 @@
 //! Rows to entries.
 
 use farthing_table::{
-    self as table, Amount, Column, NumberFormat, Row, TimeFormat, currency_matches,
+    self as table, Amount, Column, NumberFormat, Row, Side, TimeFormat, currency_matches,
 };
 
+use super::TableOptions;
 use super::amounts::Amounts;
+use super::balances::{Balances, End};
 use super::columns::Places;
-use super::names::VOID_WORDS;
+use super::signs::{self, Doubts};
+use super::status::{Statuses, is_pending};
 use super::stream::convert;
+use crate::amount::Net;
 use crate::direction::Direction;
 use crate::error::{Place, Problem, StatementError, short};
 use crate::reference::ids_in_words;
@@ -25,10 +29,29 @@ pub(super) struct Entries<'a> {
     utc_offset_s: i32,
     /// The first currency sign in a file whose currency is not known.
     first_sign: Option<String>,
+    options: &'a TableOptions,
+    statuses: Statuses<'a>,
+    doubts: Doubts,
+    skipped_span: Option<Span>,
+    balances: Balances,
+    /// The first balance that could not be read.
+    unread_balance: Option<table::Error>,
+}
+
+/// The amount of one row.
+struct Movement<'a, 'r> {
+    direction: Direction,
+    column: &'a Column,
+    amount: Amount<'r>,
+    reversal: bool,
 }
 
 impl<'a> Entries<'a> {
-    pub(super) fn new(places: &'a Places, reading: &'a Reading) -> Result<Self, StatementError> {
+    pub(super) fn new(
+        places: &'a Places,
+        options: &'a TableOptions,
+        reading: &'a Reading,
+    ) -> Result<Self, StatementError> {
         let is_utc = places.detected && places.time.as_ref().and_then(Column::unit) == Some("UTC");
         Ok(Self {
             number_format: NumberFormat::POINT,
@@ -39,21 +62,47 @@ impl<'a> Entries<'a> {
             place: Place::default(),
             utc_offset_s: if is_utc { 0 } else { reading.utc_offset_s },
             first_sign: None,
+            options,
+            statuses: Statuses::new(&options.skip_statuses),
+            doubts: Doubts::default(),
+            balances: Balances::new(),
+            unread_balance: None,
+            skipped_span: None,
         })
     }
 
-    pub(super) fn finish(self) -> Result<Statement, StatementError> {
-        self.builder.finish()
+    pub(super) fn finish(self, remarks: &mut Vec<String>) -> Result<Statement, StatementError> {
+        self.doubts.check()?;
+        remarks.extend(self.statuses.note());
+        remarks.extend(
+            self.unread_balance
+                .map(|error| format!("unreadable balances are not checked: {error}")),
+        );
+        let (ends, controls) = self.balances.finish(self.reading.scale);
+        Ok(self
+            .builder
+            .finish()?
+            .with_table_facts(ends, controls, self.skipped_span))
     }
 
     pub(super) fn push(&mut self, row: Row<'_>) -> Result<(), StatementError> {
+        if let Some(end) = self.places.balance_row(row) {
+            self.push_balance(row, end);
+            return Ok(());
+        }
         self.place = Place {
             line: row.line(),
             entry: self.place.entry + 1,
         };
         let (places, place) = (self.places, self.place);
-        if self.moved_no_money(row)? {
+        let status = self.optional(row, places.status.as_ref())?;
+        let time = places
+            .time
+            .as_ref()
+            .and_then(|column| row.text(column).ok());
+        if !self.statuses.moved_money(status, time) {
             self.builder.skipped_mut().status += 1;
+            self.cover(row);
             return Ok(());
         }
         let own = self.reading.currency.as_deref();
@@ -67,7 +116,14 @@ impl<'a> Entries<'a> {
         {
             return Ok(());
         }
-        let (direction, column, amount) = self.amount(row)?;
+        let movement = self.amount(row)?;
+        self.note_sign(row, &movement);
+        let Movement {
+            direction,
+            column,
+            amount,
+            reversal,
+        } = movement;
         match amount
             .currency
             .or_else(|| places.detected.then(|| column.unit())?)
@@ -99,6 +155,16 @@ impl<'a> Entries<'a> {
                 .map_err(|error| self.convert(error))?,
             None => Span::UNKNOWN,
         };
+        if currency
+            .zip(own)
+            .is_none_or(|(currency, own)| currency.eq_ignore_ascii_case(own))
+        {
+            let change = Net::of(direction, amount.units);
+            match self.balance(row) {
+                None if is_pending(status) => self.balances.push_pending(change),
+                balance => self.balances.push_entry(place.line, span, change, balance),
+            }
+        }
         let mut references = Vec::new();
         for column in &places.references {
             row.id(column).map_err(|error| self.convert(error))?;
@@ -120,20 +186,100 @@ impl<'a> Entries<'a> {
             references: &references,
             details: &[],
             description,
-            reversal: false,
+            reversal,
         })
     }
 
-    fn moved_no_money(&self, row: Row<'_>) -> Result<bool, StatementError> {
-        let Some(status) = self.optional(row, self.places.status.as_ref())? else {
-            return Ok(false);
-        };
-        Ok(match &self.places.time {
-            Some(time) if status.eq_ignore_ascii_case("pending") => {
-                self.cell(row, time)?.is_empty()
+    /// The file covers the time of this row, although it is no entry.
+    fn cover(&mut self, row: Row<'_>) {
+        if let Some(Ok(span)) = self
+            .places
+            .time
+            .as_ref()
+            .map(|column| self.span(row, column))
+        {
+            let all = self.skipped_span.get_or_insert(span);
+            all.first_ns = all.first_ns.min(span.first_ns);
+            all.last_ns = all.last_ns.max(span.last_ns);
+        }
+    }
+
+    /// The row's cell in the balance column.
+    fn balance(&mut self, row: Row<'_>) -> Option<Net> {
+        let column = self.places.balance.as_ref()?;
+        if matches!(row.text(column), Ok("" | "-")) {
+            return None;
+        }
+        match row.marked_amount(column, self.number_format, self.reading.scale) {
+            Ok((amount, mark)) => Some(Net::of(
+                signs::direction(amount, mark, self.places.amounts.positive())?,
+                amount.units,
+            )),
+            Err(error) => {
+                self.unread_balance.get_or_insert(error);
+                None
             }
-            _ => VOID_WORDS.contains(status),
-        })
+        }
+    }
+
+    fn push_balance(&mut self, row: Row<'_>, end: End) {
+        let currency = self
+            .places
+            .currency
+            .as_ref()
+            .and_then(|column| row.text(column).ok());
+        let is_other = |(text, own): (&str, &str)| !text.is_empty() && !currency_matches(text, own);
+        if self.options.balance.as_deref() == Some("")
+            || currency
+                .zip(self.reading.currency.as_deref())
+                .is_some_and(is_other)
+        {
+            return;
+        }
+        // An opening balance may have the date of the day before.
+        if matches!(end, End::Closing) {
+            self.cover(row);
+        }
+        let as_amount = self
+            .amount(row)
+            .ok()
+            .map(|movement| Net::of(movement.direction, movement.amount.units));
+        if let Some(balance) = self.balance(row).or(as_amount) {
+            self.balances.push_row(row.line(), end, balance);
+        }
+    }
+
+    fn note_sign(&mut self, row: Row<'_>, movement: &Movement<'_, '_>) {
+        let column = movement.column;
+        match &self.places.amounts {
+            _ if movement.amount.units == 0 => {}
+            Amounts::Split { credit, .. }
+                if !self.options.debits_are_positive
+                    && (self.options.sides.is_some() || column == credit) =>
+            {
+                let side = usize::from(column == credit);
+                self.doubts.has_ordinary[side] |= !movement.reversal;
+                if movement.reversal && self.doubts.reversal[side].is_none() {
+                    self.doubts.reversal[side] = Some(self.wrong_sign(row, column));
+                }
+            }
+            Amounts::Signed { .. } if self.options.positive.is_none() => {
+                let mark = Side::split(row.text(column).unwrap_or_default()).1;
+                self.doubts.has_credit_mark |= mark == Some(Side::Credit);
+                if mark.is_none() && !movement.amount.negative && self.doubts.unmarked.is_none() {
+                    self.doubts.unmarked =
+                        Some(self.convert(
+                            row.error(column, |text| table::Problem::AmbiguousSign { text }),
+                        ));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn wrong_sign(&self, row: Row<'_>, column: &Column) -> StatementError {
+        let text = short(row.text(column).unwrap_or_default());
+        self.error(column, Problem::Sign { text })
     }
 
     fn convert(&self, error: table::Error) -> StatementError {
@@ -168,34 +314,25 @@ impl<'a> Entries<'a> {
             .ok_or_else(|| row.error(column, |text| table::Problem::Time { text, expected }))
     }
 
-    fn amount<'r>(
-        &self,
-        row: Row<'r>,
-    ) -> Result<(Direction, &'a Column, Amount<'r>), StatementError> {
-        let number = |column: &Column| {
-            row.amount(column, self.number_format, self.reading.scale)
+    fn amount<'r>(&self, row: Row<'r>) -> Result<Movement<'a, 'r>, StatementError> {
+        let marked = |column: &Column| {
+            row.marked_amount(column, self.number_format, self.reading.scale)
                 .map_err(|error| self.convert(error))
         };
-        let wrong_sign = |column: &Column| {
-            self.error(
-                column,
-                Problem::Sign {
-                    text: short(row.text(column).unwrap_or_default()),
-                },
-            )
-        };
         match &self.places.amounts {
-            Amounts::Signed { amount, positive } => {
-                let value = number(amount)?;
-                Ok((
-                    if value.negative {
-                        positive.opposite()
-                    } else {
-                        *positive
-                    },
+            Amounts::Signed {
+                amount: column,
+                positive,
+            } => {
+                let (amount, mark) = marked(column)?;
+                let direction = signs::direction(amount, mark, *positive)
+                    .ok_or_else(|| self.wrong_sign(row, column))?;
+                Ok(Movement {
+                    direction,
+                    column,
                     amount,
-                    value,
-                ))
+                    reversal: false,
+                })
             }
             Amounts::Split {
                 debit,
@@ -204,7 +341,12 @@ impl<'a> Entries<'a> {
             } => {
                 let filled = |column: &Column| match self.cell(row, column)? {
                     "" | "-" => Ok(None),
-                    _ => number(column).map(Some),
+                    _ => match marked(column)? {
+                        (_, Some(mark)) if (mark == Side::Debit) != (column == debit) => {
+                            Err(self.wrong_sign(row, column))
+                        }
+                        (value, _) => Ok(Some(value)),
+                    },
                 };
                 let (direction, column, value) = match (filled(debit)?, filled(credit)?) {
                     (Some(value), None | Some(Amount { units: 0, .. })) => {
@@ -215,21 +357,27 @@ impl<'a> Entries<'a> {
                     }
                     _ => return Err(StatementError::new(self.place, Problem::NotOneSide)),
                 };
-                if value.units != 0
-                    && value.negative != (*debits_are_negative && direction == Direction::Debit)
-                {
-                    return Err(wrong_sign(column));
-                }
-                Ok((direction, column, value))
+                let reversal = value.units != 0
+                    && value.negative != (*debits_are_negative && direction == Direction::Debit);
+                Ok(Movement {
+                    direction: if reversal {
+                        direction.opposite()
+                    } else {
+                        direction
+                    },
+                    column,
+                    amount: value,
+                    reversal,
+                })
             }
             Amounts::Directed {
                 amount,
                 direction,
                 words,
             } => {
-                let value = number(amount)?;
-                if value.negative {
-                    return Err(wrong_sign(amount));
+                let (value, mark) = marked(amount)?;
+                if value.negative || mark.is_some() {
+                    return Err(self.wrong_sign(row, amount));
                 }
                 let word = self.cell(row, direction)?;
                 let unknown = || {
@@ -242,7 +390,12 @@ impl<'a> Entries<'a> {
                         },
                     )
                 };
-                Ok((words.direction(word).ok_or_else(unknown)?, amount, value))
+                Ok(Movement {
+                    direction: words.direction(word).ok_or_else(unknown)?,
+                    column: amount,
+                    amount: value,
+                    reversal: false,
+                })
             }
         }
     }

@@ -4,10 +4,13 @@
 //! [`read`] detects nothing: [`CsvOptions`] describes the whole file.
 
 mod amounts;
+mod balances;
 mod columns;
 mod entries;
 mod names;
 mod options;
+mod signs;
+mod status;
 mod stream;
 
 use std::io::Read;

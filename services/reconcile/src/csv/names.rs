@@ -46,8 +46,11 @@ pub(super) const CREDIT: Words = Words(
 );
 pub(super) const DIRECTION: Words = Words(
     "direction, side, debit/credit, credit/debit, debit or credit, credit debit indicator, dr/cr, cr/dr, d/c, c/d, \
-     soll/haben, s/h, af bij, credit debet, in/out, indicator, transaction type, type, kind",
+     soll/haben, s/h, af bij, credit debet, in/out, debit credit indicator, dr/cr indicator, cr/dr indicator, cdt dbt ind, \
+     soll/haben-kennzeichen, s/h-kennzeichen, débit/crédit",
 );
+/// Names that mean the direction in some exports and a category in others.
+pub(super) const CATEGORY: Words = Words("indicator, transaction type, type, kind");
 pub(super) const CURRENCY: Words = Words(
     "currency, currency code, ccy, währung, waehrung, devise, monnaie, monn, moneda, divisa, munt, muntsoort, valutacode, waluta, měna",
 );
@@ -62,8 +65,10 @@ pub(super) const DESCRIPTION: Words = Words(
     "description, transaction description, narrative, narration, details, memo, verwendungszweck, beschreibung, buchungstext, \
      libellé, concepto, descripción, descrizione, omschrijving, mededelingen, text, label, note, payee, merchant name, name",
 );
-pub(super) const STATUS: Words =
-    Words("balance impact, auswirkung auf guthaben, impact sur le solde, status, state");
+pub(super) const STATUS: Words = Words(
+    "balance impact, auswirkung auf guthaben, impact sur le solde, status, transaction status, payment status, \
+     buchungsstatus, statut, estado, stato, state",
+);
 pub(super) const FEE: Words =
     Words("fee, fees, amount (fee), gebühr, entgelt, frais, comisión, tariffa");
 
@@ -76,14 +81,35 @@ pub(super) const DEBIT_WORDS: Words =
     Words("debit, dbit, dr, d, debet, soll, s, af, out, withdrawal");
 pub(super) const CREDIT_WORDS: Words = Words("credit, crdt, cr, c, haben, h, bij, in, deposit");
 /// Statuses of rows that moved no money. A pending row may have, so it counts once it has a date.
-pub(super) const VOID_WORDS: Words =
-    Words("failed, declined, denied, canceled, cancelled, reverted, memo, mémo");
+pub(super) const VOID_WORDS: Words = Words(
+    "failed, declined, denied, canceled, cancelled, reverted, memo, mémo, rejected, rjct, refused, void, voided, \
+     expired, unsuccessful, scheduled, pdng, vorgemerkt, umsatz vorgemerkt, abgelehnt, fehlgeschlagen, refusé, rejeté, \
+     annulé, rechazado, cancelado, rifiutato, annullato, geweigerd, geannuleerd",
+);
+/// Statuses of rows that moved money. A refund is a row of its own.
+pub(super) const BOOKED_WORDS: Words = Words(
+    "booked, book, posted, completed, complete, cleared, settled, reconciled, paid, succeeded, success, successful, \
+     processed, executed, available, pending, refunded, partially refunded, debit, credit, débit, crédit, soll, haben, \
+     gebucht, umsatz gebucht, abgeschlossen, terminé, completado, completato, voltooid",
+);
+/// What stands in place of the date of a row that is not booked yet.
+pub(super) const UNDATED_WORDS: Words =
+    Words("pending, processing, vorgemerkt, offen, en attente, pendiente");
+/// Names of the column with the booked balance after each row.
+pub(super) const RUNNING_BALANCE: Words = Words(
+    "balance, running balance, running bal, account balance, ledger balance, closing balance, balance after transaction, \
+     saldo, saldo nach buchung, kontostand, solde, saldo na mutatie, saldo na trn",
+);
 
-/// Descriptions of rows that state a balance in the amount column.
-pub(super) const BALANCE_ROWS: Words = Words(
-    "opening balance, closing balance, beginning balance, ending balance, starting balance, previous balance, \
-     balance brought forward, balance carried forward, anfangssaldo, endsaldo, beginsaldo, eindsaldo, solde initial, \
-     solde final, saldo inicial, saldo final, saldo anterior",
+/// Descriptions of rows that state the balance before the entries.
+pub(super) const OPENING_ROWS: Words = Words(
+    "opening balance, beginning balance, starting balance, previous balance, balance brought forward, brought forward, \
+     balance b/f, anfangssaldo, alter kontostand, beginsaldo, solde initial, saldo inicial, saldo anterior",
+);
+/// Descriptions of rows that state the balance after the entries.
+pub(super) const CLOSING_ROWS: Words = Words(
+    "closing balance, ending balance, balance carried forward, carried forward, balance c/f, endsaldo, neuer kontostand, \
+     eindsaldo, solde final, saldo final",
 );
 
 /// Every name that may mark the header row.

@@ -36,6 +36,12 @@ pub struct TableOptions {
     pub description: Option<String>,
     /// The status column. Rows that moved no money are skipped and counted.
     pub status: Option<String>,
+    /// Further statuses of rows that moved no money, in any case.
+    pub skip_statuses: Vec<String>,
+    /// The column with the balance after each row.
+    pub balance: Option<String>,
+    /// Amounts in the debit column are positive, so every negative amount in either column is a reversal.
+    pub debits_are_positive: bool,
 }
 
 impl From<&CsvOptions> for TableOptions {
@@ -56,6 +62,8 @@ impl From<&CsvOptions> for TableOptions {
             currency: Some(columns.currency.unwrap_or_default()),
             time: Some(columns.time.unwrap_or_default()),
             description: Some(columns.description.unwrap_or_default()),
+            status: Some(String::new()),
+            balance: Some(String::new()),
             ..Self::default()
         };
         match columns.amount {

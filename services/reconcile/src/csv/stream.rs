@@ -33,7 +33,7 @@ pub(super) fn read(
     let mut table = Table::open(input, &overrides, &names::expected(options)).map_err(whole)?;
     let preview: Vec<_> = table.preview().collect();
     let places = Places::find(options, table.header(), &preview).map_err(whole)?;
-    let mut entries = Entries::new(&places, reading)?;
+    let mut entries = Entries::new(&places, options, reading)?;
     let mut numbers = NumberEvidence::new(&overrides, reading.scale);
     let mut times = TimeEvidence::new(&overrides);
     let (mut waiting, mut waiting_bytes) = (Vec::<OwnedRow>::new(), 0);
@@ -42,12 +42,13 @@ pub(super) fn read(
         let entry = number - headings.len() as u64;
         let row = table.next_row().map_err(|error| convert(error, entry))?;
         if let Some(row) = row {
-            let is_balance = places.is_balance(row);
+            let is_balance = places.balance_row(row).is_some();
             if headings.len() < HEADINGS_MAX && (is_balance || places.is_heading(row)) {
                 headings.push(row.to_skipped());
-                continue;
-            }
-            if is_balance {
+                if !is_balance || row.check().is_err() {
+                    continue;
+                }
+            } else if is_balance {
                 return Err(StatementError {
                     place: Place {
                         line: row.to_skipped().line,
@@ -93,14 +94,14 @@ pub(super) fn read(
         let Some(row) = row else { break };
         entries.push(row)?;
     }
-    let mut remarks = places.remarks(table.header());
+    let mut remarks = places.remarks(table.header(), options);
     if options.table.time_format.is_none() && entries.time_format != TimeFormat::Iso {
         remarks.push(format!(
             "times are read as {} (--time-format)",
             entries.time_format
         ));
     }
-    let statement = entries.finish()?;
+    let statement = entries.finish(&mut remarks)?;
     let assumes_sign = places.detected
         && options.positive.is_none()
         && matches!(places.amounts, Amounts::Signed { .. });
@@ -115,7 +116,10 @@ pub(super) fn read(
                 .to_owned(),
         );
     }
-    if let (Some(column), count @ 1..) = (&places.status, statement.skipped().status) {
+    if let (Some(column), count @ 1..) = (
+        places.status.as_ref().or(places.time.as_ref()),
+        statement.skipped().status,
+    ) {
         remarks.push(format!(
             "rows skipped because {} says that no money moved: {count} (--status-column)",
             quoted(column)

@@ -7,6 +7,7 @@
 
 use super::components::Components;
 use super::groups::{Doubt, Verdict};
+use super::links::Links;
 use super::options::Sums;
 use super::runs::{Part, Pool};
 use super::sum_outcome::Doubtful;
@@ -23,7 +24,7 @@ enum Totals {
 }
 
 /// Settles what sums explain. How many totals were not looked at to the end, because a bound was reached.
-pub(super) fn sums(work: &mut Work<'_>, sums: &Sums) -> u64 {
+pub(super) fn sums(work: &mut Work<'_>, links: &Links, sums: &Sums) -> u64 {
     let mut steps = sums.steps_max;
     let mut not_searched = 0;
     for totals in [Totals::Statement, Totals::Ledger] {
@@ -48,7 +49,7 @@ pub(super) fn sums(work: &mut Work<'_>, sums: &Sums) -> u64 {
             let open = search.run();
             steps = search.steps;
             not_searched += search.unexplained(&open.not_searched);
-            settle(work, &search, &open.doubts, totals);
+            settle(work, links, &search, &open.doubts, totals);
         }
     }
     not_searched
@@ -85,17 +86,22 @@ fn ledger_side(work: &Work<'_>, direction: Direction) -> Vec<Part> {
         .collect()
 }
 
-fn settle(work: &mut Work<'_>, search: &Search<'_>, doubts: &[Doubtful], totals: Totals) {
+fn settle(
+    work: &mut Work<'_>,
+    links: &Links,
+    search: &Search<'_>,
+    doubts: &[Doubtful],
+    totals: Totals,
+) {
     let parts = &search.pool.parts;
     for finding in &search.findings {
         let total = [search.totals[finding.total].node];
         let places = finding.parts.iter().cloned().flatten();
         let mut nodes: Vec<u32> = places.map(|place| parts[place].node).collect();
         nodes.sort_unstable();
-        let verdict = Verdict::Matched(finding.rule);
         match totals {
-            Totals::Statement => work.settle(verdict, &total, &nodes),
-            Totals::Ledger => work.settle(verdict, &nodes, &total),
+            Totals::Statement => links.settle(work, finding.rule, &total, &nodes),
+            Totals::Ledger => links.settle(work, finding.rule, &nodes, &total),
         }
     }
     // Doubts about the same parts are one doubt.

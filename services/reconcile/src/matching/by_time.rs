@@ -9,7 +9,9 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use super::components::Component;
 use super::groups::{Doubt, Rule, Verdict};
+use super::links::Links;
 use super::work::{Movement, Work};
 use crate::time::Span;
 
@@ -27,18 +29,34 @@ struct Crowd<'a> {
     ledger: &'a [(u64, u32)],
 }
 
-pub(super) fn pairs(work: &mut Work<'_>) {
-    let windows = work.options.tight_windows_ns.clone();
-    for window_ns in windows {
-        within(work, window_ns, false);
+pub(super) fn pairs(work: &mut Work<'_>, links: &Links) {
+    let window_ns = work.options.window_ns;
+    // Entries that share a reference, such as a customer number, are paired among themselves first.
+    for index in &links.0 {
+        let mut shared = Vec::new();
+        index
+            .components(work)
+            .for_each(|component| shared.push(component.clone()));
+        for component in &shared {
+            within(work, links, component, window_ns, false);
+        }
     }
-    within(work, work.options.window_ns, true);
+    let open = |work: &Work<'_>| Component {
+        statement: work.open_statement().collect(),
+        ledger: work.open_ledger().collect(),
+    };
+    for tight_ns in work.options.tight_windows_ns.clone() {
+        within(work, links, &open(work), tight_ns, false);
+    }
+    within(work, links, &open(work), window_ns, true);
 }
 
 /// `last` is true for the window in which crowds that cannot be paired become ambiguous.
-fn within(work: &mut Work<'_>, window_ns: u64, last: bool) {
-    let mut entries: Vec<(Movement, Span, u32)> = work
-        .open_statement()
+fn within(work: &mut Work<'_>, links: &Links, open: &Component, window_ns: u64, last: bool) {
+    let mut entries: Vec<(Movement, Span, u32)> = open
+        .statement
+        .iter()
+        .copied()
         .filter_map(|index| {
             let span = work.statement_span(index);
             let movement = work.statement_movement(index)?;
@@ -46,8 +64,10 @@ fn within(work: &mut Work<'_>, window_ns: u64, last: bool) {
         })
         .collect();
     entries.sort_unstable();
-    let mut transfers: Vec<(Movement, u64, u32)> = work
-        .open_ledger()
+    let mut transfers: Vec<(Movement, u64, u32)> = open
+        .ledger
+        .iter()
+        .copied()
         .map(|rank| {
             let movement = work.ledger_movement(rank);
             (movement, work.ledger(rank).timestamp, rank)
@@ -73,7 +93,7 @@ fn within(work: &mut Work<'_>, window_ns: u64, last: bool) {
         }));
         times.clear();
         times.extend(here.iter().map(|(_, time, rank)| (*time, *rank)));
-        crowds(&reaches, &times, |crowd| settle(work, crowd, last));
+        crowds(&reaches, &times, |crowd| settle(work, links, crowd, last));
     }
 }
 
@@ -110,7 +130,7 @@ fn crowds(reaches: &[Reach], times: &[(u64, u32)], mut take: impl FnMut(&Crowd<'
     }
 }
 
-fn settle(work: &mut Work<'_>, crowd: &Crowd<'_>, last: bool) {
+fn settle(work: &mut Work<'_>, links: &Links, crowd: &Crowd<'_>, last: bool) {
     let equal = crowd.statement.len() == crowd.ledger.len();
     let doubt = match in_order(crowd) {
         Some(pairs) => {
@@ -120,7 +140,7 @@ fn settle(work: &mut Work<'_>, crowd: &Crowd<'_>, last: bool) {
                 Rule::AmountAndTimeInOrder
             };
             for (index, rank) in pairs {
-                work.settle(Verdict::Matched(rule), &[index], &[rank]);
+                links.settle(work, rule, &[index], &[rank]);
             }
             return;
         }

@@ -10,7 +10,7 @@ pub(super) struct Components {
 }
 
 /// The two sides of a component, sorted.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Component {
     pub(super) statement: Vec<u32>,
     pub(super) ledger: Vec<u32>,

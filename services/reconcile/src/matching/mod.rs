@@ -24,8 +24,11 @@ mod by_time;
 mod combinations;
 mod components;
 mod groups;
+mod links;
 mod options;
+mod references;
 mod runs;
+mod scheme;
 mod sum_outcome;
 mod sum_search;
 mod work;
@@ -33,6 +36,7 @@ mod work;
 pub use groups::{Class, Doubt, Rule};
 pub(crate) use groups::{Group, Verdict};
 pub use options::{Field, Options, Sums};
+pub use references::References;
 pub(crate) use work::Work;
 
 use crate::ledger_entry::LedgerEntry;
@@ -84,27 +88,42 @@ pub fn reconcile_deriving<'a>(
     options: &Options,
     derive: impl Fn(&str) -> Option<u128>,
 ) -> Result<Report<'a>, ReconcileError> {
-    let mut work = Work::new(statement, ledger, options)?;
-    let keys = by_reference::Keys::of(statement, &derive);
-    for field in options.fields() {
-        by_reference::pairs(&mut work, &keys, field);
+    static NONE: References = References::new();
+    reconcile_with(statement, ledger, &NONE, options, derive)
+}
+
+/// Like [`reconcile_deriving`], and also matches the transfers' keys and metadata.
+///
+/// # Errors
+/// As [`reconcile`].
+pub fn reconcile_with<'a>(
+    statement: &'a Statement,
+    ledger: &'a [LedgerEntry],
+    references: &'a References,
+    options: &Options,
+    derive: impl Fn(&str) -> Option<u128>,
+) -> Result<Report<'a>, ReconcileError> {
+    let mut work = Work::new(statement, ledger, references, options)?;
+    let links = links::Links::of(&work, &derive);
+    for pass in [
+        by_reference::pairs,
+        by_reference::groups,
+        by_reference::differences,
+    ] {
+        for index in &links.0 {
+            pass(&mut work, &links, index);
+        }
     }
-    for field in options.fields() {
-        by_reference::groups(&mut work, &keys, field);
-    }
-    for field in options.fields() {
-        by_reference::differences(&mut work, &keys, field);
-    }
-    by_time::pairs(&mut work);
+    by_time::pairs(&mut work, &links);
     let not_searched = match &options.sums {
-        Some(sums) => by_sum::sums(&mut work, sums),
+        Some(sums) => by_sum::sums(&mut work, &links, sums),
         None => 0,
     };
     // Of many who share a name, one entry and one transfer may be left by now.
-    for field in options.fields() {
-        by_reference::differences(&mut work, &keys, field);
+    for index in &links.0 {
+        by_reference::differences(&mut work, &links, index);
     }
-    drop(keys);
+    drop(links);
     work.settle_rest();
     Ok(Report::new(work.finish(), not_searched))
 }

@@ -67,14 +67,6 @@ impl Field {
     ];
 }
 
-impl Options {
-    pub(super) fn fields(&self) -> impl Iterator<Item = Field> {
-        Field::ALL
-            .into_iter()
-            .filter(|field| self.fields.contains(field))
-    }
-}
-
 impl Default for Options {
     /// Mirrored sides, all fields, a window of a day, and sums.
     fn default() -> Self {

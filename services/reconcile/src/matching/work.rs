@@ -1,7 +1,10 @@
 //! Both sides while they are compared: what is open, and what was settled.
 
+use std::collections::BTreeSet;
+
 use super::groups::{Group, Groups, Rule, Verdict};
 use super::options::{Field, Options};
+use super::references::References;
 use super::{ENTRIES_MAX, ReconcileError};
 use crate::amount::Net;
 use crate::direction::Direction;
@@ -17,12 +20,17 @@ pub(crate) struct Work<'a> {
     pub(crate) options: Options,
     ledger: &'a [LedgerEntry],
     /// The time that the statement covers, if it is known.
-    period: Option<Span>,
+    pub(crate) period: Option<Span>,
     /// Rank to index.
     order: Vec<u32>,
     statement_open: Vec<bool>,
     ledger_open: Vec<bool>,
     pub(crate) groups: Groups,
+    pub(crate) references: &'a References,
+    /// Entries of a match that references contradicted.
+    pub(crate) contradicted: BTreeSet<u32>,
+    /// Matches that a hidden key made ambiguous.
+    pub(crate) unverified: usize,
 }
 
 /// An amount with its direction as the statement says it.
@@ -32,6 +40,7 @@ impl<'a> Work<'a> {
     pub(super) fn new(
         statement: &'a Statement,
         ledger: &'a [LedgerEntry],
+        references: &'a References,
         options: &Options,
     ) -> Result<Self, ReconcileError> {
         if ledger.len().max(statement.len()) > ENTRIES_MAX {
@@ -60,6 +69,9 @@ impl<'a> Work<'a> {
             statement_open: vec![true; statement.len()],
             ledger_open: vec![true; ledger.len()],
             groups: Groups::default(),
+            references,
+            contradicted: BTreeSet::new(),
+            unverified: 0,
         })
         .and_then(Self::without_twice)
     }

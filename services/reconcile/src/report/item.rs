@@ -1,5 +1,7 @@
 //! One thing that was found: entries of one or both sides that belong together, and what is to be said of them.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use super::money::Money;
@@ -265,13 +267,21 @@ fn details<'a>(work: &Work<'a>, group: &Group<'_>, field: Field) -> Vec<DetailIt
         .map(|rank| (work.value(*rank, field), *rank))
         .collect();
     named.sort_unstable();
+    let texts = |rank: &u32| {
+        work.references
+            .texts(work.ledger(*rank).id)
+            .zip(std::iter::repeat(*rank))
+    };
+    let by_text: BTreeMap<&str, u32> = group.ledger.iter().flat_map(texts).collect();
     let find = |text: &str| {
-        reference::numbers(text).find_map(|number| {
-            let at = named
-                .binary_search_by_key(&number, |(value, _)| *value)
-                .ok()?;
-            Some(named[at].1)
-        })
+        reference::numbers(text)
+            .find_map(|number| {
+                let at = named
+                    .binary_search_by_key(&number, |(value, _)| *value)
+                    .ok()?;
+                Some(named[at].1)
+            })
+            .or_else(|| by_text.get(text).copied())
     };
     let mut items = Vec::new();
     let mut any = false;

@@ -3,13 +3,17 @@
 //! Items are made when they are asked for, so a report of millions takes no more memory than the comparison did. Their
 //! order is stable: by class (what needs a person first), then by the statement's order, then by the ledger's.
 
+mod balances;
 mod item;
 mod money;
 mod summary;
 
+use std::collections::BTreeMap;
+
 use serde::ser::SerializeSeq;
 use serde::{Serialize, Serializer};
 
+pub use balances::BalanceCheck;
 pub use item::{DetailItem, Finding, Item, LedgerItem, Reason, StatementItem};
 pub use money::{Money, SignedMoney};
 pub use summary::{ClassSummary, Proof, RuleSummary, Summary, Tally};
@@ -52,6 +56,25 @@ impl<'a> Report<'a> {
         self.summary.agrees
     }
 
+    /// How many entries are missing although an amount fits, because the references contradict each other.
+    #[must_use]
+    pub fn contradicted(&self) -> usize {
+        let missing = self
+            .work
+            .groups
+            .iter()
+            .filter(|group| group.verdict.class() == Class::Missing);
+        missing
+            .filter(|group| self.work.contradicted.contains(&group.statement[0]))
+            .count()
+    }
+
+    /// How many items are ambiguous because a key is hidden. See [`References::hide_key`](crate::References::hide_key).
+    #[must_use]
+    pub const fn unverified(&self) -> usize {
+        self.work.unverified
+    }
+
     /// The items of these classes, in the report's order.
     pub fn items<'r>(
         &'r self,
@@ -92,6 +115,14 @@ struct Document<'r, 'a> {
     items: Items<'r, 'a>,
 }
 
+#[derive(Serialize)]
+struct Listed<'r, 'a> {
+    #[serde(flatten)]
+    item: &'r Item<'a>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    ledger_references: BTreeMap<&'r str, Vec<&'r str>>,
+}
+
 struct Items<'r, 'a> {
     report: &'r Report<'a>,
     classes: &'r [Class],
@@ -100,8 +131,27 @@ struct Items<'r, 'a> {
 impl Serialize for Items<'_, '_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut sequence = serializer.serialize_seq(None)?;
-        for item in self.report.items(self.classes) {
-            sequence.serialize_element(&item)?;
+        let work = &self.report.work;
+        for group in work
+            .groups
+            .iter()
+            .filter(|group| self.classes.contains(&group.verdict.class()))
+        {
+            let item = Item::of(work, &group);
+            let texts = group.ledger.iter().map(|rank| {
+                work.references
+                    .texts(work.ledger(*rank).id)
+                    .collect::<Vec<_>>()
+            });
+            let ids = item.ledger.iter().map(|transfer| transfer.id.as_str());
+            let ledger_references = ids
+                .zip(texts)
+                .filter(|(_, texts)| !texts.is_empty())
+                .collect();
+            sequence.serialize_element(&Listed {
+                item: &item,
+                ledger_references,
+            })?;
         }
         sequence.end()
     }

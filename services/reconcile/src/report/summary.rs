@@ -306,7 +306,7 @@ fn less(left: Net, right: Net) -> Option<Net> {
     Some(Net { direction, amount })
 }
 
-const fn signed(net: Net, scale: u8) -> SignedMoney {
+pub(super) const fn signed(net: Net, scale: u8) -> SignedMoney {
     SignedMoney {
         negative: matches!(net.direction, Direction::Debit),
         money: Money {

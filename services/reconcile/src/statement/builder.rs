@@ -2,8 +2,8 @@
 
 use super::section::{self, Section};
 use super::{
-    Control, DetailRow, NO_CURRENCY, OpeningDay, Reading, ReferenceRow, Row, Skipped, Statement,
-    Texts,
+    Control, DetailRow, Ends, NO_CURRENCY, OpeningDay, Reading, ReferenceRow, Row, Skipped,
+    Statement, Texts,
 };
 use crate::direction::Direction;
 use crate::error::{Place, Problem, StatementError, list, short};
@@ -88,6 +88,8 @@ impl Builder {
                 sections: Vec::new(),
                 checks: Vec::new(),
                 controls: Vec::new(),
+                skipped_span: None,
+                table_ends: Ends::default(),
                 opening_day: None,
                 skipped: Skipped::default(),
                 debits: 0,

@@ -3,11 +3,13 @@
 
 mod builder;
 mod control;
+mod ends;
 mod section;
 mod texts;
 
 pub use builder::{Builder, NewDetail, NewEntry};
 pub use control::{Control, OpeningDay};
+pub(crate) use ends::Ends;
 pub(crate) use section::same_account;
 pub use section::{Balance, Check, CheckKind, Section, SectionSums, Stated};
 
@@ -71,6 +73,8 @@ pub struct Statement {
     sections: Vec<Section>,
     checks: Vec<Check>,
     controls: Vec<Control>,
+    table_ends: Ends,
+    skipped_span: Option<Span>,
     opening_day: Option<OpeningDay>,
     skipped: Skipped,
     debits: u128,

@@ -6,7 +6,7 @@ use farthing_reconcile::{Reading, Statement};
 use crate::common::{CREDIT, DEBIT};
 use crate::csv::movements;
 
-fn read(text: &str) -> Result<(Statement, String), String> {
+pub(super) fn read(text: &str) -> Result<(Statement, String), String> {
     let reading = Reading {
         currency: Some("EUR".to_owned()),
         ..Reading::new(2)
@@ -67,9 +67,9 @@ fn usual_layouts_give_the_same_entries_and_say_how() {
 }
 
 #[test]
-fn extra_columns_do_not_change_a_standard_file() {
+fn a_category_does_not_change_a_standard_file() {
     let (statement, notes) =
-        read("id,time,amount,currency,description,type,status\n1,2026-04-03,7,EUR,,debit,failed\n")
+        read("id,time,amount,currency,description,type,status\n1,2026-04-03,7,EUR,,debit,booked\n")
             .unwrap();
     assert_eq!(
         (movements(&statement), notes.as_str()),

@@ -3,6 +3,7 @@
 
 use crate::common;
 mod names;
+mod references;
 mod report;
 mod sums;
 mod times;
