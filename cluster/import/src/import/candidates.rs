@@ -12,6 +12,7 @@ use futures::future::try_join_all;
 use super::bloom::Bloom;
 use super::compare::lookup;
 use super::derive::numbered;
+use super::directory::Directory;
 use super::listing::{full_pages, visit_all};
 use super::plan::Options;
 use super::repeats::PARTITION_ROWS;
@@ -35,6 +36,7 @@ pub(super) struct Candidates {
 struct Search<'a> {
     client: &'a Client,
     options: &'a Options,
+    directory: &'a Directory,
     new: &'a Spool,
     /// The new rows' keys under `Rule::Time` and `Rule::Accounts`.
     keys: Bloom,
@@ -45,6 +47,7 @@ struct Search<'a> {
 pub(super) async fn collect(
     client: &Client,
     options: &Options,
+    directory: &Directory,
     new: &Spool,
 ) -> Result<Candidates, Failure> {
     let (mut keys, mut shortened) = (Bloom::new(), true);
@@ -59,6 +62,7 @@ pub(super) async fn collect(
     let mut search = Search {
         client,
         options,
+        directory,
         new,
         keys,
         shortened,
@@ -89,6 +93,9 @@ pub(super) async fn collect(
             .await?;
         if shortened {
             search.by_index(|row| Some(row.debit), paid_by).await?;
+            search
+                .by_index(|row| directory.alias(row.debit), paid_by)
+                .await?;
         }
     }
     Ok(Candidates {
@@ -114,6 +121,7 @@ fn paid_by(account: u128) -> TransferFilter {
 
 impl Search<'_> {
     fn candidate(&self, transfer: &Transfer, number: Option<u64>) -> Payment {
+        let transfer = self.directory.with_derived_ids(transfer);
         Payment {
             id: transfer.id.0,
             debit: transfer.debit_account_id.0,
@@ -185,7 +193,7 @@ impl Search<'_> {
     /// Runs one query for each distinct value among the new rows.
     async fn by_index(
         &mut self,
-        value: fn(&Payment) -> Option<u128>,
+        value: impl Fn(&Payment) -> Option<u128> + Copy,
         filter: fn(u128) -> TransferFilter,
     ) -> Result<(), Failure> {
         let (client, timeout) = (self.client, self.options.patience);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use farthing_ledger::{CreateTransferStatus as Status, Transfer};
+use farthing_ledger::{CreateTransferStatus as Status, Transfer, TransferFlags};
 
 use super::plan::Plan;
 use super::report::Refusals;
@@ -38,6 +38,7 @@ impl Changes {
 
     /// Counts a row if it differs from the booked transfer with its id. Returns whether it does.
     pub(super) fn add_booked(&mut self, plan: &Plan, mut booked: Transfer, row: &Payment) -> bool {
+        booked.flags = booked.flags.without(TransferFlags::IMPORTED);
         if time::legacy_ns(row.time_ns) == Some(booked.user_data_64) {
             booked.user_data_64 = row.time_ns;
         }
@@ -98,7 +99,7 @@ impl Changes {
         const CORRECT: &str = "a booked transfer is final: correct it with `farthing transfer create`, by booking the difference \
             or by reversing it and booking the right one. --skip-changed imports only the new rows";
         let first = self.rows.first()?;
-        let advice = if self.in_file > 0 {
+        let mut advice = if self.in_file > 0 {
             "remove the wrong row or, if both are payments, give the later one an id of its own"
                 .to_owned()
         } else if overlaps {
@@ -111,6 +112,17 @@ impl Changes {
             "if these are other payments that reuse ids, give the ids a prefix, or use --namespace NAME, which also opens separate accounts. \
              If they correct booked payments, use `farthing transfer create` instead".to_owned()
         };
+        let accounts = [
+            Status::ExistsWithDifferentDebitAccountId,
+            Status::ExistsWithDifferentCreditAccountId,
+        ];
+        if self.in_file == 0
+            && accounts
+                .iter()
+                .any(|status| self.by_status.contains_key(status.name()))
+        {
+            advice.insert_str(0, "if the first import had --named-accounts, pass it with the same prefixes. Otherwise, ");
+        }
         let what = format!("line {} was changed: {}", first.line, first.problem);
         let reason = format!(
             "{} of the rows reuse an id with other values, so nothing was booked",

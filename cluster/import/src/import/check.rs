@@ -5,13 +5,19 @@ use farthing_client::queries::QueryOptions;
 use farthing_ledger::{CreateLedgerStatus, Ledger, RecordKey, TransferFilter};
 use tokio::task::{JoinHandle, spawn_blocking};
 
+use super::accounts::NAMES_MAX;
 use super::compare::{Counts, compare};
 use super::copies::{self, Copies};
+use super::directory::Directory;
 use super::names::Names;
+use super::opening::Opening;
 use super::plan::{Options, Plan, Settings};
 use super::progress::{self, Fingerprinter, PROGRESS_NAMESPACE, Progress};
 use super::repeats::{self, PARTITION_ROWS};
+use super::report::Refusals;
 use super::scan::{Scan, scan};
+use super::schedule::Schedule;
+use super::warnings::booked_unpaid;
 use crate::connect::patiently;
 use crate::failure::{Code, Failure};
 use crate::output;
@@ -27,7 +33,15 @@ pub struct Checked {
     pub(super) resumed: Fingerprinter,
     pub(super) counts: Counts,
     pub(super) copies: Copies,
+    pub(super) directory: Directory,
+    pub(super) opening: Opening,
+    /// Empty unless the import keeps notes.
+    pub(super) schedule: Schedule,
+    pub(super) booked_unpaid: Refusals,
+    /// The ledger is registered, so the import needs no permission to register it.
+    pub(super) has_ledger: bool,
     account_refusal: Option<Failure>,
+    time_refusal: Option<Failure>,
 }
 
 /// Reads and checks a file. It books nothing: see [`Checked::preview`], [`Checked::refusal`] and [`Checked::book`].
@@ -40,9 +54,25 @@ pub async fn check(
     options: &Options,
     settings: &Settings,
 ) -> Result<Checked, Failure> {
+    if options.plan.debit_kind == options.plan.credit_kind
+        && settings.debit_prefix != settings.credit_prefix
+    {
+        return Err(Failure::new(
+            Code::Usage,
+            "payers and payees of one kind need the same --debit-prefix and --credit-prefix",
+        ));
+    }
     let owned = (options.clone(), settings.clone());
     let scan = joined(spawn_blocking(move || scan(&owned.0, &owned.1))).await?;
-    check_ledger(client, options).await?;
+    if settings.named_accounts && scan.accounts_forgotten {
+        let what = format!(
+            "the file has more than {} payers or payees",
+            output::count(NAMES_MAX as u64)
+        );
+        return Err(Failure::new(Code::BadInput, what).advise("split the file"));
+    }
+    let has_ledger = check_ledger(client, options).await?;
+    let directory = Directory::read(client, options, settings, &scan).await?;
 
     let first = scan.spool.read(0)?.first().copied();
     let key = first.map(|first| progress::key(&options.plan.transfer(&first)));
@@ -66,23 +96,63 @@ pub async fn check(
     let has_transfers = resumed.rows > 0 || has_transfers(client, options).await?;
     let mut copies = Copies::default();
     if has_transfers {
-        let new = compare(client, options, &scan.spool, resumed.rows, &mut counts).await?;
-        copies = copies::find(client, options, &scan.spool, new).await?;
+        let new = compare(
+            client,
+            options,
+            &directory,
+            &scan.spool,
+            resumed.rows,
+            &mut counts,
+        )
+        .await?;
+        copies = copies::find(client, options, &directory, &scan.spool, new).await?;
     } else {
         counts.new = scan.spool.count - counts.repeated - counts.changes.count;
         counts.new_amount = scan.amount - counts.repeated_amount;
     }
-    let mut account_refusal = None;
-    if counts.new + counts.changes.count > 0 {
+    let mut opening = Opening::plan(
+        client,
+        options,
+        settings,
+        &directory,
+        &scan.spool,
+        resumed.rows,
+    )
+    .await?;
+    let mut account_refusal = opening.refusal.take();
+    if account_refusal.is_none() && counts.new + counts.changes.count > 0 {
         let names = Names {
             client,
             options,
             settings,
             has_transfers,
+            resolved: if settings.named_accounts {
+                directory.resolved().collect()
+            } else {
+                Default::default()
+            },
         };
         account_refusal = names.refusal(&scan).await?;
     }
+    let (mut schedule, mut time_refusal) = (Schedule::default(), None);
+    if settings.keeps_notes() && counts.new > 0 {
+        // This fails below the feature level that the rows need, before any account is opened.
+        let billing = client.billing();
+        patiently(options.patience, |_| {}, || billing.find_declined(&[])).await?;
+        // A decline is final, so a charge must not overtake the deposit that covers it.
+        let is_ordered = settings.original_times || directory.has_limits();
+        schedule = Schedule::new(&scan.spool, resumed.rows, is_ordered)?;
+        if settings.original_times {
+            time_refusal = schedule.backdate(client, options, &scan.spool).await?;
+        }
+    }
     Ok(Checked {
+        booked_unpaid: booked_unpaid(client, options, &scan).await?,
+        directory,
+        opening,
+        schedule,
+        has_ledger,
+        time_refusal,
         options: options.clone(),
         settings: settings.clone(),
         scan,
@@ -122,7 +192,9 @@ impl Checked {
             .refusal(overlaps)
             .filter(|_| !self.settings.skip_changed);
         // A respelled account explains changed rows, and has the better advice.
-        copy.or_else(|| self.account_refusal.clone()).or(changed)
+        copy.or_else(|| self.account_refusal.clone())
+            .or(changed)
+            .or_else(|| self.time_refusal.clone())
     }
 }
 
@@ -142,7 +214,8 @@ async fn has_transfers(client: &Client, options: &Options) -> Result<bool, Failu
     Ok(!page.rows.is_empty() || page.next.is_some())
 }
 
-async fn check_ledger(client: &Client, options: &Options) -> Result<(), Failure> {
+/// Returns whether the ledger is registered.
+async fn check_ledger(client: &Client, options: &Options) -> Result<bool, Failure> {
     let plan = &options.plan;
     if Ledger::new(plan.ledger, &plan.currency, plan.scale)
         .currency()
@@ -154,14 +227,14 @@ async fn check_ledger(client: &Client, options: &Options) -> Result<(), Failure>
     let numbers = [plan.ledger];
     let found = patiently(options.patience, |_| {}, || client.lookup_ledgers(&numbers)).await?;
     let Some(ledger) = found.into_iter().flatten().next() else {
-        return Ok(());
+        return Ok(false);
     };
     let status = match ledger.currency() {
         Some(currency) if currency != plan.currency => {
             CreateLedgerStatus::ExistsWithDifferentCurrency
         }
         Some(_) if ledger.scale != plan.scale => CreateLedgerStatus::ExistsWithDifferentScale,
-        _ => return Ok(()),
+        currency => return Ok(currency.is_some()),
     };
     Err(ledger_refused(plan, status))
 }

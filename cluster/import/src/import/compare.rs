@@ -5,6 +5,7 @@ use farthing_ledger::{Transfer, TransferId};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::changes::Changes;
+use super::directory::Directory;
 use super::plan::Options;
 use super::spool::{BATCH_ITEMS, Payment, Spool, State, Writer};
 use crate::connect::patiently;
@@ -28,6 +29,7 @@ pub(super) struct Counts {
 pub(super) async fn compare(
     client: &Client,
     options: &Options,
+    directory: &Directory,
     spool: &Spool,
     from: u64,
     counts: &mut Counts,
@@ -59,6 +61,7 @@ pub(super) async fn compare(
                 })?;
                 continue;
             };
+            let booked = directory.with_derived_ids(&booked);
             if counts.changes.add_booked(&options.plan, booked, payment) {
                 payment.state = State::Changed;
             } else {

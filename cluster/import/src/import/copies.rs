@@ -9,6 +9,7 @@ use tokio::task::spawn_blocking;
 
 use super::candidates::{self, Candidates};
 use super::check::joined;
+use super::directory::Directory;
 use super::pairing::pair;
 use super::plan::{Options, Plan};
 use super::repeats::PARTITION_ROWS;
@@ -60,13 +61,14 @@ impl Copies {
 pub(super) async fn find(
     client: &Client,
     options: &Options,
+    directory: &Directory,
     file: &Spool,
     new: Spool,
 ) -> Result<Copies, Failure> {
     if new.count == 0 {
         return Ok(Copies::default());
     }
-    let candidates = candidates::collect(client, options, &new).await?;
+    let candidates = candidates::collect(client, options, directory, &new).await?;
     let (plan, file) = (options.plan.clone(), file.clone());
     joined(spawn_blocking(move || {
         judge(&plan, &file, &new, &candidates)

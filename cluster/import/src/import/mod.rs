@@ -8,6 +8,9 @@
 //! [`check`] writes nothing to the cluster. `scan` parses the whole file into a `spool`, `repeats` compares its rows with
 //! each other, and `compare`, `copies` and `names` compare them with the ledger. [`Checked::book`] then sends the new
 //! rows: `batches` (a thread that reads ahead) -> `sending` (a few batches at once, responses in order) -> `report`.
+//!
+//! With named accounts or original times, a row keeps its id. `directory` finds its accounts, `opening` creates the missing ones,
+//! `schedule` orders the rows, and `detailed` sends them with their `notes`.
 
 mod accounts;
 mod batches;
@@ -20,8 +23,13 @@ mod compare;
 mod copies;
 mod currency;
 mod derive;
+mod detailed;
+mod directory;
+mod extras;
 mod listing;
 mod names;
+mod notes;
+mod opening;
 mod pairing;
 mod plan;
 mod preview;
@@ -32,14 +40,17 @@ mod rows;
 mod rules;
 mod run;
 mod scan;
+mod schedule;
 mod sending;
 mod spelling;
 mod spool;
+mod status;
 mod tally;
 #[cfg(test)]
 mod tests;
 pub mod time;
 mod top;
+mod warnings;
 
 use std::io::Read;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! Checks the file's accounts: that they can be opened, and that none is a second account for a known name.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use farthing_client::Client;
 use farthing_ledger::{Account, AccountFilter, AccountId, CreateAccountStatus};
@@ -49,6 +49,8 @@ pub(super) struct Names<'a> {
     pub(super) settings: &'a Settings,
     /// Without transfers, the cluster has no earlier import to look for.
     pub(super) has_transfers: bool,
+    /// Derived ids that stand for an existing or shared named account, and need no check.
+    pub(super) resolved: HashSet<u128>,
 }
 
 impl Names<'_> {
@@ -89,7 +91,10 @@ impl Names<'_> {
             .map(|name| (name.id, name.line))
             .collect();
         for name in &scan.credits {
-            if lines.insert(name.id, name.line).is_some() && sides[0].code != sides[1].code {
+            if lines.insert(name.id, name.line).is_some()
+                && sides[0].code != sides[1].code
+                && !self.settings.named_accounts
+            {
                 let failure = sides[1].failure(
                     Code::ItemRefused,
                     name,
@@ -121,6 +126,7 @@ impl Names<'_> {
             let ids: Vec<_> = names.iter().map(|name| AccountId(name.id)).collect();
             for (name, account) in names.iter().zip(self.lookup(&ids).await?) {
                 let status = match account {
+                    _ if self.resolved.contains(&name.id) => continue,
                     Some(account) if account.ledger != plan.ledger => {
                         CreateAccountStatus::ExistsWithDifferentLedger
                     }

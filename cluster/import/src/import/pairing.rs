@@ -80,6 +80,10 @@ fn groups(
             }
         }
     }
+    if matches!(rule, Rule::Payer | Rule::Payee) {
+        // Several transfers with one time, amount and account are a billing run or a payroll, which another file may continue.
+        groups.retain(|_, group| group.len() == 1);
+    }
     Ok(groups)
 }
 

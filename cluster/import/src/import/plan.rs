@@ -43,6 +43,33 @@ pub struct Settings {
     pub allow_similar: bool,
     /// Leave changed rows out instead of refusing the file.
     pub skip_changed: bool,
+    /// Treat payers and payees as account names, and open the accounts that are missing.
+    pub named_accounts: bool,
+    /// With `named_accounts`, the text before each payer's name.
+    pub debit_prefix: String,
+    /// With `named_accounts`, the text before each payee's name.
+    pub credit_prefix: String,
+    /// Book each row at its own time. The cluster must have no later transfer.
+    pub original_times: bool,
+    /// The column with each row's description; `None` looks for a usual name.
+    pub description_column: Option<String>,
+    /// The column that becomes the metadata `reference`; `None` looks for a usual name.
+    pub reference_column: Option<String>,
+    /// Further columns to keep as metadata, under the names given here.
+    pub metadata_columns: Vec<String>,
+    /// The column with each row's status; `None` looks for a usual name.
+    pub status_column: Option<String>,
+    /// The only statuses to book. If empty, every status is booked that is not known to mean unpaid.
+    pub book_statuses: Vec<String>,
+    /// Columns that must not be taken for a status, description or reference.
+    pub ignored_columns: Vec<String>,
+}
+
+impl Settings {
+    /// Whether transfers are booked with a description and metadata.
+    pub(super) fn keeps_notes(&self) -> bool {
+        self.named_accounts || self.original_times
+    }
 }
 
 /// How rows become transfers: the same plan and the same file give the same transfers, byte for byte.

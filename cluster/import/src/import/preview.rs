@@ -1,6 +1,6 @@
 //! What an import would do: the output of `--dry-run`.
 
-use farthing_table::Layout;
+use farthing_table::{Layout, short};
 use serde::Serialize;
 
 use super::check::Checked;
@@ -22,7 +22,7 @@ pub struct Preview {
     pub time_format: String,
     /// The column that was checked against the ledger's currency.
     pub currency_column: Option<String>,
-    /// The sum of `new`, `existing`, `repeated`, `changed` and `bad`.
+    /// The sum of `new`, `existing`, `repeated`, `changed`, `unpaid` and `bad`.
     pub rows: u64,
     /// Rows whose id is not booked.
     pub new: u64,
@@ -58,6 +58,12 @@ pub struct Preview {
     pub debit_accounts: u64,
     /// Accounts that are paid.
     pub credit_accounts: u64,
+    /// Rows that are left out because of their status.
+    pub unpaid: u64,
+    /// Columns that do not affect what is booked.
+    pub unread_columns: Vec<String>,
+    /// What deserves a look but does not refuse the file.
+    pub warnings: Vec<String>,
 }
 
 impl Checked {
@@ -71,7 +77,10 @@ impl Checked {
             number_format: scan.numbers.to_string(),
             time_format: scan.times.to_string(),
             currency_column: scan.places.currency.clone().map(|column| column.name),
-            rows: scan.spool.count + scan.bad,
+            rows: scan.spool.count + scan.bad + scan.statuses.unpaid.rows,
+            unpaid: scan.statuses.unpaid.rows,
+            unread_columns: scan.unread_columns.clone(),
+            warnings: self.warnings(),
             new: counts.new,
             existing: counts.existing,
             repeated: counts.repeated,
@@ -94,7 +103,7 @@ impl Checked {
 }
 
 impl Preview {
-    /// Lines about the skipped, repeated, changed and similar rows, which the report of an import does not describe.
+    /// The warnings, and lines about the skipped, repeated, changed and similar rows, which the report of an import does not describe.
     #[must_use]
     pub fn findings(&self) -> Vec<String> {
         let mut lines: Vec<String> = self
@@ -109,6 +118,15 @@ impl Preview {
                 count(self.repeated)
             ));
         }
+        if !self.unread_columns.is_empty() {
+            let names: Vec<_> = self
+                .unread_columns
+                .iter()
+                .map(|name| format!("{:?}", short(name)))
+                .collect();
+            lines.push(format!("columns not imported: {}", names.join(", ")));
+        }
+        lines.extend_from_slice(&self.warnings);
         lines.extend(listed("changed", &self.changed_rows, self.changed));
         lines.extend(listed("similar", &self.similar_rows, self.similar));
         lines
@@ -146,6 +164,7 @@ impl Report for Preview {
             ),
             ("debit accounts", count(self.debit_accounts)),
             ("credit accounts", count(self.credit_accounts)),
+            ("unpaid", count(self.unpaid)),
         ])
     }
 

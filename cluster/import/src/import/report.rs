@@ -76,7 +76,7 @@ pub struct Refusals {
 /// An account among the largest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TopAccount {
-    /// Kind and name in the file, `terminal 1365`.
+    /// Kind and name in the file, `terminal 1365`, or the account's name.
     pub name: String,
     /// Id in the ledger.
     pub id: String,
@@ -92,7 +92,7 @@ impl Refusals {
         }
     }
 
-    fn lines_text(&self) -> String {
+    pub(super) fn lines_text(&self) -> String {
         lines_text(&self.lines, self.count)
     }
 }

@@ -2,6 +2,7 @@
 
 use std::io::Read;
 
+use farthing_ledger::billing::is_name;
 use farthing_table::{
     Column, Error, NumberEvidence, NumberFormat, Problem, Row, Table, TimeEvidence, TimeFormat,
     short,
@@ -11,9 +12,11 @@ use serde::Serialize;
 use super::accounts::Accounts;
 use super::columns::Places;
 use super::derive::Deriver;
+use super::extras::Extras;
 use super::plan::{Plan, Settings};
 use super::spelling::{self, Rounding, is_digits};
-use super::spool::{Payment, State};
+use super::spool::{Payment, State, Writer};
+use super::status::Statuses;
 use super::{currency, time};
 use crate::failure::{Code, Failure};
 
@@ -36,6 +39,8 @@ enum Fault {
     Bad(String),
     /// Refuses the whole file even with `--skip-bad`: the other rows went through the same spreadsheet.
     Mangled(String),
+    /// Its status says that no money moved. Holds its transfer id.
+    Unpaid(u128),
 }
 
 impl From<Error> for Fault {
@@ -51,6 +56,8 @@ impl From<Error> for Fault {
 pub(super) struct Rows<'a, R> {
     pub(super) table: Table<R>,
     pub(super) cells: Cells<'a>,
+    /// The id and line of each unpaid row.
+    pub(super) unpaid: Option<Writer>,
 }
 
 /// How the cells of this file are read, and the accounts that they name.
@@ -65,6 +72,10 @@ pub(super) struct Cells<'a> {
     pub(super) times: TimeFormat,
     pub(super) debits: Accounts,
     pub(super) credits: Accounts,
+    pub(super) extras: Extras,
+    pub(super) statuses: Statuses,
+    /// The encoded notes of the last payment, if the import keeps them.
+    pub(super) notes: Vec<u8>,
 }
 
 impl<'a, R: Read> Rows<'a, R> {
@@ -89,6 +100,7 @@ impl<'a, R: Read> Rows<'a, R> {
         if places.currency.is_none() && !settings.no_currency_column {
             places.currency = currency::column(&table, &places, plan);
         }
+        let extras = Extras::find(table.header(), &places, settings)?;
         let (numbers, times) = survey(table, &places, plan, settings).map_err(unreadable)?;
         let cells = Cells {
             plan,
@@ -100,24 +112,42 @@ impl<'a, R: Read> Rows<'a, R> {
             times,
             debits: Accounts::new(plan.debit_ids()),
             credits: Accounts::new(plan.credit_ids()),
+            extras,
+            statuses: Statuses::default(),
+            notes: Vec::new(),
         };
         Ok(Self {
             table: open()?,
+            unpaid: cells
+                .extras
+                .status
+                .is_some()
+                .then(Writer::new)
+                .transpose()?,
             cells,
         })
     }
 
-    /// The next row, or `None` at the end. A failure refuses the whole file.
+    /// The next row that is not unpaid, or `None` at the end. A failure refuses the whole file.
     pub(super) fn next(&mut self) -> Result<Option<Result<Payment, BadRow>>, Failure> {
-        let Some(row) = self.table.next_row().map_err(unreadable)? else {
-            return self.cells.check_rounding().map(|()| None);
-        };
-        let line = row.line();
-        match self.cells.payment(row) {
-            Ok(payment) => Ok(Some(Ok(payment))),
-            Err(Fault::Bad(problem)) => Ok(Some(Err(BadRow { line, problem }))),
-            Err(Fault::Mangled(problem)) => Err(mangled(line, &problem)),
+        while let Some(row) = self.table.next_row().map_err(unreadable)? {
+            let line = row.line();
+            match self.cells.payment(row) {
+                Ok(payment) => return Ok(Some(Ok(payment))),
+                Err(Fault::Bad(problem)) => return Ok(Some(Err(BadRow { line, problem }))),
+                Err(Fault::Mangled(problem)) => return Err(mangled(line, &problem)),
+                Err(Fault::Unpaid(id)) => {
+                    if let Some(unpaid) = &mut self.unpaid {
+                        unpaid.push(Payment {
+                            id,
+                            line,
+                            ..Payment::default()
+                        })?;
+                    }
+                }
+            }
         }
+        self.cells.check_rounding().map(|()| None)
     }
 }
 
@@ -153,6 +183,16 @@ impl Cells<'_> {
     fn payment(&mut self, row: Row<'_>) -> Result<Payment, Fault> {
         row.check()?;
         let line = row.line();
+        // A failed payment often lacks an amount or a payee.
+        if let Some(column) = &self.extras.status
+            && !self
+                .statuses
+                .admit(row.text(column)?, line, &self.settings.book_statuses)
+        {
+            return Err(Fault::Unpaid(
+                self.ids.id(row.text(&self.places.id).unwrap_or_default()),
+            ));
+        }
         let id = self.name(row, &self.places.id)?;
         let debit = self.name(row, &self.places.debit)?;
         let credit = self.name(row, &self.places.credit)?;
@@ -161,12 +201,31 @@ impl Cells<'_> {
         self.rounding[2].observe(line, credit);
         let time_ns = self.time_ns(row)?;
         let amount = self.amount(row)?;
-        if debit == credit && self.plan.debit_kind == self.plan.credit_kind {
+        let is_one_account = if self.settings.named_accounts {
+            account_name(&self.places.debit, &self.settings.debit_prefix, debit)?
+                == account_name(&self.places.credit, &self.settings.credit_prefix, credit)?
+        } else {
+            debit == credit && self.plan.debit_kind == self.plan.credit_kind
+        };
+        if is_one_account {
             return Err(bad(
                 row,
                 &self.places.credit,
                 "is the same account as the payer",
             ));
+        }
+        if self.settings.keeps_notes() {
+            let notes = self.extras.notes(row)?;
+            if let Some((field, limit)) = notes.violation() {
+                return Err(Fault::Bad(format!(
+                    "the {field} is too long: {limit} (shorten it, or see --ignore-column)"
+                )));
+            }
+            self.notes = notes.to_bytes();
+        }
+        if let Some(column) = &self.extras.payment_type {
+            self.statuses
+                .observe_type(row.text(column).unwrap_or_default(), line);
         }
         Ok(Payment {
             id: self.ids.id(id),
@@ -271,6 +330,16 @@ impl Cells<'_> {
     }
 }
 
+fn account_name(column: &Column, prefix: &str, text: &str) -> Result<String, Fault> {
+    const RULE: &str = "is not an account name: a name has up to 255 ASCII letters, digits and characters of \":_-.@+\", starts with a letter \
+        and is no UUID (for numbers and UUIDs, pass --debit-prefix or --credit-prefix, such as users:)";
+    let name = [prefix, text].concat();
+    if !is_name(&name) {
+        return Err(Fault::Bad(cell(column, &name, RULE)));
+    }
+    Ok(name)
+}
+
 /// Names a column, a shortened value and what is wrong with it.
 pub(super) fn cell(column: &Column, text: &str, cause: &str) -> String {
     format!("`{}`: {:?} {cause}", column.name, short(text))
@@ -288,7 +357,7 @@ fn mangled(line: u64, problem: &str) -> Failure {
         )
 }
 
-fn unreadable(error: Error) -> Failure {
+pub(super) fn unreadable(error: Error) -> Failure {
     if matches!(error.problem, Problem::Io(_)) {
         return Failure::new(Code::Io, "cannot read the whole file")
             .because(error)

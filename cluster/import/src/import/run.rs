@@ -80,7 +80,9 @@ impl Checked {
             return Err(refusal);
         }
         let options = &self.options;
-        ensure_ledger(client, options).await?;
+        if !self.has_ledger {
+            ensure_ledger(client, options).await?;
+        }
         let (resumed, payments) = (self.resumed.rows, self.scan.spool.count);
         if resumed > 0 {
             output::tell(format!(
@@ -88,13 +90,6 @@ impl Checked {
                 output::count(resumed)
             ));
         }
-        let (sender, receiver) = mpsc::channel(BATCHES_AHEAD);
-        let (spool, plan, prefix) = (
-            self.scan.spool.clone(),
-            options.plan.clone(),
-            self.resumed.clone(),
-        );
-        let reading = spawn_blocking(move || batches::read(&spool, &plan, prefix, &sender));
         let mut sending = Sending {
             client,
             options,
@@ -107,12 +102,23 @@ impl Checked {
             answered_to: (resumed, self.resumed.now()),
             recorded_at: Instant::now(),
         };
-        let sent = sending.send_all(receiver).await;
+        let sent = if self.settings.keeps_notes() {
+            sending.send_detailed(&self).await
+        } else {
+            let (sender, receiver) = mpsc::channel(BATCHES_AHEAD);
+            let (spool, plan, prefix) = (
+                self.scan.spool.clone(),
+                options.plan.clone(),
+                self.resumed.clone(),
+            );
+            let reading = spawn_blocking(move || batches::read(&spool, &plan, prefix, &sender));
+            let sent = sending.send_all(receiver).await;
+            joined(reading).await.and(sent)
+        };
         let Sending { tally, display, .. } = sending;
         drop(display);
-        joined(reading).await?;
         let mut report = self.report(tally, sent?);
-        report.top = largest(client, options, &self.scan).await?;
+        report.top = largest(client, &self).await?;
         Ok(report)
     }
 

@@ -11,10 +11,12 @@ use tempfile::NamedTempFile;
 use super::accounts::Name;
 use super::columns::Places;
 use super::derive::numbered;
+use super::notes::NotesFile;
 use super::plan::{Options, Settings};
 use super::repeats;
 use super::rows::{BadRow, ROWS_LISTED, Rows};
 use super::spool::{BATCH_ITEMS, Spool, Writer, temporary};
+use super::status::Statuses;
 use crate::display::Display;
 use crate::failure::{Code, Failure};
 use crate::source;
@@ -26,6 +28,12 @@ const PIPE_BYTES_MAX: u64 = 1 << 30;
 #[derive(Debug)]
 pub(super) struct Scan {
     pub(super) spool: Spool,
+    /// Empty unless the import keeps notes.
+    pub(super) notes: NotesFile,
+    /// The id and line of each unpaid row.
+    pub(super) unpaid: Option<Spool>,
+    pub(super) statuses: Statuses,
+    pub(super) unread_columns: Vec<String>,
     pub(super) layout: Layout,
     pub(super) places: Places,
     pub(super) numbers: NumberFormat,
@@ -61,7 +69,7 @@ pub(super) fn scan(options: &Options, settings: &Settings) -> Result<Scan, Failu
     drop(copy);
 
     let mut display = Display::new("check", "rows", 0);
-    let mut spool = Writer::new()?;
+    let (mut spool, mut notes) = (Writer::new()?, NotesFile::new()?);
     let (mut count, mut amount, mut bad, mut bad_rows) = (0_u64, 0_u128, 0, Vec::new());
     let (mut first_ns, mut last_ns) = (u64::MAX, 0);
     let (mut ascending, mut last_id) = (true, 0);
@@ -87,6 +95,9 @@ pub(super) fn scan(options: &Options, settings: &Settings) -> Result<Scan, Failu
                 has_plain_ids |= is_plain;
                 has_padded_ids |= !is_plain && payment.number.is_some();
                 spool.push(payment)?;
+                if settings.keeps_notes() {
+                    notes.push(&rows.cells.notes)?;
+                }
             }
             Err(row) => {
                 bad += 1;
@@ -100,9 +111,18 @@ pub(super) fn scan(options: &Options, settings: &Settings) -> Result<Scan, Failu
     if has_plain_ids && has_padded_ids && !settings.exact_names {
         repeats::check_spellings(&spool)?;
     }
-    let Rows { table, cells } = rows;
+    notes.flush()?;
+    let Rows {
+        table,
+        cells,
+        unpaid,
+    } = rows;
     Ok(Scan {
         spool,
+        notes,
+        unpaid: unpaid.map(Writer::finish).transpose()?,
+        statuses: cells.statuses,
+        unread_columns: cells.extras.unread,
         layout: table.layout(),
         places: cells.places,
         numbers: cells.numbers,

@@ -124,7 +124,7 @@ impl Sending<'_> {
         Ok(())
     }
 
-    async fn create_accounts(&mut self, accounts: &[Account]) -> Result<(), Failure> {
+    pub(super) async fn create_accounts(&mut self, accounts: &[Account]) -> Result<(), Failure> {
         for chunk in accounts.chunks(BATCH_ITEMS) {
             let outcomes = patiently(
                 self.options.patience,
@@ -147,7 +147,7 @@ impl Sending<'_> {
     }
 
     /// Writes down how far the file was imported; returns the cluster's time.
-    async fn record_progress(&self) -> Result<u64, Failure> {
+    pub(super) async fn record_progress(&self) -> Result<u64, Failure> {
         let Some(key) = &self.key else {
             return Ok(0);
         };
@@ -220,6 +220,6 @@ pub(super) fn account_refused(id: AccountId, status: CreateAccountStatus) -> Fai
     .advise("use the --ledger, --debit-code and --credit-code of the first import; for separate accounts, such as in another currency, set --debit-kind and --credit-kind")
 }
 
-fn died(error: JoinError) -> Failure {
+pub(super) fn died(error: JoinError) -> Failure {
     Failure::new(Code::Internal, "an import task failed").because(error)
 }

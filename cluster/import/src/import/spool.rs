@@ -115,7 +115,10 @@ pub(super) struct Spool {
 impl Spool {
     /// Up to [`BATCH_ITEMS`] payments, starting at `index`.
     pub(super) fn read(&self, index: u64) -> Result<Vec<Payment>, Failure> {
-        let count = (self.count - index).min(BATCH_ITEMS as u64) as usize;
+        self.read_exactly(index, (self.count - index).min(BATCH_ITEMS as u64) as usize)
+    }
+
+    pub(super) fn read_exactly(&self, index: u64, count: usize) -> Result<Vec<Payment>, Failure> {
         let mut bytes = vec![0; count * PAYMENT_BYTES];
         self.file
             .read_exact_at(&mut bytes, index * PAYMENT_BYTES as u64)

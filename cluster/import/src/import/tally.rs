@@ -33,16 +33,22 @@ impl Tally {
         self.latencies.record(latency);
         for (line, outcome) in lines.iter().zip(outcomes) {
             match outcome.status {
-                CreateTransferStatus::Created => self.created += 1,
                 CreateTransferStatus::Exists if outcome.timestamp > begun_at => self.created += 1,
-                CreateTransferStatus::Exists => self.existed += 1,
-                status => {
-                    self.refused += 1;
-                    self.refusals
-                        .entry(status.name().to_owned())
-                        .or_default()
-                        .add(*line);
-                }
+                status => self.add(*line, status),
+            }
+        }
+    }
+
+    pub(super) fn add(&mut self, line: u64, status: CreateTransferStatus) {
+        match status {
+            CreateTransferStatus::Created => self.created += 1,
+            CreateTransferStatus::Exists => self.existed += 1,
+            status => {
+                self.refused += 1;
+                self.refusals
+                    .entry(status.name().to_owned())
+                    .or_default()
+                    .add(line);
             }
         }
     }

@@ -3,9 +3,8 @@
 use farthing_client::Client;
 use farthing_ledger::AccountId;
 
-use super::plan::Options;
+use super::check::Checked;
 use super::report::TopAccount;
-use super::scan::Scan;
 use super::spool::BATCH_ITEMS;
 use crate::connect::patiently;
 use crate::failure::Failure;
@@ -17,9 +16,15 @@ use crate::output;
 /// As for [`super::run`].
 pub(super) async fn largest(
     client: &Client,
-    options: &Options,
-    scan: &Scan,
+    checked: &Checked,
 ) -> Result<Vec<TopAccount>, Failure> {
+    let Checked {
+        options,
+        settings,
+        scan,
+        directory,
+        ..
+    } = checked;
     if options.top == 0 {
         return Ok(Vec::new());
     }
@@ -28,11 +33,14 @@ pub(super) async fn largest(
     }
     let mut found = Vec::new();
     for names in scan.credits.chunks(BATCH_ITEMS) {
-        let ids: Vec<AccountId> = names.iter().map(|name| AccountId(name.id)).collect();
+        let ids: Vec<AccountId> = names
+            .iter()
+            .map(|name| directory.target(settings, name.id))
+            .collect();
         let accounts = patiently(options.patience, |_| {}, || client.lookup_accounts(&ids)).await?;
         for (name, account) in names.iter().zip(accounts) {
             if let Some(account) = account {
-                found.push((account.credits_posted, &name.text, name.id));
+                found.push((account.credits_posted, &name.text, account.id.0));
             }
         }
         // Largest first; equal ones by name, so that every run lists the same.
@@ -43,7 +51,11 @@ pub(super) async fn largest(
     Ok(found
         .into_iter()
         .map(|(credits_posted, name, id)| TopAccount {
-            name: format!("{} {name}", plan.credit_kind),
+            name: if settings.named_accounts {
+                format!("{}{name}", settings.credit_prefix)
+            } else {
+                format!("{} {name}", plan.credit_kind)
+            },
             id: output::uuid(id),
             credits_posted: output::scaled(&credits_posted.to_string(), plan.scale),
         })
