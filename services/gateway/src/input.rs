@@ -85,7 +85,13 @@ impl Received {
                 "unknown query parameter `{name}`"
             )));
         }
-        if !self.body.is_empty() {
+        // Many HTTP clients always send a JSON body.
+        let inside_braces = self
+            .body
+            .trim_ascii()
+            .strip_prefix(b"{")
+            .map(<[u8]>::trim_ascii);
+        if !self.body.is_empty() && inside_braces != Some(b"}") {
             return Err(Problem::malformed("this operation takes no body"));
         }
         Ok(input)
@@ -259,12 +265,21 @@ impl Input for Paging {
     }
 }
 
-/// Any number of `metadata=KEY=VALUE` parameters.
+/// Any number of `metadata=KEY=VALUE` parameters, and `metadata_json`.
 pub(crate) struct MetadataFilter(pub(crate) BTreeMap<String, String>);
+
+#[derive(Deserialize, JsonSchema)]
+struct MetadataJson {
+    /// More pairs, as a JSON object of strings. Use it for a key that contains `=`.
+    metadata_json: Option<String>,
+}
 
 impl Input for MetadataFilter {
     fn read(received: &mut Received) -> Result<Self, Problem> {
-        let mut pairs = BTreeMap::new();
+        let MetadataJson { metadata_json } = received.take_query(|name| name == "metadata_json")?;
+        let mut pairs: BTreeMap<String, String> =
+            serde_json::from_str(metadata_json.as_deref().unwrap_or("{}"))
+                .map_err(|error| Problem::invalid(format!("metadata_json: {error}")))?;
         for (_, text) in received
             .query
             .extract_if(.., |(name, _)| name == "metadata")
@@ -285,5 +300,6 @@ impl Input for MetadataFilter {
 
     fn describe(operation: &mut Operation<'_>) {
         operation.parameter::<Vec<MetadataPair>>("query", "metadata", false);
+        operation.query::<MetadataJson>();
     }
 }

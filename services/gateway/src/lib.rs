@@ -12,12 +12,15 @@ mod payout_id;
 mod problem;
 mod routes;
 mod scalars;
+mod scoring;
 mod server;
 mod sessions;
 mod tls;
 mod views;
+mod wallet_views;
 
 pub use farthing_proto::api_key;
 
+pub use scoring::WhenDown;
 pub use server::{Config, Error, Service};
 pub use tls::TlsFiles;

@@ -63,11 +63,15 @@ pub(crate) struct Page<T> {
     data: Vec<T>,
     /// Null on the last page.
     next_cursor: Option<String>,
+    /// Why the page is empty, if a filter names an unknown account.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) warning: Option<String>,
 }
 
 pub(crate) fn page<R, T: From<R>>(rows: Vec<R>, token: String) -> Json<Page<T>> {
     Json(Page {
         data: rows.into_iter().map(T::from).collect(),
         next_cursor: non_empty(token),
+        warning: None,
     })
 }

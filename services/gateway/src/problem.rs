@@ -2,15 +2,17 @@
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use farthing_client::billing::TransactionResult;
 use farthing_client::{Error, Reason};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::output::respond;
+use crate::wallet_views::{AccountBalance, SpendingLimit};
 
 pub(crate) const MEDIA_TYPE: &str = "application/problem+json";
 /// Parser errors quote their input.
-const DETAIL_CHARACTERS_MAX: usize = 500;
+const DETAIL_CHARACTERS_MAX: usize = 800;
 
 pub(crate) const STATUSES: [(&str, &str); 11] = [
     ("400", "The request does not match this document."),
@@ -54,6 +56,12 @@ pub(crate) struct Problem {
     /// Whether this decline is the result of an earlier request.
     #[serde(skip_serializing_if = "Option::is_none")]
     replayed: Option<bool>,
+    /// The debit account of the declined leg at that time, if the key may read it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    balances: Option<Box<[AccountBalance; 1]>>,
+    /// The spending limit that caused `exceeds_credits`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    limit: Option<Box<SpendingLimit>>,
 }
 
 impl Problem {
@@ -70,6 +78,8 @@ impl Problem {
                 .collect(),
             failed_leg: None,
             replayed: None,
+            balances: None,
+            limit: None,
         }
     }
 
@@ -90,7 +100,10 @@ impl Problem {
     }
 
     pub(crate) fn declined(code: &str) -> Self {
-        let status = if matches!(code, "account_not_found" | "stream_not_found") {
+        let status = if matches!(
+            code,
+            "account_not_found" | "stream_not_found" | "grant_not_found" | "limit_not_found"
+        ) {
             StatusCode::NOT_FOUND
         } else {
             StatusCode::CONFLICT
@@ -99,6 +112,11 @@ impl Problem {
             "key_conflict" => "this Idempotency-Key was used with different content".to_owned(),
             "exceeds_credits" => "the debit account has insufficient funds".to_owned(),
             "exceeds_refundable" => "refunds would exceed the original amount".to_owned(),
+            "account_not_empty" => {
+                "the account has funds; move them out or set sweep_to. Credit grants and spending limits block a sweep".to_owned()
+            }
+            "debit_account_already_closed" => "the debit account is frozen or closed".to_owned(),
+            "credit_account_already_closed" => "the credit account is frozen or closed".to_owned(),
             _ => code.replace('_', " "),
         };
         Self::new(status, code, format!("declined: {reason}"))
@@ -110,6 +128,25 @@ impl Problem {
             replayed: Some(replayed),
             ..Self::declined(code)
         }
+    }
+}
+
+impl From<TransactionResult> for Problem {
+    fn from(mut declined: TransactionResult) -> Self {
+        let mut problem =
+            Self::declined_item(&declined.status, declined.failed_leg, declined.replayed);
+        problem.balances = declined
+            .balances
+            .pop()
+            .map(|balance| Box::new([balance.into()]));
+        if let Some(limit) = declined.exceeded_limit {
+            problem.detail = format!(
+                "declined: {} remains of a spending limit of {} per {}",
+                limit.remaining, limit.amount, limit.period
+            );
+            problem.limit = Some(Box::new(limit.into()));
+        }
+        problem
     }
 }
 

@@ -87,6 +87,36 @@ string!(
     "an idempotency key of 1 to 255 visible ASCII characters"
 );
 string!(
+    Period,
+    "^(hour|day|week|month|lifetime)$",
+    |text| farthing_client::billing::Period::ALL
+        .iter()
+        .any(|period| period.name() == text),
+    "hour, day, week, month or lifetime"
+);
+string!(
+    UtcOffset,
+    "^[+-][0-9]{2}:[0-9]{2}$",
+    |text| matches!(
+        text.as_bytes(),
+        [
+            b'+' | b'-',
+            b'0'..=b'9',
+            b'0'..=b'9',
+            b':',
+            b'0'..=b'9',
+            b'0'..=b'9'
+        ]
+    ),
+    "a fixed offset from UTC, such as +01:00"
+);
+string!(
+    Spender,
+    "^[A-Za-z0-9:_.@+-]{1,47}$",
+    farthing_ledger::billing::wallet::is_spender,
+    "a spender label of up to 47 letters, digits and :_-.@+"
+);
+string!(
     Currency,
     "^[A-Z0-9._-]{1,16}$",
     |text| consists_of(

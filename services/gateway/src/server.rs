@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use axum::Router;
 use farthing_client::Client;
+use farthing_client::edge::EdgeClient;
 use farthing_listener::{TooFewFiles, room_for_connections};
 use farthing_support::service::Monitor;
 use hyper::server::conn::http1;
@@ -21,6 +22,7 @@ use tokio_util::either::Either;
 use tokio_util::sync::CancellationToken;
 
 use crate::routes;
+use crate::scoring::{Scorer, WhenDown};
 use crate::sessions::Gateway;
 use crate::tls::TlsFiles;
 
@@ -89,6 +91,7 @@ pub struct Service {
     config: Config,
     listener: TcpListener,
     acceptor: Option<TlsAcceptor>,
+    scorer: Scorer,
 }
 
 impl Service {
@@ -111,7 +114,15 @@ impl Service {
             config,
             listener,
             acceptor,
+            scorer: Scorer::default(),
         })
+    }
+
+    /// Scores payments at this edge, within the deadline of its client. The edge must trust that client's certificate.
+    #[must_use]
+    pub fn with_scorer(mut self, edge: EdgeClient, when_down: WhenDown) -> Self {
+        self.scorer = Scorer::new(edge, when_down);
+        self
     }
 
     /// The base URL, such as `http://127.0.0.1:8080`.
@@ -136,10 +147,14 @@ impl Service {
             config,
             listener,
             mut acceptor,
+            scorer,
         } = self;
         let grace = client.deadline() + LINGER;
-        let gateway = Gateway::new(client.clone(), &config, stop.clone());
-        monitor.started(gateway.observer.registry());
+        let mut gateway = Gateway::new(client.clone(), &config, stop.clone());
+        let mut registry = gateway.observer.registry();
+        scorer.register(&mut registry);
+        gateway.scorer = Arc::new(scorer);
+        monitor.started(registry);
         let router = routes::api().into_router(Arc::new(gateway), monitor.probes());
         let mut readiness = std::pin::pin!(monitor.watch("cluster", || client.check_ready()));
         let mut connections = JoinSet::new();

@@ -16,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::observe::Observer;
 use crate::problem::Problem;
+use crate::scoring::Scorer;
 use crate::server::Config;
 
 const SESSIONS_MAX: usize = 16_384;
@@ -24,7 +25,7 @@ const REFUSED_FOR: Duration = Duration::from_secs(10);
 const CHECKS_MAX: usize = 16;
 /// Bulk requests in memory at once, in total and for one key.
 const BULK_MAX: usize = 8;
-const BULK_PER_KEY_MAX: usize = 2;
+const BULK_PER_CLIENT_MAX: usize = 2;
 const STREAMS_PER_KEY_MAX: usize = 32;
 
 type Sessions = HashMap<String, (Arc<Session>, Instant)>;
@@ -32,6 +33,7 @@ type Sessions = HashMap<String, (Arc<Session>, Instant)>;
 pub(crate) struct Gateway {
     pub(crate) client_timeout: Duration,
     pub(crate) observer: Observer,
+    pub(crate) scorer: Arc<Scorer>,
     /// Private, so that no operation can act with the gateway's own certificate.
     client: Client,
     pool: KeyPool,
@@ -49,8 +51,10 @@ pub(crate) struct Session {
     pub(crate) client: Client,
     pub(crate) billing: Billing,
     pub(crate) desk: Desk,
+    pub(crate) scorer: Arc<Scorer>,
     pub(crate) stop: CancellationToken,
-    bulk: Semaphore,
+    /// Shared by the keys of one client, which also share a rate limit.
+    bulk: Arc<Semaphore>,
     own_streams: Arc<Semaphore>,
     all_streams: Arc<Semaphore>,
 }
@@ -60,6 +64,7 @@ impl Gateway {
         Self {
             client_timeout: config.client_timeout,
             observer: Observer::new(config.access_log),
+            scorer: Arc::default(),
             pool: KeyPool::new(&client),
             client,
             sessions: Mutex::default(),
@@ -145,13 +150,21 @@ impl Gateway {
             sessions.retain(|_, (session, used)| *used > cutoff || Arc::strong_count(session) > 1);
         }
         let client = self.pool.client(key)?;
+        let sibling = sessions
+            .values()
+            .find(|(session, _)| session.principal == principal);
+        let bulk = sibling.map_or_else(
+            || Arc::new(Semaphore::new(BULK_PER_CLIENT_MAX)),
+            |(session, _)| Arc::clone(&session.bulk),
+        );
         let session = Arc::new(Session {
             principal,
             billing: client.billing(),
             desk: Desk::new(&client),
+            scorer: Arc::clone(&self.scorer),
             client,
             stop: self.stop.clone(),
-            bulk: Semaphore::new(BULK_PER_KEY_MAX),
+            bulk,
             own_streams: Arc::new(Semaphore::new(STREAMS_PER_KEY_MAX)),
             all_streams: Arc::clone(&self.streams),
         });
@@ -196,21 +209,44 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
 mod tests {
     use super::*;
 
-    #[tokio::test]
-    async fn the_cache_is_bounded_and_keeps_sessions_in_use() {
+    fn key(number: usize) -> String {
+        format!("fk_{number:016x}_{number:064x}")
+    }
+
+    fn gateway() -> Gateway {
         let node = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let address = node.local_addr().unwrap();
         let client = Client::builder()
             .endpoint(address.to_string())
             .build()
             .unwrap();
-        let gateway = Gateway::new(client, &Config::new(address), CancellationToken::new());
+        Gateway::new(client, &Config::new(address), CancellationToken::new())
+    }
+
+    #[tokio::test]
+    async fn one_client_cannot_take_every_bulk_slot() {
+        let gateway = gateway();
+        let open = |number: usize, principal: &str| {
+            gateway.open(&key(number), principal.to_owned()).unwrap()
+        };
+        let (shop, other) = (
+            [0, 1, 2].map(|number| open(number, "client/shop")),
+            open(3, "client/other"),
+        );
+        let admit = |session| futures::FutureExt::now_or_never(gateway.admit_bulk(session));
+        let permits = [&shop[0], &shop[1], &shop[2], &other].map(|session| admit(session));
+        assert_eq!(
+            permits.each_ref().map(Option::is_some),
+            [true, true, false, true]
+        );
+    }
+
+    #[tokio::test]
+    async fn the_cache_is_bounded_and_keeps_sessions_in_use() {
+        let gateway = gateway();
         let open = |number: usize| {
             gateway
-                .open(
-                    &format!("fk_{number:016x}_{number:064x}"),
-                    "client/shop".to_owned(),
-                )
+                .open(&key(number), "client/shop".to_owned())
                 .unwrap()
         };
         let in_use = open(0);

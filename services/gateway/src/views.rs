@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, SecondsFormat};
+use farthing_client::billing::wire::TransferFlag;
 use farthing_client::billing::wire::transfer::AmountChoice;
 use farthing_client::billing::{
     AccountFlag, AccountView, BalanceAmounts, HoldState, LegKind, TransferView,
@@ -10,14 +11,16 @@ use farthing_client::billing::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::wallet_views::Draw;
+
 pub(crate) fn non_empty(text: String) -> Option<String> {
     (!text.is_empty()).then_some(text)
 }
 
 /// An exact amount with all the decimals of its ledger.
-#[derive(Serialize, JsonSchema)]
+#[derive(Debug, Serialize, JsonSchema)]
 #[schemars(extend("pattern" = r"^-?[0-9]+(\.[0-9]+)?$"))]
-pub(crate) struct Decimal(String);
+pub(crate) struct Decimal(pub(crate) String);
 
 impl Decimal {
     pub(crate) fn new(text: &str, scale: u32) -> Self {
@@ -35,7 +38,7 @@ impl Decimal {
 }
 
 /// A UTC time with nanoseconds.
-#[derive(Serialize, JsonSchema)]
+#[derive(Debug, Serialize, JsonSchema)]
 #[schemars(extend("format" = "date-time"))]
 pub(crate) struct Timestamp(String);
 
@@ -113,9 +116,14 @@ pub(crate) struct Account {
     balance: Decimal,
     /// The balance minus open holds, plus the overdraft limit. With `credits_must_not_exceed_debits`: posted debits minus all credits.
     available: Decimal,
+    /// The granted credit that is part of `available`. Absent without grants.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    credit: Option<Decimal>,
     totals: Totals,
     /// What a payer quotes in a bank transfer to top it up (ISO 11649), if it is a wallet of a rail with deposits.
     deposit_reference: String,
+    /// `open`, `frozen` or `closed`. `closed` is true for the last two.
+    state: String,
 }
 
 impl From<AccountView> for Account {
@@ -133,10 +141,18 @@ impl From<AccountView> for Account {
                 account.timestamp,
             ))
         });
+        let is_closed = view
+            .account
+            .iter()
+            .any(|account| account.flags().any(|flag| flag == AccountFlag::Closed));
         Self {
+            // Older nodes have no freezes and send no state.
+            state: non_empty(view.state.clone())
+                .unwrap_or_else(|| if is_closed { "closed" } else { "open" }.to_owned()),
             deposit_reference: reference.unwrap_or_default(),
             balance: Decimal::new(&view.balance, view.scale),
             available: Decimal::new(&view.available, view.scale),
+            credit: (!view.credit.is_empty()).then(|| Decimal::new(&view.credit, view.scale)),
             totals: Totals::new(amounts, view.scale),
             details: view.into(),
         }
@@ -151,6 +167,10 @@ struct Hold {
     /// The capture or void that ended it.
     resolved_by: Option<String>,
     expires_at: Option<Timestamp>,
+    /// Whether only the credit account can capture or void it.
+    payee_controls: bool,
+    /// Whether it keeps an account frozen or closed while it is open.
+    closes_account: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -172,10 +192,12 @@ pub(crate) struct Transfer {
     metadata: BTreeMap<String, String>,
     /// The current state of a hold. Null in events.
     hold: Option<Hold>,
-    /// What a capture, void or refund refers to.
+    /// What a capture, settlement, void or refund refers to.
     original_id: Option<String>,
     /// The total of its refunds so far. Null in events.
     refunded: Option<Decimal>,
+    #[serde(flatten)]
+    draw: Draw,
     created_at: Timestamp,
 }
 
@@ -199,7 +221,19 @@ impl From<TransferView> for Transfer {
             LegKind::Void => "void",
             LegKind::Refund => "refund",
         };
+        let closes_account = view
+            .transfer
+            .iter()
+            .flat_map(|transfer| transfer.flags())
+            .any(|flag| {
+                matches!(
+                    flag,
+                    TransferFlag::ClosingDebit | TransferFlag::ClosingCredit
+                )
+            });
         let hold = view.hold.map(|hold| Hold {
+            closes_account,
+            payee_controls: hold.payee_controls,
             state: match hold.state() {
                 HoldState::Open => "open",
                 HoldState::Posted => "posted",
@@ -233,6 +267,7 @@ impl From<TransferView> for Transfer {
             metadata: view.metadata,
             hold,
             original_id: non_empty(view.original_id),
+            draw: view.draw.into(),
             refunded: Some(Decimal::new(&view.refunded, scale)),
             created_at: transfer.timestamp.into(),
         }

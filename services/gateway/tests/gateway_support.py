@@ -6,8 +6,10 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import socket
 import subprocess
+import time
 import uuid
 from collections.abc import Iterator
 from typing import Any
@@ -21,7 +23,7 @@ ENVIRONMENT = {
     "PATH": f"{pathlib.Path(TOOL).parent}:{os.environ['PATH']}",
     "no_proxy": "127.0.0.1",
 }
-EVERYTHING = "read,transfer,open_accounts,register_ledgers,follow,settle"
+EVERYTHING = "read,transfer,open_accounts,register_ledgers,follow,settle,manage_wallets,record_debt"
 TIMEOUT_S = 60
 
 
@@ -96,11 +98,32 @@ class Cluster:
         assert done.returncode == status, done.stdout + done.stderr
         return done.stderr if status else done.stdout.strip()
 
+    def json(self, *args: Any) -> Any:
+        return json.loads(self.run("-o", "json", *args))
+
+    def tenant(self, url: str, grant: str) -> tuple[Api, list[Any]]:
+        """One client with this grant: over HTTP, and as flags of the command line."""
+        name = unique()
+        self.run("cert", "client", name)
+        return Api(url, self.key(grant, name)), ["--identity", self.directory / f"certs/client-{name}"]
+
     def key(self, grant: str = EVERYTHING, name: str = "") -> str:
         name = name or unique()
-        self.run("role", "set", name, grant)
+        self.run("role", "set", name, *grant.split(";"))
         self.run("role", "assign", f"client/{name}", name)
         return self.run("api-key", "create", f"client/{name}")
+
+    def metrics(self) -> str:
+        address = re.findall(r'^admin_address = "(.+)"', (self.directory / "node-1/node.toml").read_text(), re.M)[0]
+        with Api(f"http://{address}", "").send("GET", "/metrics") as response:
+            return response.read().decode()
+
+    def wait_for_audit(self, text: str, count: int = 1) -> str:
+        deadline = time.monotonic() + TIMEOUT_S
+        while (trail := self.run("audit")).count(text) < count:
+            assert time.monotonic() < deadline, trail
+            time.sleep(0.2)
+        return trail
 
     @contextlib.contextmanager
     def background(self, *args: Any) -> Iterator[subprocess.Popen[str]]:

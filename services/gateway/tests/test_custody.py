@@ -3,7 +3,7 @@
 import time
 
 import pytest
-from gateway_support import Api, Books, Cluster
+from gateway_support import Api, Books, Cluster, new_cluster, open_books
 
 PARTY = {"name": "Payee", "account": "12345678"}
 
@@ -51,8 +51,30 @@ def test_request_payouts_honours_its_limits(cluster: Cluster, api: Api, books: B
     assert limited.post("payouts", payout(books, "50.00"), key="once")["id"] == started
     assert limited.get(f"payouts/{started}")["status"] == "ready"
     limited.post("payouts", payout(books, "50.01"), 403)
+    limited.post("payouts", payout(books, "1.00", code=60011), 403)
     limited.post("transfers", books.charge("1.00"), 403)
     limited.post(f"payouts/{started}/cancel", None, 403)
     assert api.funds(books.wallet) == ("100.00", "50.00")
     for id in [other, started]:
         cluster.run("payout", "cancel", id)
+
+
+@pytest.mark.parametrize("grant", ["read,request_payouts", "read,request_payouts prefix=t", "read,transfer,settle"])
+def test_the_first_payout_needs_no_worker(grant: str, tmp_path) -> None:
+    with new_cluster(tmp_path) as cluster, cluster.gateway() as url:
+        api = Api(url, cluster.key())
+        books = open_books(api)
+        shop = Api(url, cluster.key("read;request_payouts ledgers=840", "shop"))
+        shop.post("payouts", payout(books, "10.00"), 403, "first")
+        assert api.rows("accounts", code=60001) == []
+
+        cluster.run("role", "set", "shop", grant)
+        assert shop.post("payouts", payout(books, "10.00"), key="first")["status"] == "ready"
+        assert api.funds(books.wallet) == ("100.00", "90.00")
+
+        # The permission covers only the account that a worker would open.
+        [transit] = api.rows("accounts", code=60001)
+        _, flags = cluster.tenant(url, grant)
+        create = [*flags, "account", "create", "--ledger=978", "--code=60001"]
+        for changed in [["--id=7"], ["--id", transit["id"], "--user-data-32=1"]]:
+            assert "PERMISSION_DENIED" in cluster.run(*create, *changed, status=3)

@@ -63,7 +63,8 @@ def test_slow_clients_are_disconnected(cluster: Cluster, api: Api) -> None:
 def test_connections_and_streams_are_limited(cluster: Cluster, api: Api) -> None:
     with cluster.gateway("--connections-max", "2", "--client-timeout", "1s") as url:
         limited = Api(url, api.token)
-        with limited.send("GET", "/v1/events", accept="text/event-stream") as stream, connect(url) as idle:
+        # A stream with a backlog would be closed for not reading it.
+        with limited.send("GET", "/v1/events?ledger=4242", accept="text/event-stream") as stream, connect(url) as idle:
             assert stream.status == 200
             assert limited.call(429, "GET", "/v1/events", accept="text/event-stream")["code"] == "too_many_streams"
             # The third connection was served only after the idle one had been closed.

@@ -2,16 +2,18 @@
 
 use std::sync::Arc;
 
-use farthing_client::billing::wire;
 use farthing_ledger::billing::LEGS_MAX;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::transactions::{Leg, Receipt, to_wire};
+use super::legs::Leg;
+use super::risk::{self, RiskContext};
+use super::transactions::{Receipt, transaction};
 use crate::input::{Bulk, Json};
 use crate::json::Object;
 use crate::problem::Problem;
-use crate::scalars::{Description, Key, Metadata};
+use crate::scalars::{Description, Key, Metadata, Spender};
+use crate::scoring::{self, Order};
 use crate::sessions::Session;
 
 const TRANSACTIONS_MAX: usize = 1_000;
@@ -23,6 +25,8 @@ struct KeyedTransaction {
     key: Key,
     #[schemars(length(min = 1, max = LEGS_MAX))]
     legs: Vec<Object<Leg>>,
+    spender: Option<Spender>,
+    risk_context: Option<Object<RiskContext>>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -65,17 +69,14 @@ pub(super) async fn create_transactions(
                 "transactions[{index}].legs: expected 1 to {LEGS_MAX}"
             )));
         }
-        transactions.push(wire::Transaction {
-            key: new.key.0,
-            legs: new.legs.into_iter().map(to_wire).collect(),
-            description: new.description.unwrap_or_default().0,
-            metadata: new.metadata.unwrap_or_default().0,
-        });
+        let legs = new.legs.into_iter().map(|leg| leg.0).collect();
+        let transaction = transaction(new.key, legs, new.spender, new.description, new.metadata);
+        transactions.push(Order::new(transaction, risk::context(new.risk_context)?)?);
     }
-    let results = session.billing.create_transactions(transactions).await?;
+    let results = scoring::book(&session, transactions).await?;
     let results = results.into_iter().map(|result| match result {
-        Ok(applied) => BulkResult::Receipt(applied.result.into()),
-        Err(error) => BulkResult::Error(error.into()),
+        Ok(booked) => BulkResult::Receipt(booked.into()),
+        Err(error) => BulkResult::Error(error),
     });
     Ok(Json(BulkResults {
         results: results.collect(),

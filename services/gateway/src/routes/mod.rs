@@ -4,11 +4,15 @@ mod accounts;
 mod bulk;
 mod events;
 mod ledgers;
+mod legs;
+mod lifecycle;
 mod payouts;
 mod reports;
+mod risk;
 mod streams;
 mod transactions;
 mod transfers;
+mod wallets;
 
 use crate::api::Api;
 use crate::api::Method::{Get, Patch, Post};
@@ -24,11 +28,22 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/accounts", accounts::list_accounts, "Search accounts");
     api.add(Get, "/v1/accounts/{account}", accounts::get_account, "Get an account and its balance");
     api.add(Patch, "/v1/accounts/{account}", accounts::update_account, "Change details or the overdraft limit");
+    api.add(Post, "/v1/accounts/{account}/freeze", lifecycle::freeze_account, "Stop new debits and credits");
+    api.add(Post, "/v1/accounts/{account}/unfreeze", lifecycle::unfreeze_account, "Lift a freeze");
+    api.add(Post, "/v1/accounts/{account}/close", lifecycle::close_account, "Close an account, and optionally sweep its balance");
+    api.add(Post, "/v1/accounts/{account}/reopen", lifecycle::reopen_account, "Open a closed account again");
     api.add(Get, "/v1/accounts/{account}/holds", transfers::list_holds, "List open holds, newest first");
     api.add(Get, "/v1/accounts/{account}/statement", transfers::get_statement, "List changes with running balances");
 
+    api.add(Get, "/v1/accounts/{account}/wallet", wallets::get_wallet, "Get cash, credit grants, spending limits and the alert");
+    api.add(Post, "/v1/accounts/{account}/grants", wallets::grant_credit, "Grant credit, which is spent before cash");
+    api.add(Post, "/v1/grants/{id}/revoke", wallets::revoke_credit, "Return what is left of a grant");
+    api.add(Post, "/v1/accounts/{account}/limits", wallets::set_limit, "Set a spending limit; an edit keeps its counter");
+    api.add(Post, "/v1/accounts/{account}/limits/remove", wallets::remove_limit, "Remove a spending limit");
+    api.add(Post, "/v1/accounts/{account}/alert", wallets::set_alert, "Set or remove the low-balance alert");
     api.add(Post, "/v1/transactions", transactions::create_transaction, "Apply several legs atomically");
     api.add(Get, "/v1/transactions/{key}", transactions::get_transaction, "Get the result of a key; 409 if it was declined");
+    api.add(Post, "/v1/transactions/{id}/refund", lifecycle::refund_transaction, "Refund what remains of every leg, by the id of any leg");
     api.add(Post, "/v1/bulk/transactions", bulk::create_transactions, "Apply up to 1,000 independent transactions");
     api.add(Post, "/v1/transfers", transactions::create_transfer, "Move money");
     api.add(Get, "/v1/transfers", transfers::list_transfers, "Search transfers of all kinds");
@@ -37,9 +52,14 @@ pub(crate) fn api() -> Api {
     api.add(Post, "/v1/holds", transactions::create_hold, "Reserve money");
     api.add(Get, "/v1/holds/{id}", transfers::get_hold, "Get a hold and its state");
     api.add(Post, "/v1/holds/{id}/capture", transactions::capture_hold, "Post a hold and release the rest");
+    api.add(Post, "/v1/holds/{id}/settle", transactions::settle_hold, "End a hold at its actual cost, also above it or after its expiry");
     api.add(Post, "/v1/holds/{id}/void", transactions::void_hold, "Release a hold");
 
+    api.add(Post, "/v1/risk/scores", risk::score_payment, "Score a payment for fraud without booking it");
+    api.add(Post, "/v1/risk/reports", risk::report_fraud, "Report a payment as fraud; it counts once");
+
     api.add(Post, "/v1/streams", streams::open_stream, "Fund a stream that pays at a rate per second");
+    api.add(Get, "/v1/streams", streams::list_streams, "List streams, oldest first");
     api.add(Get, "/v1/streams/{id}", streams::get_stream, "Get what has accrued and when it runs dry");
     api.add(Post, "/v1/streams/{id}/top-up", streams::top_up_stream, "Add funding");
     api.add(Post, "/v1/streams/{id}/set-rate", streams::set_stream_rate, "Change the rate from now on");
@@ -52,9 +72,11 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/reports/trial-balance", reports::get_trial_balance, "List balances; all pages show the same point in time");
 
     api.add(Post, "/v1/payouts", payouts::create_payout, "Reserve funds and start a payout");
+    api.add(Get, "/v1/payouts", payouts::list_payouts, "List the caller's payouts");
     api.add(Get, "/v1/payouts/{id}", payouts::get_payout, "Get one of the caller's payouts");
     api.add(Post, "/v1/payouts/{id}/cancel", payouts::cancel_payout, "Cancel a payout that has not been sent");
 
     api.add(Get, "/v1/events", events::list_events, "List events, or follow them with Accept: text/event-stream");
+    api.add(Get, "/v1/events/decoded", events::decoded::list_decoded_events, "List or follow decoded events: one per transaction");
     api
 }

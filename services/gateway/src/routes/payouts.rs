@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use axum::http::StatusCode;
+use farthing_client::billing::{ListPayoutsRequest, PayoutView};
 use farthing_client::{AccountId, format_id, parse_id};
 use farthing_ledger::amount;
 use farthing_rails::order;
@@ -12,12 +13,12 @@ use farthing_rails::workflow::{Clock, DeskError, Payment, Phase, Workflow};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::input::{Json, Path};
+use crate::input::{Json, Order, Paging, Path, Query};
 use crate::json::Object;
-use crate::output::Created;
+use crate::output::{Created, Page, page};
 use crate::payout_id;
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Amount, Code, Currency, Id, Key, Number, Text};
+use crate::scalars::{AccountRef, Amount, Code, Currency, Id, Key, Number, Positive, Text};
 use crate::sessions::Session;
 use crate::views::{Decimal, Timestamp};
 
@@ -241,6 +242,66 @@ pub(super) async fn get_payout(
 ) -> Result<Json<Payout>, Problem> {
     let id = owned(&session, &id).await?;
     show(&session, id).await.map(Json)
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PayoutSearch {
+    /// The debit account.
+    account: Option<AccountRef>,
+    /// `ready`, `sent`, `review`, `paid`, `divided`, `failed`, `cancelled` or `returned`.
+    status: Option<Text<1, 16>>,
+    ledger: Option<Positive>,
+    /// Oldest first by default.
+    order: Option<Order>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct PayoutSummary {
+    id: String,
+    status: String,
+    amount: Decimal,
+    currency: String,
+    debit_account_id: String,
+    payee_name: String,
+    payee_account: String,
+    remittance: String,
+    reserved_at: Timestamp,
+}
+
+impl From<PayoutView> for PayoutSummary {
+    fn from(view: PayoutView) -> Self {
+        let digits = farthing_client::services::currency_digits(view.currency.as_bytes());
+        Self {
+            id: view.id,
+            status: view.status,
+            amount: Decimal::new(&view.amount, digits.into()),
+            currency: view.currency,
+            debit_account_id: view.debit_account_id,
+            payee_name: view.payee_name,
+            payee_account: view.payee_account,
+            remittance: view.remittance,
+            reserved_at: view.timestamp.into(),
+        }
+    }
+}
+
+pub(super) async fn list_payouts(
+    session: Arc<Session>,
+    (paging, Query(search)): (Paging, Query<PayoutSearch>),
+) -> Result<Json<Page<PayoutSummary>>, Problem> {
+    let request = ListPayoutsRequest {
+        account: search.account.unwrap_or_default().0,
+        status: search.status.unwrap_or_default().0,
+        ledger: search.ledger.unwrap_or_default().0,
+        page: Some(paging.request(search.order)),
+        ..Default::default()
+    };
+    let mut found = session.billing.page(request).await?;
+    found.payouts.retain(|payout| {
+        parse_id(&payout.id).is_ok_and(|id| payout_id::belongs_to(id, &session.principal))
+    });
+    Ok(page(found.payouts, found.next_page_token))
 }
 
 pub(super) async fn cancel_payout(

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use farthing_client::billing::StreamView;
 use farthing_client::billing::wire::{StreamAction, StreamChange};
+use farthing_client::billing::{ListStreamsRequest, StreamView};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::input::{Json, Path};
-use crate::output::Created;
+use crate::input::{Json, Paging, Path, Query};
+use crate::output::{Created, Page, page};
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Amount, Id, Key};
+use crate::scalars::{AccountRef, Amount, Id, Key, Positive, Text};
 use crate::sessions::Session;
 use crate::views::{Decimal, Timestamp, non_empty};
 
@@ -49,6 +49,8 @@ pub(super) struct Stream {
     state: String,
     payer_id: String,
     payee_id: String,
+    payer_name: Option<String>,
+    payee_name: Option<String>,
     ledger: u32,
     currency: Option<String>,
     /// Per second.
@@ -74,6 +76,8 @@ impl From<StreamView> for Stream {
             state: view.state,
             payer_id: view.payer_id,
             payee_id: view.payee_id,
+            payer_name: non_empty(view.payer_name),
+            payee_name: non_empty(view.payee_name),
             ledger: view.ledger,
             currency: non_empty(view.currency),
             rate: Decimal::new(&view.rate, view.scale),
@@ -152,6 +156,31 @@ pub(super) async fn get_stream(
     found
         .map(|it| Json(it.into()))
         .ok_or_else(|| Problem::not_found("stream"))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct StreamSearch {
+    /// The payer or the payee.
+    account: Option<AccountRef>,
+    /// `running`, `dry`, `paused` or `closed`.
+    state: Option<Text<1, 16>>,
+    ledger: Option<Positive>,
+}
+
+pub(super) async fn list_streams(
+    session: Arc<Session>,
+    (paging, Query(search)): (Paging, Query<StreamSearch>),
+) -> Result<Json<Page<Stream>>, Problem> {
+    let request = ListStreamsRequest {
+        account: search.account.unwrap_or_default().0,
+        state: search.state.unwrap_or_default().0,
+        ledger: search.ledger.unwrap_or_default().0,
+        page: Some(paging.request(None)),
+        ..Default::default()
+    };
+    let found = session.billing.page(request).await?;
+    Ok(page(found.streams, found.next_page_token))
 }
 
 pub(super) async fn top_up_stream(

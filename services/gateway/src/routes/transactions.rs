@@ -2,50 +2,22 @@
 
 use std::sync::Arc;
 
-use farthing_client::billing::{LegKind, TransactionResult, wire};
+use farthing_client::billing::{Decision, TransactionResult, wire};
 use farthing_ledger::billing::LEGS_MAX;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::legs::{Leg, OnShortfall};
+use super::risk::{self, RiskContext};
 use crate::input::{Json, Path};
 use crate::json::Object;
 use crate::output::Created;
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Amount, Code, Description, Id, Key, Metadata, Positive};
+use crate::scalars::{AccountRef, Amount, Code, Description, Id, Key, Metadata, Positive, Spender};
+use crate::scoring::{self, Booked, Order, RiskAdvice};
 use crate::sessions::Session;
 use crate::views::Timestamp;
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
-pub(super) enum Leg {
-    /// Moves the amount from the debit account to the credit account.
-    Transfer {
-        debit_account: AccountRef,
-        credit_account: AccountRef,
-        amount: Amount,
-        code: Option<Code>,
-    },
-    /// Reserves the amount, for ever unless it has a timeout.
-    Hold {
-        debit_account: AccountRef,
-        credit_account: AccountRef,
-        amount: Amount,
-        code: Option<Code>,
-        timeout_s: Option<Positive>,
-    },
-    /// Posts a hold, in full by default, and releases the rest.
-    Capture {
-        original_id: Id,
-        amount: Option<Amount>,
-    },
-    /// Releases a hold.
-    Void { original_id: Id },
-    /// Refunds a transfer or capture, by default all that remains.
-    Refund {
-        original_id: Id,
-        amount: Option<Amount>,
-    },
-}
+use crate::wallet_views::{AccountBalance, Movement, all};
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -53,6 +25,8 @@ pub(super) struct NewTransaction {
     /// Applied in order, all or none.
     #[schemars(length(min = 1, max = LEGS_MAX))]
     legs: Vec<Object<Leg>>,
+    spender: Option<Spender>,
+    risk_context: Option<Object<RiskContext>>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -61,11 +35,18 @@ pub(super) struct NewTransaction {
 #[serde(deny_unknown_fields)]
 #[schemars(extend("examples" = [{"debit_account": "bank", "credit_account": "users:42:wallet", "amount": "50.00"}]))]
 pub(super) struct NewTransfer {
+    risk_context: Option<Object<RiskContext>>,
     debit_account: AccountRef,
     credit_account: AccountRef,
     amount: Amount,
     /// Your own category; 1 by default.
     code: Option<Code>,
+    /// Accounts that pay, in order, what the debit account cannot. Each adds a transfer.
+    fallback_accounts: Option<Vec<AccountRef>>,
+    on_shortfall: Option<OnShortfall>,
+    /// Whether it spends no granted credit; false by default.
+    cash_only: Option<bool>,
+    spender: Option<Spender>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -74,6 +55,7 @@ pub(super) struct NewTransfer {
 #[serde(deny_unknown_fields)]
 #[schemars(extend("examples" = [{"debit_account": "users:42:wallet", "credit_account": "revenue", "amount": "5.00"}]))]
 pub(super) struct NewHold {
+    risk_context: Option<Object<RiskContext>>,
     debit_account: AccountRef,
     credit_account: AccountRef,
     amount: Amount,
@@ -81,6 +63,12 @@ pub(super) struct NewHold {
     code: Option<Code>,
     /// Seconds until it expires; never by default.
     timeout_s: Option<Positive>,
+    /// Whether only the credit account can capture or void it; false by default.
+    payee_controls: Option<bool>,
+    on_shortfall: Option<OnShortfall>,
+    /// Whether it spends no granted credit; false by default.
+    cash_only: Option<bool>,
+    spender: Option<Spender>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -90,6 +78,18 @@ pub(super) struct NewHold {
 pub(super) struct CaptureOrRefund {
     /// All that remains by default.
     amount: Option<Amount>,
+    /// For a refund only.
+    on_shortfall: Option<OnShortfall>,
+    description: Option<Description>,
+    metadata: Option<Metadata>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewSettlement {
+    /// The actual cost. It may exceed the hold.
+    amount: Amount,
+    on_shortfall: Option<OnShortfall>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -105,11 +105,18 @@ pub(super) struct NewVoid {
 pub(super) struct Receipt {
     /// The transfer of the first leg.
     id: String,
-    /// One per leg.
+    /// One per leg, each followed by those of its fallback accounts or its cost above a hold.
     transfer_ids: Vec<String>,
+    /// One per transfer.
+    movements: Vec<Movement>,
+    /// The accounts that the key may read, as this transaction left them.
+    balances: Vec<AccountBalance>,
     /// Whether an earlier request applied it.
     replayed: bool,
     created_at: Timestamp,
+    /// The most severe advice for a leg. Only with `risk_context`, and not in a repeat.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    risk: Option<RiskAdvice>,
 }
 
 impl From<TransactionResult> for Receipt {
@@ -117,92 +124,56 @@ impl From<TransactionResult> for Receipt {
         Self {
             id: result.transfer_ids.first().cloned().unwrap_or_default(),
             transfer_ids: result.transfer_ids,
+            movements: all(result.movements),
+            balances: all(result.balances),
             replayed: result.replayed,
             created_at: result.timestamp.into(),
+            risk: None,
         }
     }
 }
 
-fn transfer(
-    debit: AccountRef,
-    credit: AccountRef,
-    amount: Amount,
-    code: Option<Code>,
-) -> wire::Leg {
-    wire::Leg {
-        debit_account: debit.0,
-        credit_account: credit.0,
-        amount: Some(amount.0),
-        code: code.unwrap_or_default().0,
-        ..Default::default()
-    }
-}
-
-fn hold(transfer: wire::Leg, timeout_s: Option<Positive>) -> wire::Leg {
-    wire::Leg {
-        kind: LegKind::Hold.into(),
-        timeout_s: timeout_s.unwrap_or_default().0,
-        ..transfer
-    }
-}
-
-fn follow_up(kind: LegKind, original: Id, amount: Option<Amount>) -> wire::Leg {
-    wire::Leg {
-        kind: kind.into(),
-        original_id: original.0,
-        amount: amount.map(|it| it.0),
-        ..Default::default()
-    }
-}
-
-pub(super) fn to_wire(Object(leg): Object<Leg>) -> wire::Leg {
-    match leg {
-        Leg::Transfer {
-            debit_account,
-            credit_account,
-            amount,
-            code,
-        } => transfer(debit_account, credit_account, amount, code),
-        Leg::Hold {
-            debit_account,
-            credit_account,
-            amount,
-            code,
-            timeout_s,
-        } => hold(
-            transfer(debit_account, credit_account, amount, code),
-            timeout_s,
-        ),
-        Leg::Capture {
-            original_id,
-            amount,
-        } => follow_up(LegKind::Capture, original_id, amount),
-        Leg::Void { original_id } => follow_up(LegKind::Void, original_id, None),
-        Leg::Refund {
-            original_id,
-            amount,
-        } => follow_up(LegKind::Refund, original_id, amount),
+impl From<Booked> for Receipt {
+    fn from(booked: Booked) -> Self {
+        Self {
+            risk: booked.advice,
+            ..booked.result.into()
+        }
     }
 }
 
 type Outcome = Result<Created<Receipt>, Problem>;
 
-async fn apply(
-    session: &Session,
+pub(super) fn transaction(
     key: Key,
-    legs: Vec<wire::Leg>,
+    legs: Vec<Leg>,
+    spender: Option<Spender>,
     description: Option<Description>,
     metadata: Option<Metadata>,
-) -> Outcome {
-    let transaction = wire::Transaction {
+) -> wire::Transaction {
+    wire::Transaction {
         key: key.0,
-        legs,
+        legs: legs.into_iter().map(wire::Leg::from).collect(),
         description: description.unwrap_or_default().0,
         metadata: metadata.unwrap_or_default().0,
-    };
-    Ok(Created(
-        session.billing.transact(transaction).await?.result.into(),
-    ))
+    }
+    .with_options(spender.unwrap_or_default().0, true)
+}
+
+async fn apply(
+    session: &Session,
+    transaction: wire::Transaction,
+    context: Option<Object<RiskContext>>,
+) -> Outcome {
+    if context.is_some() {
+        let order = Order::new(transaction, risk::context(context)?)?;
+        let mut results = Box::pin(scoring::book(session, vec![order])).await?;
+        return Ok(Created(results.remove(0)?.into()));
+    }
+    match session.billing.decide(transaction).await? {
+        Decision::Applied(applied) => Ok(Created(applied.result.into())),
+        Decision::Declined(result) => Err(result.into()),
+    }
 }
 
 pub(super) async fn create_transaction(
@@ -214,51 +185,100 @@ pub(super) async fn create_transaction(
             "legs: expected 1 to {LEGS_MAX}"
         )));
     }
-    let legs = new.legs.into_iter().map(to_wire).collect();
-    apply(&session, key, legs, new.description, new.metadata).await
+    let legs = new.legs.into_iter().map(|leg| leg.0).collect();
+    apply(
+        &session,
+        transaction(key, legs, new.spender, new.description, new.metadata),
+        new.risk_context,
+    )
+    .await
 }
 
 pub(super) async fn create_transfer(
     session: Arc<Session>,
     (key, Json(new)): (Key, Json<NewTransfer>),
 ) -> Outcome {
-    let leg = transfer(new.debit_account, new.credit_account, new.amount, new.code);
-    apply(&session, key, vec![leg], new.description, new.metadata).await
+    let leg = Leg::Transfer {
+        debit_account: new.debit_account,
+        credit_account: new.credit_account,
+        amount: new.amount,
+        code: new.code,
+        fallback_accounts: new.fallback_accounts,
+        on_shortfall: new.on_shortfall,
+        cash_only: new.cash_only,
+    };
+    let transaction = transaction(key, vec![leg], new.spender, new.description, new.metadata);
+    apply(&session, transaction, new.risk_context).await
 }
 
 pub(super) async fn create_hold(
     session: Arc<Session>,
     (key, Json(new)): (Key, Json<NewHold>),
 ) -> Outcome {
-    let leg = hold(
-        transfer(new.debit_account, new.credit_account, new.amount, new.code),
-        new.timeout_s,
-    );
-    apply(&session, key, vec![leg], new.description, new.metadata).await
+    let leg = Leg::Hold {
+        debit_account: new.debit_account,
+        credit_account: new.credit_account,
+        amount: new.amount,
+        code: new.code,
+        timeout_s: new.timeout_s,
+        payee_controls: new.payee_controls,
+        on_shortfall: new.on_shortfall,
+        cash_only: new.cash_only,
+    };
+    let transaction = transaction(key, vec![leg], new.spender, new.description, new.metadata);
+    apply(&session, transaction, new.risk_context).await
 }
 
 pub(super) async fn capture_hold(
     session: Arc<Session>,
-    (Path(id), key, Json(new)): (Path<Id>, Key, Json<CaptureOrRefund>),
+    (Path(original_id), key, Json(new)): (Path<Id>, Key, Json<CaptureOrRefund>),
 ) -> Outcome {
-    let leg = follow_up(LegKind::Capture, id, new.amount);
-    apply(&session, key, vec![leg], new.description, new.metadata).await
+    if new.on_shortfall.is_some() {
+        return Err(Problem::invalid(
+            "on_shortfall: a capture has no shortfall; settle the hold instead",
+        ));
+    }
+    let leg = Leg::Capture {
+        original_id,
+        amount: new.amount,
+    };
+    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    apply(&session, transaction, None).await
+}
+
+pub(super) async fn settle_hold(
+    session: Arc<Session>,
+    (Path(original_id), key, Json(new)): (Path<Id>, Key, Json<NewSettlement>),
+) -> Outcome {
+    let leg = Leg::Settle {
+        original_id,
+        amount: new.amount,
+        on_shortfall: new.on_shortfall,
+    };
+    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    apply(&session, transaction, None).await
 }
 
 pub(super) async fn void_hold(
     session: Arc<Session>,
-    (Path(id), key, Json(new)): (Path<Id>, Key, Json<NewVoid>),
+    (Path(original_id), key, Json(new)): (Path<Id>, Key, Json<NewVoid>),
 ) -> Outcome {
-    let leg = follow_up(LegKind::Void, id, None);
-    apply(&session, key, vec![leg], new.description, new.metadata).await
+    let leg = Leg::Void { original_id };
+    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    apply(&session, transaction, None).await
 }
 
 pub(super) async fn refund_transfer(
     session: Arc<Session>,
-    (Path(id), key, Json(new)): (Path<Id>, Key, Json<CaptureOrRefund>),
+    (Path(original_id), key, Json(new)): (Path<Id>, Key, Json<CaptureOrRefund>),
 ) -> Outcome {
-    let leg = follow_up(LegKind::Refund, id, new.amount);
-    apply(&session, key, vec![leg], new.description, new.metadata).await
+    let leg = Leg::Refund {
+        original_id,
+        amount: new.amount,
+        on_shortfall: new.on_shortfall,
+    };
+    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    apply(&session, transaction, None).await
 }
 
 pub(super) async fn get_transaction(
@@ -270,11 +290,11 @@ pub(super) async fn get_transaction(
             replayed: true,
             ..result.into()
         })),
-        Some(result) => Err(Problem::declined_item(
-            &result.status,
-            result.failed_leg,
-            true,
-        )),
+        Some(result) => Err(TransactionResult {
+            replayed: true,
+            ..result
+        }
+        .into()),
         None => Err(Problem::not_found("transaction")),
     }
 }

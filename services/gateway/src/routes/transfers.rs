@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use farthing_client::Reason;
 use farthing_client::billing::{
     AccountSide, BalanceChange, LegKind, ListBalancesRequest, ListHoldsRequest,
-    ListTransfersRequest, TransferFilter,
+    ListStatementRequest, ListTransfersRequest, StatementPage, TransferFilter,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -45,6 +46,8 @@ pub(super) struct TransferSearch {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct StatementSearch {
+    /// Leave out holds, voids and expiries.
+    posted_only: Option<bool>,
     side: Option<Side>,
     code: Option<Code>,
     /// Earliest time, inclusive.
@@ -64,6 +67,24 @@ pub(super) struct StatementLine {
     /// The account's balance afterwards.
     balance: Decimal,
     totals: Totals,
+}
+
+/// Posted amounts from `since` to `until`, whatever the other filters: closing_balance = opening_balance + credits - debits.
+#[derive(Serialize, JsonSchema)]
+struct StatementSummary {
+    opening_balance: Decimal,
+    debits: Decimal,
+    credits: Decimal,
+    closing_balance: Decimal,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StatementLinePage")]
+pub(super) struct Statement {
+    #[serde(flatten)]
+    page: Page<StatementLine>,
+    /// The same on every page. Null until the nodes are upgraded.
+    summary: Option<StatementSummary>,
 }
 
 impl From<BalanceChange> for StatementLine {
@@ -123,9 +144,10 @@ pub(super) async fn list_transfers(
     session: Arc<Session>,
     (paging, metadata, Query(search)): (Paging, MetadataFilter, Query<TransferSearch>),
 ) -> Result<Json<Page<Transfer>>, Problem> {
+    let account = search.account.unwrap_or_default().0;
     let request = ListTransfersRequest {
         filter: Some(TransferFilter {
-            account_id: search.account.unwrap_or_default().0,
+            account_id: account.clone(),
             ledger: search.ledger.unwrap_or_default().0,
             ..filter(search.side, search.code, search.since, search.until)
         }),
@@ -135,7 +157,13 @@ pub(super) async fn list_transfers(
         ..Default::default()
     };
     let found = session.billing.page(request).await?;
-    Ok(page(found.transfers, found.next_page_token))
+    let is_unknown = found.transfers.is_empty()
+        && !account.is_empty()
+        && matches!(session.billing.account(&account).await, Ok(None));
+    let mut page = page(found.transfers, found.next_page_token);
+    page.0.warning = is_unknown
+        .then(|| format!("account {account} does not exist, or this key may not read it"));
+    Ok(page)
 }
 
 pub(super) async fn list_holds(
@@ -157,8 +185,9 @@ pub(super) async fn list_holds(
 pub(super) async fn get_statement(
     session: Arc<Session>,
     (Path(account), paging, Query(search)): (Path<AccountRef>, Paging, Query<StatementSearch>),
-) -> Result<Json<Page<StatementLine>>, Problem> {
-    let request = ListBalancesRequest {
+) -> Result<Json<Statement>, Problem> {
+    let request = ListStatementRequest {
+        posted_only: search.posted_only.unwrap_or(false),
         filter: Some(TransferFilter {
             account_id: account.0.clone(),
             ..filter(search.side, search.code, search.since, search.until)
@@ -166,9 +195,32 @@ pub(super) async fn get_statement(
         page: Some(paging.request(search.order)),
         ..Default::default()
     };
-    let found = session.billing.page(request).await?;
+    let found = match session.billing.page(request.clone()).await {
+        Err(error) if error.reason() == Some(Reason::Unsupported) && !request.posted_only => {
+            let older = ListBalancesRequest {
+                filter: request.filter,
+                page: request.page,
+                ..Default::default()
+            };
+            let found = session.billing.page(older).await?;
+            StatementPage {
+                rows: found.rows,
+                next_page_token: found.next_page_token,
+                ..Default::default()
+            }
+        }
+        found => found?,
+    };
     if found.rows.is_empty() && session.billing.account(&account.0).await?.is_none() {
         return Err(Problem::not_found("account"));
     }
-    Ok(page(found.rows, found.next_page_token))
+    Ok(Json(Statement {
+        page: page(found.rows, found.next_page_token).0,
+        summary: found.summary.map(|summary| StatementSummary {
+            opening_balance: Decimal::new(&summary.opening_balance, summary.scale),
+            debits: Decimal::new(&summary.debits, summary.scale),
+            credits: Decimal::new(&summary.credits, summary.scale),
+            closing_balance: Decimal::new(&summary.closing_balance, summary.scale),
+        }),
+    }))
 }

@@ -55,7 +55,7 @@ pub enum DeskError {
     #[error("cannot reserve funds: {0}")]
     Refused(CreateTransferStatus),
     /// The id belongs to something else.
-    #[error("this id belongs to another payout or transfer: use a new id")]
+    #[error("this id belongs to another payout or transfer, which may have paid: look it up first")]
     IdTaken,
     /// No such payment.
     #[error("no payout has this id")]
@@ -135,10 +135,9 @@ impl Desk {
                 currency,
             });
         }
-        if !ledgers.contains_key(&number) {
-            self.open_shared_accounts(number).await?;
+        if !ledgers.contains_key(&number) && self.open_shared_accounts(number).await? {
+            ledgers.insert(number, ledger);
         }
-        ledgers.insert(number, ledger);
         units_per_minor(currency, ledger.scale).ok_or(DeskError::Scale {
             ledger: number,
             scale: ledger.scale,
@@ -147,11 +146,13 @@ impl Desk {
         })
     }
 
-    /// The first payment of a ledger may be there before any worker. Who may not open accounts leaves it to one.
-    async fn open_shared_accounts(&self, ledger: u32) -> Result<(), DeskError> {
+    /// A ledger's first payout may precede every worker. Returns false if the node refuses: the client may not start payouts yet,
+    /// or the node is older and leaves these accounts to a worker.
+    async fn open_shared_accounts(&self, ledger: u32) -> Result<bool, DeskError> {
         let shared = books::accounts("", ledger, false).into_iter().take(2);
         match self.client.create_accounts(shared.collect()).await {
-            Ok(_) | Err(Error::Refused(_)) => Ok(()),
+            Ok(_) => Ok(true),
+            Err(Error::Refused(_)) => Ok(false),
             Err(error) => Err(error.into()),
         }
     }

@@ -45,7 +45,7 @@ pub enum SettleError {
     #[error("the ledger rejects this payment: {0}")]
     Refused(CreateTransferStatus),
     /// The id belongs to something else.
-    #[error("this id belongs to another payment: use a new id")]
+    #[error("this id belongs to another payment, which may have paid: look it up first")]
     IdTaken,
     /// A million payments wait.
     #[error("the queue is full (one million payments)")]

@@ -1,0 +1,107 @@
+//! Freezes and closes accounts, and refunds whole transactions. Each is a transaction, and shares its idempotency keys.
+
+use std::sync::Arc;
+
+use farthing_client::billing::wire::{AccountAction, AccountStateChange, TransactionRefund};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::transactions::Receipt;
+use crate::input::{Json, Path};
+use crate::output::Created;
+use crate::problem::Problem;
+use crate::scalars::{AccountRef, Description, Id, Key, Metadata};
+use crate::sessions::Session;
+
+/// They appear in the statements of the accounts.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewNotes {
+    pub(super) description: Option<Description>,
+    pub(super) metadata: Option<Metadata>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewClosure {
+    /// Receives a positive balance. Without it, the account must have no funds.
+    sweep_to: Option<AccountRef>,
+    description: Option<Description>,
+    metadata: Option<Metadata>,
+}
+
+type Change<T> = (Path<AccountRef>, Key, Json<T>);
+type Outcome = Result<Json<Receipt>, Problem>;
+
+async fn apply(
+    session: &Session,
+    action: AccountAction,
+    (Path(account), key, Json(notes)): Change<NewNotes>,
+    sweep_to: Option<AccountRef>,
+) -> Outcome {
+    let change = AccountStateChange {
+        key: key.0,
+        account: account.0,
+        action: action.into(),
+        sweep_to: sweep_to.unwrap_or_default().0,
+        description: notes.description.unwrap_or_default().0,
+        metadata: notes.metadata.unwrap_or_default().0,
+    };
+    Ok(Json(
+        session
+            .billing
+            .change_account_state(change)
+            .await?
+            .result
+            .into(),
+    ))
+}
+
+pub(super) async fn freeze_account(session: Arc<Session>, change: Change<NewNotes>) -> Outcome {
+    apply(&session, AccountAction::Freeze, change, None).await
+}
+
+pub(super) async fn unfreeze_account(session: Arc<Session>, change: Change<NewNotes>) -> Outcome {
+    apply(&session, AccountAction::Unfreeze, change, None).await
+}
+
+pub(super) async fn reopen_account(session: Arc<Session>, change: Change<NewNotes>) -> Outcome {
+    apply(&session, AccountAction::Reopen, change, None).await
+}
+
+pub(super) async fn close_account(
+    session: Arc<Session>,
+    (account, key, Json(new)): Change<NewClosure>,
+) -> Outcome {
+    let notes = NewNotes {
+        description: new.description,
+        metadata: new.metadata,
+    };
+    apply(
+        &session,
+        AccountAction::Close,
+        (account, key, Json(notes)),
+        new.sweep_to,
+    )
+    .await
+}
+
+pub(super) async fn refund_transaction(
+    session: Arc<Session>,
+    (Path(id), key, Json(notes)): (Path<Id>, Key, Json<NewNotes>),
+) -> Result<Created<Receipt>, Problem> {
+    let refund = TransactionRefund {
+        key: key.0,
+        original_id: id.0,
+        description: notes.description.unwrap_or_default().0,
+        metadata: notes.metadata.unwrap_or_default().0,
+    };
+    Ok(Created(
+        session
+            .billing
+            .refund_transaction(refund)
+            .await?
+            .result
+            .into(),
+    ))
+}

@@ -1,0 +1,196 @@
+//! Credit grants, spending limits and low-balance alerts.
+
+use std::sync::Arc;
+
+use farthing_client::billing::wire::{self, wallet_change::Action};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::lifecycle::NewNotes;
+use super::transactions::Receipt;
+use crate::input::{Json, Path, Query};
+use crate::output::Created;
+use crate::problem::Problem;
+use crate::scalars::{
+    AccountRef, Amount, Description, Id, Key, Metadata, Number, Period, Positive, Spender, Time,
+    UtcOffset,
+};
+use crate::sessions::Session;
+use crate::views::Timestamp;
+use crate::wallet_views::Wallet;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewGrant {
+    /// It pays for the credit, and gets back what is not used.
+    from_account: AccountRef,
+    amount: Amount,
+    /// Give this or `expires_in_s`. Without either, it never expires.
+    expires_at: Option<Time>,
+    expires_in_s: Option<Positive>,
+    /// Lower numbers are spent first; 50 by default.
+    priority: Option<Number<0, 100>>,
+    /// The only account that it may pay.
+    payee: Option<AccountRef>,
+    description: Option<Description>,
+    metadata: Option<Metadata>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewLimit {
+    period: Period,
+    spender: Option<Spender>,
+    amount: Amount,
+    /// The start of any one window. By default, windows follow the calendar.
+    anchor: Option<Time>,
+    utc_offset: Option<UtcOffset>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct LimitName {
+    period: Period,
+    spender: Option<Spender>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewAlert {
+    /// Zero removes the alert.
+    below: Amount,
+    /// Funds must reach this before the next event; a fifth above the threshold by default.
+    rearm_at: Option<Amount>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct WalletQuery {
+    /// Lists only the limits of spenders from this label on.
+    from_spender: Option<Spender>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Confirmation {
+    /// Whether an earlier request applied it.
+    replayed: bool,
+    created_at: Timestamp,
+}
+
+type Change<T> = (Path<AccountRef>, Key, Json<T>);
+
+fn change(key: Key, account: AccountRef, action: Action) -> wire::WalletChange {
+    wire::WalletChange {
+        key: key.0,
+        account: account.0,
+        action: Some(action),
+        ..Default::default()
+    }
+}
+
+async fn book(
+    session: &Session,
+    mut change: wire::WalletChange,
+    notes: NewNotes,
+) -> Result<Created<Receipt>, Problem> {
+    change.description = notes.description.unwrap_or_default().0;
+    change.metadata = notes.metadata.unwrap_or_default().0;
+    Ok(Created(
+        session.billing.change_wallet(change).await?.result.into(),
+    ))
+}
+
+async fn set(session: &Session, change: wire::WalletChange) -> Result<Json<Confirmation>, Problem> {
+    let result = session.billing.change_wallet(change).await?;
+    Ok(Json(Confirmation {
+        replayed: result.replayed,
+        created_at: result.timestamp.into(),
+    }))
+}
+
+pub(super) async fn get_wallet(
+    session: Arc<Session>,
+    (Path(account), Query(query)): (Path<AccountRef>, Query<WalletQuery>),
+) -> Result<Json<Wallet>, Problem> {
+    let view = session
+        .billing
+        .wallet_page(&account.0, &query.from_spender.unwrap_or_default().0)
+        .await?;
+    Ok(Json(
+        view.ok_or_else(|| Problem::not_found("account"))?.into(),
+    ))
+}
+
+pub(super) async fn grant_credit(
+    session: Arc<Session>,
+    (Path(account), key, Json(new)): Change<NewGrant>,
+) -> Result<Created<Receipt>, Problem> {
+    let grant = wire::NewCreditGrant {
+        from_account: new.from_account.0,
+        amount: new.amount.0,
+        expires_at: new.expires_at.map(|time| time.0),
+        expires_in_s: new.expires_in_s.map(|seconds| seconds.0),
+        priority: new.priority.map(|priority| priority.0),
+        payee: new.payee.unwrap_or_default().0,
+    };
+    let notes = NewNotes {
+        description: new.description,
+        metadata: new.metadata,
+    };
+    book(&session, change(key, account, Action::Grant(grant)), notes).await
+}
+
+pub(super) async fn revoke_credit(
+    session: Arc<Session>,
+    (Path(id), key, Json(notes)): (Path<Id>, Key, Json<NewNotes>),
+) -> Result<Created<Receipt>, Problem> {
+    book(
+        &session,
+        change(key, AccountRef::default(), Action::Revoke(id.0)),
+        notes,
+    )
+    .await
+}
+
+pub(super) async fn set_limit(
+    session: Arc<Session>,
+    (Path(account), key, Json(new)): Change<NewLimit>,
+) -> Result<Json<Confirmation>, Problem> {
+    let offset = new
+        .utc_offset
+        .map(|offset| offset.0.parse::<chrono::FixedOffset>())
+        .transpose();
+    let offset = offset.map_err(|error| Problem::invalid(format!("utc_offset: {error}")))?;
+    let limit = wire::SpendingLimitChange {
+        period: new.period.0,
+        spender: new.spender.unwrap_or_default().0,
+        amount: Some(new.amount.0),
+        anchor: new.anchor.map_or(0, |time| time.0.max(1)),
+        utc_offset_minutes: offset.map(|offset| offset.local_minus_utc() / 60),
+    };
+    set(&session, change(key, account, Action::Limit(limit))).await
+}
+
+pub(super) async fn remove_limit(
+    session: Arc<Session>,
+    (Path(account), key, Json(name)): Change<LimitName>,
+) -> Result<Json<Confirmation>, Problem> {
+    let limit = wire::SpendingLimitChange {
+        period: name.period.0,
+        spender: name.spender.unwrap_or_default().0,
+        ..Default::default()
+    };
+    set(&session, change(key, account, Action::Limit(limit))).await
+}
+
+pub(super) async fn set_alert(
+    session: Arc<Session>,
+    (Path(account), key, Json(new)): Change<NewAlert>,
+) -> Result<Json<Confirmation>, Problem> {
+    let alert = wire::LowBalanceAlert {
+        below: new.below.0,
+        rearm_at: new.rearm_at.unwrap_or_default().0,
+        is_low: false,
+    };
+    set(&session, change(key, account, Action::Alert(alert))).await
+}
