@@ -7,14 +7,14 @@ for (const link of document.querySelectorAll("nav a")) {
   if (here) link.setAttribute("aria-current", "page");
 }
 
-function chart(place, values) {
+function chart(place, values, series = {}) {
   const style = getComputedStyle(document.documentElement);
   const axis = { stroke: style.color, grid: { stroke: style.getPropertyValue("--line") }, ticks: { show: false } };
   const options = {
     width: place.clientWidth, height: 190, legend: { show: false }, cursor: { show: false },
     axes: [axis, { ...axis, size: 70 }],
-    scales: { y: { range: (_, low, high) => [Math.min(low, 0), Math.max(high * 1.1, 1)] } },
-    series: [{}, { stroke: style.getPropertyValue("--accent"), width: 1.5, fill: "color-mix(in srgb, " + style.getPropertyValue("--accent") + " 14%, transparent)" }],
+    scales: { y: { range: (_, low, high) => [Math.min(low * 1.1, 0), Math.max(high * 1.1, 1)] } },
+    series: [{}, { ...series, stroke: style.getPropertyValue("--accent"), width: 1.5, fill: "color-mix(in srgb, " + style.getPropertyValue("--accent") + " 14%, transparent)" }],
   };
   const drawn = new uPlot(options, values, place);
   addEventListener("resize", () => drawn.setSize({ width: place.clientWidth, height: 190 }));
@@ -22,7 +22,13 @@ function chart(place, values) {
 }
 
 const balance = at("chart-balance");
-if (balance) chart(balance, JSON.parse(balance.dataset.points));
+if (balance) {
+  // A balance holds until the next change. One more point gives the last step a width.
+  const [times, values] = JSON.parse(balance.dataset.points);
+  times.push(times.at(-1) + Math.max((times.at(-1) - times[0]) / 10, 0.01));
+  values.push(values.at(-1));
+  chart(balance, [times, values], { paths: uPlot.paths.stepped({ align: 1 }), points: { show: false } });
+}
 
 // What comes no more is old: the console has ended, or the way to it.
 function listen(path, told) {

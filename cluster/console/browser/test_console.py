@@ -206,7 +206,7 @@ def test_the_overview_is_live(page, ledger, tmp_path):
     shown(page, "console", tmp_path)
 
 
-def test_an_account_is_found_without_a_mouse(page, tmp_path):
+def test_an_account_is_found_without_a_mouse(page):
     page.get_by_role("link", name="Accounts").focus()
     page.keyboard.press("Enter")
     page.get_by_role("heading", name="Accounts").wait_for()
@@ -224,7 +224,6 @@ def test_an_account_is_found_without_a_mouse(page, tmp_path):
     page.keyboard.press("Enter")
     page.get_by_role("heading", name="Transfers").wait_for()
     page.locator("#chart-balance canvas").wait_for(timeout=10_000)
-    shown(page, "console-account", tmp_path)
     page.set_viewport_size({"width": 1280, "height": 800})
     amount = page.get_by_role("columnheader", name="Amount").bounding_box()
     assert amount["x"] + amount["width"] <= 1280
@@ -286,6 +285,14 @@ def test_rails_show_what_lies_there_and_what_they_take(page):
     assert "0.20 EUR up to 1000.00 EUR; then 0.15 EUR and 0.01%" in page.locator("#terms").inner_text()
 
 
+def test_service_accounts_are_labelled(page, ledger):
+    for path in ("accounts?ledger=978", "reports?ledger=978&group=Account", "transfers?ledger=978"):
+        page.goto(ledger.address.split("?")[0] + path)
+        links = set(page.locator("main a").all_inner_texts())
+        assert {"Payouts in transit", "Rail fees"} <= links, path
+        assert "Funds at rail partner" in links, path
+
+
 def test_events_come_by_themselves(page, ledger):
     page.get_by_role("link", name="Events").click()
     page.locator("#events tr").first.wait_for()
@@ -301,9 +308,9 @@ def test_events_come_by_themselves(page, ledger):
 def test_it_fits_a_telephone(browser, ledger):
     page = browser.new_context(viewport={"width": 390, "height": 844}).new_page()
     page.goto(ledger.address)
-    for name in [None, "Payouts", "Treasury", "Rails"]:
+    for name in [None, "Transactions", "Streams", "Reports", "Search", "Payouts", "Treasury", "Rails"]:
         if name:
-            page.get_by_role("link", name=name).click()
+            page.get_by_role("navigation").get_by_role("link", name=name).click()
         page.get_by_role("heading", name=name or "Nodes", exact=True).first.wait_for()
         assert page.evaluate("document.documentElement.scrollWidth <= window.innerWidth"), f"{name} scrolls sideways"
     page.context.close()
@@ -328,6 +335,8 @@ def test_edges_are_watched_while_they_decide(browser, tmp_path):
         patient(lambda: page.locator("#edges").inner_text() != before)
         assert "USD" in before, before
         shown(page, "console-edges", tmp_path)
+        page.get_by_role("link", name="Transfers").click()
+        patient(lambda: page.reload() and "Reserve of edge " in page.locator("main").inner_text())
         page.context.close()
     finally:
         demo.terminate()

@@ -8,6 +8,7 @@
 mod door;
 mod edges;
 mod kept;
+mod labels;
 mod pages;
 pub mod payments;
 mod shared;
@@ -83,6 +84,12 @@ fn router(shared: Arc<Shared>) -> Router {
         .route("/accounts/{id}", get(pages::accounts::one))
         .route("/transfers", get(pages::transfers::list))
         .route("/transfers/{id}", get(pages::transfers::one))
+        .route("/transactions", get(pages::transactions::list))
+        .route("/transactions/{id}", get(pages::transactions::one))
+        .route("/streams", get(pages::streams::list))
+        .route("/streams/{id}", get(pages::streams::one))
+        .route("/reports", get(pages::reports::page))
+        .route("/search", get(pages::search::page))
         .route("/payments", get(pages::payments::list))
         .route("/payments/live", get(pages::payments::live))
         .route("/payments/{id}", get(pages::payment::page))

@@ -11,6 +11,11 @@ pub(super) fn id(id: u128) -> String {
     format_id(id)
 }
 
+/// The first eight digits of a hashed id.
+pub(super) fn short_id(id: u128) -> String {
+    format!("{:08x}", id >> 96)
+}
+
 /// A time of the cluster's clock, in ns, to the millisecond.
 pub(super) fn moment(ns: u64) -> String {
     let ns = i64::try_from(ns).unwrap_or(i64::MAX);

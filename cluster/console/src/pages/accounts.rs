@@ -5,16 +5,30 @@ use std::collections::BTreeMap;
 use axum::extract::{Path, Query, State};
 use farthing_client::queries::QueryOptions;
 use farthing_client::{Account, AccountFilter, Ledger, Order, TransferFilter};
+use farthing_ledger::billing::STREAM_CODE;
 use maud::{Markup, html};
 use serde::Deserialize;
 
 use super::super::text::{account_path, id, moment, money};
 use super::details::{self, account_link, amount};
 use super::transfers::table;
-use super::{Asked, Console, Failed, ROWS, document, more};
+use super::{Asked, Console, Failed, ROWS, document, head, more};
 
 /// Changes drawn on an account's page.
 const CHANGES: u32 = 1_000;
+
+const COLUMNS: [&str; 10] = [
+    "Account",
+    "Balance",
+    "Available",
+    "Description",
+    "Ledger",
+    "Code",
+    "Debits",
+    "Credits",
+    "Pending debits",
+    "Pending credits",
+];
 
 /// Accounts in the order in which they were created.
 pub(in super::super) async fn list(
@@ -36,18 +50,14 @@ pub(in super::super) async fn list(
         .await?;
     let ledgers = found.rows.iter().map(|account| account.ledger);
     let ledgers = shared.ledgers(ledgers).await?;
-    let rows = details::accounts(client, &found.rows).await?;
+    let rows = details::accounts(&shared, &found.rows).await?;
     let more = asked.more("/accounts", found.next);
     Ok(document(
         "Accounts",
         &html! {
             (asked.form())
             div.wide { table {
-                thead { tr {
-                    @for name in ["Account", "Balance", "Available", "Description", "Ledger", "Code", "Debits", "Credits", "Pending debits", "Pending credits"] {
-                        th scope="col" { (name) }
-                    }
-                } }
+                (head(&COLUMNS, &[&COLUMNS[1..3], &COLUMNS[4..]].concat()))
                 tbody { @for (account, view) in &rows { tr {
                     td.text { (account_link(account.id, &view.name)) }
                     td.number { (balance(account, &ledgers)) }
@@ -87,7 +97,7 @@ fn sides(account: &Account) -> [u128; 4] {
 #[derive(Deserialize)]
 pub(in super::super) struct Turn {
     #[serde(default)]
-    page: String,
+    pub(super) page: String,
 }
 
 /// One account: what it holds, how that came about, its transfers, newest first.
@@ -100,7 +110,7 @@ pub(in super::super) async fn one(
     let sought = details::resolve(client, &sought).await?;
     let found = client.lookup_accounts(&[sought]).await?;
     let found: Vec<Account> = found.into_iter().flatten().collect();
-    let found = details::accounts(client, &found).await?.pop();
+    let found = details::accounts(&shared, &found).await?.pop();
     let (account, view) = found.ok_or(Failed::NotFound("Account not found."))?;
     let ledgers = shared.ledgers([account.ledger]).await?;
     let scale = ledgers
@@ -133,18 +143,20 @@ pub(in super::super) async fn one(
     let transfers = client
         .query_transfers_page(&filter, &newest_first(ROWS), &turn.page)
         .await?;
-    let rows = details::transfers(client, &transfers.rows).await?;
+    let rows = details::transfers(&shared, &transfers.rows).await?;
     let title = if view.name.is_empty() {
         id(sought.0)
     } else {
         view.name.clone()
     };
     let more = more(&account_path(sought), &[], transfers.next);
+    let wallet = super::wallet::section(client, sought).await?;
     let names = ["Debits", "Credits", "Pending debits", "Pending credits"];
     Ok(document(
         &format!("Account {title}"),
         &html! {
             @if !view.description.is_empty() { p.description { (view.description) } }
+            @if account.code == STREAM_CODE { p { a href={ "/streams/" (id(sought.0)) } { "Show the stream" } } }
             dl.figures {
                 div { dt { "Balance" } dd { (balance(&account, &ledgers)) } }
                 @if !view.available.is_empty() { div { dt { "Available" } dd { (amount(&view.available, view.scale, &view.currency)) } } }
@@ -152,12 +164,14 @@ pub(in super::super) async fn one(
                 @for (name, units) in names.into_iter().zip(sides(&account)) {
                     div { dt { (name) } dd { (money(units, account.ledger, &ledgers)) } }
                 }
+                @if !view.state.is_empty() && view.state != "open" { div { dt { "State" } dd { (view.state) } } }
                 div { dt { "Ledger" } dd { (account.ledger) } }
                 div { dt { "Code" } dd { (account.code) } }
                 div { dt { "Created" } dd { (moment(account.timestamp)) } }
                 @if !view.name.is_empty() { div { dt { "Id" } dd { (id(sought.0)) } } }
             }
             (details::metadata(&view.metadata))
+            (wallet)
             @if times.len() > 1 {
                 figure { figcaption { "Credits minus debits, over the last " (times.len()) " changes" }
                     div #chart-balance role="img" aria-label="Balance over time" data-points=(drawn) {} }

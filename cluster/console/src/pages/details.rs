@@ -1,6 +1,6 @@
 //! Names, descriptions, metadata and hold state. Nodes without the billing calls give empty details.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use farthing_client::billing::{AccountView, TransferView};
 use farthing_client::{Account, AccountId, Client, Error, Reason, Transfer, convert};
@@ -8,9 +8,11 @@ use farthing_ledger::billing::is_name;
 use maud::{Markup, html};
 
 use super::super::text::{account_path, id};
-use super::{Failed, id_of};
+use super::{Failed, id_of, search};
+use crate::labels;
+use crate::shared::Shared;
 
-fn if_supported<T: Default>(found: Result<T, Error>) -> Result<T, Error> {
+pub(super) fn if_supported<T: Default>(found: Result<T, Error>) -> Result<T, Error> {
     match found {
         Err(error) if error.reason() == Some(Reason::Unsupported) => Ok(T::default()),
         found => found,
@@ -27,15 +29,18 @@ pub(super) async fn resolve(client: &Client, text: &str) -> Result<AccountId, Fa
     found.ok_or(Failed::NotFound("No account has this name."))
 }
 
-/// Each account with its details.
+/// Each account with its details. A service account's label stands in for its name.
 pub(super) async fn accounts(
-    client: &Client,
+    shared: &Shared,
     accounts: &[Account],
 ) -> Result<Vec<(Account, AccountView)>, Error> {
     let ids: Vec<String> = accounts.iter().map(|it| id(it.id.0)).collect();
-    let mut views = if_supported(client.billing().accounts(&ids).await)?.into_iter();
+    let mut views = if_supported(shared.client().billing().accounts(&ids).await)?.into_iter();
     let rows = accounts.iter().map(|account| {
-        let view = views.next().flatten().unwrap_or_default();
+        let mut view = views.next().flatten().unwrap_or_default();
+        if view.name.is_empty() {
+            view.name = labels::of_account(shared, account).unwrap_or_default();
+        }
         // Totals and available balance must come from the same read.
         let newer = view
             .account
@@ -48,15 +53,65 @@ pub(super) async fn accounts(
 
 /// Each transfer with its details.
 pub(super) async fn transfers(
-    client: &Client,
+    shared: &Shared,
     transfers: &[Transfer],
 ) -> Result<Vec<(Transfer, TransferView)>, Error> {
     let ids: Vec<String> = transfers.iter().map(|it| id(it.id.0)).collect();
-    let mut views = if_supported(client.billing().transfers(&ids).await)?.into_iter();
-    Ok(transfers
+    let mut views = if_supported(shared.client().billing().transfers(&ids).await)?.into_iter();
+    let rows = transfers
         .iter()
         .map(|transfer| (*transfer, views.next().flatten().unwrap_or_default()))
-        .collect())
+        .collect();
+    labelled(shared, rows).await
+}
+
+/// Puts labels in place of the names that service accounts lack.
+pub(super) async fn labelled(
+    shared: &Shared,
+    mut rows: Vec<(Transfer, TransferView)>,
+) -> Result<Vec<(Transfer, TransferView)>, Error> {
+    let mut unnamed = Vec::new();
+    for (transfer, view) in &mut rows {
+        unnamed.push((transfer.debit_account_id, &mut view.debit_account_name));
+        unnamed.push((transfer.credit_account_id, &mut view.credit_account_name));
+    }
+    unnamed.retain(|(_, name)| name.is_empty());
+    let ids = unnamed.iter().map(|(account, _)| *account).collect();
+    let names = Names::read(shared, ids).await?;
+    for (account, name) in unnamed {
+        name.push_str(names.of(account));
+    }
+    Ok(rows)
+}
+
+/// The names or labels of the accounts on a page.
+#[derive(Default)]
+pub(super) struct Names(BTreeMap<AccountId, String>);
+
+impl Names {
+    pub(super) async fn read(shared: &Shared, ids: BTreeSet<AccountId>) -> Result<Self, Error> {
+        if ids.is_empty() {
+            return Ok(Self::default());
+        }
+        let found = shared
+            .client()
+            .lookup_accounts(&Vec::from_iter(ids))
+            .await?;
+        let found: Vec<Account> = found.into_iter().flatten().collect();
+        let rows = accounts(shared, &found).await?.into_iter();
+        Ok(Self(
+            rows.map(|(account, view)| (account.id, view.name))
+                .collect(),
+        ))
+    }
+
+    fn of(&self, account: AccountId) -> &str {
+        self.0.get(&account).map_or("", String::as_str)
+    }
+
+    pub(super) fn link(&self, account: AccountId) -> Markup {
+        account_link(account, self.of(account))
+    }
 }
 
 /// Decimal text with all decimals of its ledger, and the currency. Empty text stays empty.
@@ -78,7 +133,7 @@ pub(super) fn metadata(pairs: &BTreeMap<String, String>) -> Markup {
     html! {
         @if !pairs.is_empty() {
             h2 { "Metadata" }
-            table { @for (key, value) in pairs { tr { th.text scope="row" { (key) } td.text { (value) } } } }
+            table { @for (key, value) in pairs { tr { th.text scope="row" { (key) } td.text { a href=(search::path(key, value)) { (value) } } } } }
         }
     }
 }

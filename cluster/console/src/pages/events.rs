@@ -12,9 +12,10 @@ use futures::{Stream, stream};
 use maud::{Markup, html};
 use serde::Deserialize;
 
-use super::super::text::{account_path, count, id, moment, money};
-use super::details::account_link;
+use super::super::text::{count, id, moment, money};
+use super::details::{Names, account_link};
 use super::{Console, Failed, document};
+use crate::shared::Shared;
 
 /// Events shown when the page is opened.
 const SHOWN: u64 = 50;
@@ -39,16 +40,33 @@ pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Fai
     }
     events.reverse();
     let ledgers = shared.ledgers(events.iter().filter_map(ledger)).await?;
+    let names = names(&shared, &events).await;
     Ok(document(
         "Events",
         &html! {
             p { "Event " span #newest { (count(newest)) } " is the newest. New events appear on top, sampled if the ledger is busy." }
             div.wide { table {
                 thead { tr { @for name in ["Sequence", "Time", "Kind", "Details"] { th scope="col" { (name) } } } }
-                tbody #events data-from=(newest + 1) { @for event in &events { (row(event, &ledgers)) } }
+                tbody #events data-from=(newest + 1) { @for event in &events { (row(event, &ledgers, &names)) } }
             } }
         },
     ))
+}
+
+/// An identity that may follow events need not be allowed to read accounts. It sees ids.
+async fn names(shared: &Shared, events: &[Event]) -> Names {
+    let ids = events
+        .iter()
+        .flat_map(|event| match &event.body {
+            EventBody::TransferCreated(moved) | EventBody::TransferExpired(moved) => vec![
+                moved.transfer.debit_account_id,
+                moved.transfer.credit_account_id,
+            ],
+            EventBody::AccountCreated(account) => vec![account.id],
+            _ => Vec::new(),
+        })
+        .collect();
+    Names::read(shared, ids).await.unwrap_or_default()
 }
 
 fn ledger(event: &Event) -> Option<u32> {
@@ -60,27 +78,27 @@ fn ledger(event: &Event) -> Option<u32> {
     }
 }
 
-fn row(event: &Event, ledgers: &BTreeMap<u32, Ledger>) -> Markup {
+fn row(event: &Event, ledgers: &BTreeMap<u32, Ledger>, names: &Names) -> Markup {
     html! { tr {
         td.number { (count(event.sequence)) }
         td { (moment(event.timestamp)) }
         td { (event.kind().name().replace('_', " ")) }
-        td { (what(event, ledgers)) }
+        td { (what(event, ledgers, names)) }
     } }
 }
 
-fn what(event: &Event, ledgers: &BTreeMap<u32, Ledger>) -> Markup {
+fn what(event: &Event, ledgers: &BTreeMap<u32, Ledger>, names: &Names) -> Markup {
     let moved = |transfer: &Transfer| {
         html! {
             a href=(format!("/transfers/{}", id(transfer.id.0))) { (money(transfer.amount, transfer.ledger, ledgers)) }
-            " from " a href=(account_path(transfer.debit_account_id)) { (id(transfer.debit_account_id.0)) }
-            " to " a href=(account_path(transfer.credit_account_id)) { (id(transfer.credit_account_id.0)) }
+            " from " (names.link(transfer.debit_account_id))
+            " to " (names.link(transfer.credit_account_id))
         }
     };
     match &event.body {
         EventBody::TransferCreated(it) | EventBody::TransferExpired(it) => moved(&it.transfer),
         EventBody::AccountCreated(account) => html! {
-            a href=(account_path(account.id)) { (id(account.id.0)) } " on ledger " (account.ledger)
+            (names.link(account.id)) " on ledger " (account.ledger)
         },
         EventBody::LedgerRegistered(ledger) => html! {
             (ledger.ledger) " " (ledger.currency().unwrap_or_default()) " with " (ledger.scale) " decimals"
@@ -92,10 +110,10 @@ fn what(event: &Event, ledgers: &BTreeMap<u32, Ledger>) -> Markup {
                     "details of " (account_link(account, details.name)) " " (details.notes.description)
                 },
                 Some(BillingEvent::Stream(escrow, _)) => html! {
-                    "payment stream " (account_link(escrow, ""))
+                    a href={ "/streams/" (id(escrow.0)) } { "payment stream" }
                 },
                 Some(BillingEvent::Transaction(first, details)) => html! {
-                    a href=(format!("/transfers/{}", id(first.0))) { "transaction" } " " (details.notes.description)
+                    a href=(format!("/transactions/{}", id(first.0))) { "transaction" } " " (details.notes.description)
                 },
                 _ => html! { (written.namespace) "/" (written.key.escape_ascii().to_string()) },
             }
@@ -125,7 +143,8 @@ pub(in super::super) async fn live(
         let ledgers = shared.ledgers(rows.iter().filter_map(ledger)).await;
         // Without them amounts count the smallest unit, which would be read wrongly.
         let ledgers = ledgers.ok()?;
-        let rows = html! { @for event in &rows { (row(event, &ledgers)) } }.into_string();
+        let names = names(&shared, &rows).await;
+        let rows = html! { @for event in &rows { (row(event, &ledgers, &names)) } }.into_string();
         let told = serde_json::json!({ "rows": rows, "newest": count(newest), "next": newest + 1 });
         Some((Ok(Told::default().data(told.to_string())), (shared, events)))
     });

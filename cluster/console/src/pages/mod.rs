@@ -10,8 +10,13 @@ pub(super) mod overview;
 pub(super) mod payment;
 pub(super) mod payments;
 pub(super) mod rails;
+pub(super) mod reports;
+pub(super) mod search;
+pub(super) mod streams;
+pub(super) mod transactions;
 pub(super) mod transfers;
 pub(super) mod treasury;
+mod wallet;
 
 use std::sync::Arc;
 
@@ -19,7 +24,9 @@ use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use farthing_client::{AccountId, Error, Reason, TransferId, parse_id};
+use farthing_ledger::billing::KEY_BYTES_MAX;
 use maud::{DOCTYPE, Markup, html};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 
 use super::shared::Shared;
@@ -35,6 +42,8 @@ const ROWS: u32 = 50;
 pub(super) enum Failed {
     /// There is no such thing.
     NotFound(&'static str),
+    /// A form has a value that cannot be used.
+    Invalid(&'static str),
     /// The cluster did not answer, or refused.
     Client(Error),
 }
@@ -54,6 +63,17 @@ impl IntoResponse for Failed {
                 "Permission denied",
                 error.to_string(),
             ),
+            Self::Invalid(why) => (StatusCode::BAD_REQUEST, "Invalid request", why.to_owned()),
+            Self::Client(error)
+                if error.reason() == Some(Reason::InvalidField)
+                    || matches!(error, Error::InvalidRequest { .. }) =>
+            {
+                (
+                    StatusCode::BAD_REQUEST,
+                    "Invalid request",
+                    error.to_string(),
+                )
+            }
             Self::Client(error) => (StatusCode::BAD_GATEWAY, "Unavailable", error.to_string()),
         };
         (status, document(title, &html! { p { (why) } })).into_response()
@@ -82,7 +102,11 @@ pub(super) fn document(title: &str, contents: &Markup) -> Markup {
                     nav aria-label="Pages" {
                         a href="/" { "Cluster" }
                         a href="/accounts" { "Accounts" }
+                        a href="/transactions" { "Transactions" }
                         a href="/transfers" { "Transfers" }
+                        a href="/streams" { "Streams" }
+                        a href="/reports" { "Reports" }
+                        a href="/search" { "Search" }
                         a href="/payments" { "Payouts" }
                         a href="/treasury" { "Treasury" }
                         a href="/rails" { "Rails" }
@@ -91,8 +115,8 @@ pub(super) fn document(title: &str, contents: &Markup) -> Markup {
                         a href="/backups" { "Backups" }
                     }
                     form action="/find" role="search" {
-                        input type="search" name="id" placeholder="account name, or any id"
-                            aria-label="Account name, or account, transfer or payout id" required;
+                        input type="search" name="id" placeholder="name, id or key"
+                            aria-label="Account name, id, idempotency key or metadata pair" required;
                         button { "Find" }
                     }
                 }
@@ -110,12 +134,36 @@ fn more(path: &str, query: &[(&str, Option<String>)], next: Option<String>) -> M
     let given = query
         .iter()
         .filter_map(|(name, value)| Some((*name, value.clone()?)));
-    let pairs = given.chain([("page", next)]);
-    // Numbers, ids and tokens: nothing in them has a meaning in an address.
-    let pairs: Vec<String> = pairs
-        .map(|(name, value)| format!("{name}={value}"))
+    html! { p { a rel="next" href=(address(path, given.chain([("page", next)]))) { "More" } } }
+}
+
+/// A path with an escaped query.
+fn address<'a>(path: &str, query: impl IntoIterator<Item = (&'a str, impl AsRef<str>)>) -> String {
+    let pairs: Vec<String> = query
+        .into_iter()
+        .map(|(name, value)| {
+            format!(
+                "{name}={}",
+                utf8_percent_encode(value.as_ref(), NON_ALPHANUMERIC)
+            )
+        })
         .collect();
-    html! { p { a rel="next" href=(format!("{path}?{}", pairs.join("&"))) { "More" } } }
+    format!("{path}?{}", pairs.join("&"))
+}
+
+/// The billing calls end a list with an empty token.
+fn next_page(token: String) -> Option<String> {
+    (!token.is_empty()).then_some(token)
+}
+
+/// What an empty page says. The nodes bound the work of one page, so more may follow.
+fn no_results(has_more: bool) -> Markup {
+    html! { p { @if has_more { "Nothing on this page; the list continues." } @else { "No results." } } }
+}
+
+/// The header of a table. Columns of numbers are aligned like their cells.
+fn head(names: &[&str], numbers: &[&str]) -> Markup {
+    html! { thead { tr { @for name in names { th.number[numbers.contains(name)] scope="col" { (name) } } } } }
 }
 
 /// What a list is narrowed to, and its page. Fields of a form come empty when nothing is typed.
@@ -158,18 +206,37 @@ pub(super) struct Sought {
     id: String,
 }
 
-/// Leads to whatever has this id or name.
+/// Leads to whatever has this id, name or idempotency key, or to the search for a metadata pair.
 pub(super) async fn find(
     State(shared): Console,
     Query(sought): Query<Sought>,
 ) -> Result<Redirect, Failed> {
-    let id = details::resolve(shared.client(), &sought.id).await?.0;
+    let text = sought.id.trim();
+    match find_by_id(&shared, text).await {
+        Err(Failed::NotFound(_)) => {}
+        found => return found,
+    }
+    if (1..=KEY_BYTES_MAX).contains(&text.len()) {
+        let found = details::if_supported(shared.client().billing().transaction(text).await)?;
+        if let Some(result) = found {
+            let first = result.transfer_ids.first().ok_or(Failed::NotFound(
+                "The transaction with this key was declined and booked nothing.",
+            ))?;
+            return Ok(Redirect::to(&format!("/transactions/{first}")));
+        }
+    }
+    let (field, value) = text.split_once('=').ok_or(Failed::NotFound("Nothing has this name, id or key. The console finds only the keys that its own identity sent."))?;
+    Ok(Redirect::to(&search::path(field, value)))
+}
+
+async fn find_by_id(shared: &Shared, text: &str) -> Result<Redirect, Failed> {
+    let id = details::resolve(shared.client(), text).await?.0;
     let accounts = shared.client().lookup_accounts(&[AccountId(id)]).await?;
     if accounts.first().is_some_and(Option::is_some) {
         return Ok(Redirect::to(&text::account_path(AccountId(id))));
     }
     // The transfer that first keeps a payment's money has the payment's id, and tells less. Who may not see payments may see transfers.
-    if let Ok(Some(_)) = payment::find(&shared, id).await {
+    if let Ok(Some(_)) = payment::find(shared, id).await {
         return Ok(Redirect::to(&payment::path(id)));
     }
     let transfers = shared.client().lookup_transfers(&[TransferId(id)]).await?;

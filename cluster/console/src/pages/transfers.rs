@@ -12,7 +12,7 @@ use maud::{Markup, html};
 
 use super::super::text::{id, moment, money};
 use super::details::{self, account_link, amount};
-use super::{Asked, Console, Failed, ROWS, document, id_of};
+use super::{Asked, Console, Failed, ROWS, document, head, id_of};
 
 /// Transfers, newest first.
 pub(in super::super) async fn list(
@@ -35,7 +35,7 @@ pub(in super::super) async fn list(
         .await?;
     let ledgers = found.rows.iter().map(|transfer| transfer.ledger);
     let ledgers = shared.ledgers(ledgers).await?;
-    let rows = details::transfers(client, &found.rows).await?;
+    let rows = details::transfers(&shared, &found.rows).await?;
     let more = asked.more("/transfers", found.next);
     Ok(document(
         "Transfers",
@@ -62,11 +62,7 @@ pub(super) fn table(
     html! {
         @if transfers.is_empty() { p { "No results." } }
         @else { div.wide { table {
-            thead { tr {
-                @for name in ["Time", "Amount", "State", "Debits", "Credits", "Description", "Code"] {
-                    th scope="col" { (name) }
-                }
-            } }
+            (head(&["Time", "Amount", "State", "Debits", "Credits", "Description", "Code"], &["Amount", "Code"]))
             tbody { @for (transfer, view) in transfers { tr {
                 td { a href=(format!("/transfers/{}", id(transfer.id.0))) title=(id(transfer.id.0)) { (moment(transfer.timestamp)) } }
                 td.number { (money(transfer.amount, transfer.ledger, ledgers)) }
@@ -81,7 +77,7 @@ pub(super) fn table(
 }
 
 /// What became of a hold, or the role of any other transfer.
-fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
+pub(super) fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
     match view.hold.as_ref().map(|hold| hold.state()) {
         Some(HoldState::Open) => "hold open",
         Some(HoldState::Posted) => "hold posted",
@@ -113,7 +109,7 @@ pub(in super::super) async fn one(
     let sought = TransferId(id_of(&sought)?);
     let found = shared.client().lookup_transfers(&[sought]).await?;
     let found: Vec<Transfer> = found.into_iter().flatten().collect();
-    let found = details::transfers(shared.client(), &found).await?.pop();
+    let found = details::transfers(&shared, &found).await?.pop();
     let (transfer, view) = found.ok_or(Failed::NotFound("Transfer not found."))?;
     let ledgers = shared.ledgers([transfer.ledger]).await?;
     let state = state(&transfer, &view);
@@ -124,6 +120,7 @@ pub(in super::super) async fn one(
         &format!("Transfer {}", id(sought.0)),
         &html! {
             @if !view.description.is_empty() { p.description { (view.description) } }
+            p { a href={ "/transactions/" (id(sought.0)) } { "Show the whole transaction" } }
             dl.figures {
                 div { dt { "Amount" } dd { (money(transfer.amount, transfer.ledger, &ledgers)) } }
                 div { dt { "Time" } dd { (moment(transfer.timestamp)) } }
@@ -136,6 +133,7 @@ pub(in super::super) async fn one(
                     @if !hold.posted_amount.is_empty() { div { dt { "Posted" } dd { (amount(&hold.posted_amount, view.scale, &view.currency)) } } }
                     @if !hold.resolved_by.is_empty() { div { dt { "Resolved by" } dd { (link(&hold.resolved_by)) } } }
                 }
+                (super::wallet::draw(&view))
                 @if is_refunded { div { dt { "Refunded" } dd { (amount(&view.refunded, view.scale, &view.currency)) } } }
                 @if view.kind() == LegKind::Refund { div { dt { "Refund of" } dd { (link(&view.original_id)) } } }
                 @if !view.key.is_empty() { div { dt { "Idempotency key" } dd { (view.key) } } }

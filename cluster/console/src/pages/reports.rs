@@ -1,0 +1,170 @@
+//! Totals by name, code or ledger, and the trial balance, now or at the end of a day.
+
+use std::str::FromStr;
+
+use axum::extract::{Query, State};
+use chrono::{NaiveDate, NaiveTime};
+use farthing_client::billing::{Grouping, ListTotalsRequest, PageRequest, TotalsRow};
+use farthing_client::{AccountId, Error, parse_id};
+use maud::{Markup, html};
+use serde::Deserialize;
+
+use super::details::{Names, amount};
+use super::{Console, Failed, document, head, more, next_page, no_results};
+use crate::labels;
+use crate::text::count;
+
+/// Groups in a report, and accounts on a page of the trial balance.
+const ROWS_MAX: u32 = 1_000;
+/// The first is the default.
+const GROUPINGS: [(&str, Grouping); 4] = [
+    ("Name", Grouping::Name),
+    ("Account", Grouping::Account),
+    ("Code", Grouping::Code),
+    ("Ledger", Grouping::Ledger),
+];
+const COLUMNS: [&str; 8] = [
+    "Group",
+    "Ledger",
+    "Accounts",
+    "Debits",
+    "Credits",
+    "Balance",
+    "Pending debits",
+    "Pending credits",
+];
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Form {
+    group: String,
+    depth: String,
+    prefix: String,
+    ledger: String,
+    day: String,
+    page: String,
+}
+
+fn optional<T: FromStr>(text: &str, problem: &'static str) -> Result<Option<T>, Failed> {
+    (!text.is_empty())
+        .then(|| text.parse().map_err(|_| Failed::Invalid(problem)))
+        .transpose()
+}
+
+fn end_of(day: NaiveDate) -> Option<u64> {
+    let midnight = day.succ_opt()?.and_time(NaiveTime::MIN).and_utc();
+    u64::try_from(midnight.timestamp_nanos_opt()? - 1).ok()
+}
+
+impl Form {
+    fn request(&self) -> Result<ListTotalsRequest, Failed> {
+        const DAY: &str = "The day must be a date such as 2026-11-30, from 1970 to 2261.";
+        let (_, grouping) = GROUPINGS
+            .into_iter()
+            .find(|(name, _)| self.group.is_empty() || self.group == *name)
+            .ok_or(Failed::Invalid("Group by Name, Account, Code or Ledger."))?;
+        Ok(ListTotalsRequest {
+            ledger: optional(&self.ledger, "The ledger must be a number.")?.unwrap_or(0),
+            name_prefix: self.prefix.trim().to_owned(),
+            group_by: grouping.into(),
+            name_depth: optional(&self.depth, "The name depth must be a number.")?.unwrap_or(0),
+            as_of: optional(&self.day, DAY)?
+                .map_or(Some(0), end_of)
+                .ok_or(Failed::Invalid(DAY))?,
+            page: Some(PageRequest {
+                size: ROWS_MAX,
+                token: self.page.clone(),
+                reversed: false,
+            }),
+            ..Default::default()
+        })
+    }
+
+    fn render(&self) -> Markup {
+        html! { form.filter {
+            label { "Group by " select name="group" { @for (name, _) in GROUPINGS { option selected[self.group == name] { (name) } } } }
+            label { "Name depth " input type="number" name="depth" min="1" placeholder="1" value=(self.depth); }
+            label { "Name prefix " input name="prefix" size="12" value=(self.prefix); }
+            label { "Ledger " input type="number" name="ledger" min="1" value=(self.ledger); }
+            label { "End of day (UTC) " input type="date" name="day" value=(self.day); }
+            button { "Show" }
+        } }
+    }
+
+    fn more(&self, next: Option<String>) -> Markup {
+        let query = [
+            ("group", &self.group),
+            ("depth", &self.depth),
+            ("prefix", &self.prefix),
+            ("ledger", &self.ledger),
+            ("day", &self.day),
+        ];
+        more(
+            "/reports",
+            &query.map(|(name, value)| (name, Some(value.clone()))),
+            next,
+        )
+    }
+}
+
+fn unnamed(row: &TotalsRow) -> Option<AccountId> {
+    parse_id(&row.group).ok().map(AccountId)
+}
+
+fn group(row: &TotalsRow, grouping: Grouping, names: &Names) -> Markup {
+    match (grouping, unnamed(row)) {
+        (Grouping::Account, Some(account)) => names.link(account),
+        (Grouping::Account, None) => html! { a href={ "/accounts/" (row.group) } { (row.group) } },
+        (Grouping::Code, _) => {
+            html! { (row.group) " " (row.group.parse().ok().and_then(labels::of_code).unwrap_or_default()) }
+        }
+        (Grouping::Ledger, _) => html! { "Total" },
+        _ if row.group.is_empty() => html! { "Unnamed and service accounts" },
+        _ => html! { (row.group) },
+    }
+}
+
+pub(crate) async fn page(
+    State(shared): Console,
+    Query(form): Query<Form>,
+) -> Result<Markup, Failed> {
+    let (billing, request) = (shared.client().billing(), form.request()?);
+    let grouping = request.group_by();
+    // An account is on one page, but a group's totals are spread over all of them.
+    let found = match grouping {
+        Grouping::Account => billing.page(request).await,
+        _ => billing.totals_up_to(request, ROWS_MAX as usize).await,
+    };
+    let report = match found {
+        Err(Error::TooLarge { .. }) => {
+            let advice = "This report has too many groups. Narrow it by ledger or prefix, or group by account.";
+            return Ok(document(
+                "Reports",
+                &html! { (form.render()) p.banner role="alert" { (advice) } },
+            ));
+        }
+        found => found?,
+    };
+    let names = Names::read(&shared, report.rows.iter().filter_map(unnamed).collect()).await?;
+    let next = next_page(report.next_page_token);
+    let contents = html! {
+        (form.render())
+        @if report.rows.is_empty() { (no_results(next.is_some())) } @else {
+            div.wide { table #report {
+                (head(&COLUMNS, &COLUMNS[1..]))
+                tbody { @for row in &report.rows { tr {
+                    @let totals = row.totals.clone().unwrap_or_default();
+                    td.text { (group(row, grouping, &names)) }
+                    td.number { (row.ledger) }
+                    td.number { (count(row.account_count)) }
+                    @for figure in [&totals.debits_posted, &totals.credits_posted, &row.balance, &totals.debits_pending, &totals.credits_pending] {
+                        td.number { (amount(figure, row.scale, &row.currency)) }
+                    }
+                } } }
+            } }
+            p { "A balance is posted credits minus posted debits." }
+        }
+        (form.more(next))
+    };
+    Ok(document("Reports", &contents))
+}

@@ -1,0 +1,189 @@
+//! Transactions with their legs. A transfer that belongs to none is shown as a transaction of one leg.
+
+use std::collections::BTreeMap;
+
+use axum::extract::{Path, Query, State};
+use farthing_client::billing::{ListTransfersRequest, PageRequest, TransferFilter, TransferView};
+use farthing_client::{Error, Transfer, TransferFlags, convert};
+use farthing_ledger::billing::LEGS_MAX;
+use maud::{Markup, html};
+use serde::Deserialize;
+
+use super::details::{self, account_link, amount};
+use super::{Console, Failed, ROWS, document, head, id_of, more, next_page, no_results, transfers};
+use crate::shared::Shared;
+use crate::text::{id, moment};
+
+type Leg = (Transfer, TransferView);
+
+/// A metadata pair to search for, and a position in the list.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Search {
+    pub(super) field: String,
+    pub(super) value: String,
+    /// Lists transactions up to this time; 0 = all.
+    pub(super) until: u64,
+    pub(super) page: String,
+}
+
+impl Search {
+    pub(super) fn metadata(&self) -> BTreeMap<String, String> {
+        (!self.field.is_empty())
+            .then(|| (self.field.clone(), self.value.clone()))
+            .into_iter()
+            .collect()
+    }
+
+    pub(super) fn more(&self, path: &str, until: u64, next: Option<String>) -> Markup {
+        let query = [
+            ("field", self.field.clone()),
+            ("value", self.value.clone()),
+            ("until", until.to_string()),
+        ];
+        more(path, &query.map(|(name, value)| (name, Some(value))), next)
+    }
+}
+
+fn leg(view: TransferView) -> Option<Leg> {
+    let transfer =
+        convert::transfer::stored_from_wire(view.transfer.as_ref()?, view.scale as u8).ok()?;
+    Some((transfer, view))
+}
+
+fn first_id(id: u128) -> u128 {
+    id - id % LEGS_MAX as u128
+}
+
+/// The legs of a transaction are linked, and their ids and timestamps count up together. Some may be invisible.
+fn continues((earlier, _): &Leg, (later, _): &Leg) -> bool {
+    earlier.flags.contains(TransferFlags::LINKED)
+        && first_id(earlier.id.0) == first_id(later.id.0)
+        && later.id.0.wrapping_sub(earlier.id.0)
+            == u128::from(later.timestamp.wrapping_sub(earlier.timestamp))
+}
+
+/// The visible legs of the transaction that has this transfer, in order.
+async fn legs_around(shared: &Shared, transfer: u128) -> Result<Vec<Leg>, Error> {
+    let ids: Vec<_> = (0..LEGS_MAX as u128)
+        .map(|number| id(first_id(transfer) + number))
+        .collect();
+    let views = shared.client().billing().transfers(&ids).await?;
+    let legs: Vec<_> = views.into_iter().flatten().filter_map(leg).collect();
+    let found = legs
+        .chunk_by(continues)
+        .find(|legs| legs.iter().any(|(leg, _)| leg.id.0 == transfer));
+    Ok(found.unwrap_or_default().to_vec())
+}
+
+/// One page of whole transactions, newest first.
+pub(super) async fn table(shared: &Shared, search: &Search) -> Result<Markup, Error> {
+    let request = ListTransfersRequest {
+        filter: Some(TransferFilter {
+            timestamp_max: search.until,
+            ..Default::default()
+        }),
+        metadata: search.metadata(),
+        page: Some(PageRequest {
+            size: ROWS,
+            token: search.page.clone(),
+            reversed: true,
+        }),
+        ..Default::default()
+    };
+    let page = shared.client().billing().page(request).await?;
+    let mut legs: Vec<_> = page.transfers.into_iter().rev().filter_map(leg).collect();
+    let (mut until, mut next) = (search.until, next_page(page.next_page_token));
+    // The node's page may end within a transaction. Complete it, and continue before it.
+    if next.is_some()
+        && let Some(&(oldest, _)) = legs.first()
+    {
+        let mut earlier = legs_around(shared, oldest.id.0).await?;
+        earlier.retain(|(leg, _)| leg.timestamp < oldest.timestamp);
+        legs.splice(..0, earlier);
+        until = legs[0].0.timestamp - 1;
+        next = (until > 0).then(String::new);
+    }
+    let legs = details::labelled(shared, legs).await?;
+    Ok(html! {
+        @if legs.is_empty() { (no_results(next.is_some())) } @else {
+            div.wide { table #transactions {
+                (head(&["Time", "Key", "Description", "Amount", "Debits", "Credits", "State"], &["Amount"]))
+                @for legs in legs.chunk_by(continues).rev() { (rows(legs)) }
+            } }
+        }
+        (search.more("/transactions", until, next))
+    })
+}
+
+fn rows(legs: &[Leg]) -> Markup {
+    html! { tbody { @for (number, (transfer, view)) in legs.iter().enumerate() { tr {
+        @if number == 0 {
+            td rowspan=(legs.len()) { a href={ "/transactions/" (id(transfer.id.0)) } { (moment(transfer.timestamp)) } }
+            td.text rowspan=(legs.len()) { (view.key) }
+            td.text rowspan=(legs.len()) { (view.description) }
+        }
+        td.number { (leg_amount(transfer, view)) }
+        td.text { (account_link(transfer.debit_account_id, &view.debit_account_name)) }
+        td.text { (account_link(transfer.credit_account_id, &view.credit_account_name)) }
+        td { (transfers::state(transfer, view)) }
+    } } } }
+}
+
+fn leg_amount(transfer: &Transfer, view: &TransferView) -> String {
+    let text = convert::amount::format_amount(transfer.amount, view.scale as u8);
+    amount(&text, view.scale, &view.currency)
+}
+
+pub(crate) async fn list(
+    State(shared): Console,
+    Query(search): Query<Search>,
+) -> Result<Markup, Failed> {
+    let table = table(&shared, &search).await?;
+    let contents = html! {
+        @if !search.field.is_empty() { p.description { "With metadata " code { (search.field) "=" (search.value) } } }
+        (table)
+    };
+    Ok(document("Transactions", &contents))
+}
+
+/// One transaction, by the id of any leg.
+pub(crate) async fn one(
+    State(shared): Console,
+    Path(sought): Path<String>,
+) -> Result<Markup, Failed> {
+    let legs = legs_around(&shared, id_of(&sought)?).await?;
+    let legs = details::labelled(&shared, legs).await?;
+    let (first, notes) = legs
+        .first()
+        .ok_or(Failed::NotFound("Transaction not found."))?;
+    let contents = html! {
+        @if !notes.description.is_empty() { p.description { (notes.description) } }
+        dl.figures {
+            div { dt { "Time" } dd { (moment(first.timestamp)) } }
+            @if !notes.key.is_empty() { div { dt { "Idempotency key" } dd { (notes.key) } } }
+        }
+        h2 { "Legs" }
+        div.wide { table #legs {
+            (head(&["Amount", "Debits", "Credits", "State", "Refunded", "Related"], &["Amount", "Refunded"]))
+            tbody { @for (transfer, view) in &legs { tr {
+                td.number { a href={ "/transfers/" (id(transfer.id.0)) } { (leg_amount(transfer, view)) } }
+                td.text { (account_link(transfer.debit_account_id, &view.debit_account_name)) }
+                td.text { (account_link(transfer.credit_account_id, &view.credit_account_name)) }
+                td { (transfers::state(transfer, view)) }
+                td.number { (amount(&view.refunded, view.scale, &view.currency)) }
+                td {
+                    @if !view.original_id.is_empty() { a href={ "/transactions/" (view.original_id) } { "Original" } }
+                    @if let Some(hold) = view.hold.as_ref().filter(|hold| !hold.resolved_by.is_empty()) {
+                        a href={ "/transactions/" (hold.resolved_by) } { "Capture or void" }
+                    }
+                }
+            } } }
+        } }
+        (details::metadata(&notes.metadata))
+    };
+    Ok(document(
+        &format!("Transaction {}", id(first.id.0)),
+        &contents,
+    ))
+}

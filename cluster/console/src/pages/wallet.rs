@@ -1,0 +1,68 @@
+//! The credit, limits and alert on an account's page.
+
+use farthing_client::billing::TransferView;
+use farthing_client::{AccountId, Client, Error, Reason, format_id};
+use maud::{Markup, html};
+
+use super::super::text::moment;
+use super::details::amount;
+
+/// Empty for an account that has none of them.
+pub(super) async fn section(client: &Client, account: AccountId) -> Result<Markup, Error> {
+    let wallet = match client.billing().wallet(&format_id(account.0)).await {
+        Err(error) if error.reason() == Some(Reason::Unsupported) => None,
+        found => found?,
+    }
+    .unwrap_or_default();
+    let scale = wallet
+        .cash
+        .split_once('.')
+        .map_or(0, |(_, decimals)| decimals.len() as u32);
+    let money = |text: &str| amount(text, scale, &wallet.currency);
+    let time = |ns: u64| html! { @if ns == 0 { "never" } @else { (moment(ns)) } };
+    Ok(html! {
+        @if let Some(alert) = &wallet.alert {
+            p {
+                "Low-balance alert below " (money(&alert.below)) ": "
+                @if alert.is_low { "low, until the funds reach " (money(&alert.rearm_at)) "." } @else { "armed." }
+            }
+        }
+        @if !wallet.grants.is_empty() {
+            h2 { "Credit grants" }
+            p { (money(&wallet.credit)) " of credit is spent before " (money(&wallet.cash)) " of cash." }
+            div.wide { table {
+                thead { tr { th { "Grant" } @for name in ["Amount", "Remaining", "Held", "Priority"] { th.number { (name) } } th { "Expires" } } }
+                tbody { @for grant in &wallet.grants { tr {
+                    td { a href={ "/transfers/" (grant.id) } { (grant.id) } }
+                    @for figure in [&grant.amount, &grant.remaining, &grant.held] { td.number { (money(figure)) } }
+                    td.number { (grant.priority) }
+                    td { (time(grant.expires_at)) }
+                } } }
+            } }
+        }
+        @if !wallet.limits.is_empty() {
+            h2 { "Spending limits" }
+            div.wide { table {
+                thead { tr { th { "Spender" } th { "Period" } @for name in ["Limit", "Spent", "Remaining"] { th.number { (name) } } th { "Resets" } } }
+                tbody { @for limit in &wallet.limits { tr {
+                    td { @if limit.spender.is_empty() { "whole account" } @else { (limit.spender) } }
+                    td { (limit.period) }
+                    @for figure in [&limit.amount, &limit.spent, &limit.remaining] { td.number { (money(figure)) } }
+                    td { (time(limit.resets_at)) }
+                } } }
+            } }
+            @if !wallet.next_spender.is_empty() { p { code { "farthing limit list" } " shows the other spenders." } }
+        }
+    })
+}
+
+/// The figures of a transfer that moved credit, or fell short.
+pub(super) fn draw(view: &TransferView) -> Markup {
+    html! {
+        @if let Some(draw) = &view.draw {
+            @for (name, figure) in [("Granted credit", &draw.credit_amount), ("Shortfall", &draw.shortfall), ("Debt", &draw.debt)] {
+                @if !figure.trim_matches(['0', '.']).is_empty() { div { dt { (name) } dd { (amount(figure, view.scale, &view.currency)) } } }
+            }
+        }
+    }
+}
