@@ -4,6 +4,8 @@ use std::process::ExitCode;
 
 use super::account_ref::AccountRef;
 use super::account_rows::Accounts;
+use super::account_state::StateCommand;
+use super::account_statement::AccountStatement;
 use super::account_update::Update;
 use super::globals::Globals;
 use super::items::{Freshness, UserData, created_or_refused};
@@ -27,6 +29,10 @@ pub(super) enum AccountCommand {
     Create(Box<Create>),
     /// Change an account's description, metadata or overdraft limit, or name it.
     Update(Box<Update>),
+    #[command(flatten)]
+    State(Box<StateCommand>),
+    /// Show or set the level below which a wallet emits a low-balance event.
+    Alert(Box<super::wallet::Alert>),
     /// Show accounts with their balances.
     Get {
         /// Names, or ids: UUID, hexadecimal or decimal.
@@ -39,6 +45,8 @@ pub(super) enum AccountCommand {
     Holds(Holds),
     /// List the transfers of an account, oldest first.
     History(Box<History>),
+    /// Show the changes of a period, with opening and closing balances and totals.
+    Statement(Box<AccountStatement>),
     /// Show an account's balance history, or its balances at a given time.
     Balances(Box<Statement>),
     /// Count and sum an account's settled transfers, by code and period.
@@ -161,6 +169,7 @@ impl AccountCommand {
             Self::History(history) => history.extent.freshness,
             Self::Balances(statement) => statement.extent.freshness,
             Self::Sums(sums) => sums.freshness,
+            Self::Statement(statement) => statement.freshness,
             Self::Holds(holds) => holds.extent.freshness,
             _ => Freshness::default(),
         };
@@ -180,6 +189,9 @@ impl AccountCommand {
                 show(&client, printer, &[AccountRef::Id(account.id)]).await
             }
             Self::Update(update) => update.run(&client, printer).await,
+            Self::Alert(alert) => alert.run(&client, printer).await,
+            Self::State(change) => change.run(&client, printer).await,
+            Self::Statement(statement) => statement.run(&client, printer).await,
             Self::Get { accounts } => show(&client, printer, &accounts).await,
             Self::Holds(holds) => holds.run(&client, printer).await,
             Self::List(list) => list.run(&client, printer).await,

@@ -41,6 +41,7 @@ struct Details {
     description: String,
     metadata: BTreeMap<String, String>,
     version: u64,
+    state: String,
 }
 
 const FLAG_NAMES: [(AccountFlags, &str); 6] = [
@@ -72,6 +73,7 @@ impl AccountRow {
                 description: view.description,
                 metadata: view.metadata,
                 version: view.version,
+                state: view.state,
             }),
             ..Self::of(&account.map_err(unreadable)?, scale as u8)
         })
@@ -160,6 +162,14 @@ impl Report for Accounts {
             ("metadata", Align::Left),
         ]);
         for row in &self.0 {
+            let mut flags = row.flags.join(" ");
+            if row
+                .details
+                .as_ref()
+                .is_some_and(|details| details.state == "frozen")
+            {
+                flags.push_str(" (frozen)");
+            }
             let mut cells = vec![
                 row.id.clone(),
                 row.ledger.to_string(),
@@ -168,7 +178,7 @@ impl Report for Accounts {
                 row.credits_posted.clone(),
                 row.debits_pending.clone(),
                 row.credits_pending.clone(),
-                row.flags.join(" "),
+                flags,
             ];
             if let Some(details) = &row.details {
                 cells.extend([

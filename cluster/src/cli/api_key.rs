@@ -28,7 +28,7 @@ pub(super) enum ApiKeyCommand {
     },
     /// List the ids and clients of all valid keys.
     ///
-    /// Scans the event history, so it needs the `follow` permission as well as `govern`, and takes longer on a large ledger.
+    /// Needs the `follow` permission as well as `govern`.
     List,
     /// Revoke a key, effective within a second or two.
     Revoke {

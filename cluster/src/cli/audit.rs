@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use farthing_client::Client;
 use farthing_client::audit::{Decision, Decisions, NAMESPACE};
-use farthing_client::events::{Event, EventBody, EventFilter, EventKind, EventsOptions};
+use farthing_client::events::{Event, EventBody, EventsOptions};
 use serde::Serialize;
 
 use super::globals::Globals;
@@ -98,15 +98,12 @@ impl AuditArgs {
         let options = EventsOptions {
             from: self.from,
             until: (!self.follow).then_some(newest),
-            filter: EventFilter {
-                kinds: vec![EventKind::RecordWritten],
-                ..EventFilter::default()
-            },
+
             // Whoever follows waits for the nodes, too.
             patience: (!self.follow).then(|| client.deadline()),
             ..EventsOptions::default()
         };
-        let mut events = client.events(options);
+        let mut events = client.record_events(NAMESPACE, options);
         while let Some(event) = events.next_event().await.map_err(failure)? {
             for line in self.lines(&event)? {
                 let mut text = match printer.format() {

@@ -49,8 +49,11 @@ pub(super) struct BenchArgs {
     /// Warm-up transfers, not measured.
     #[arg(long, default_value_t = 0, value_name = "COUNT")]
     warmup: u64,
-    /// Transfers per request, 1 to 8189. With --mix keyed, the default and maximum is 4094.
-    #[arg(default_value_if("mix", "keyed", "4094"))]
+    /// Transfers per request, 1 to 8189. With --mix keyed or prepaid, the default and maximum is 4094.
+    #[arg(
+        default_value_if("mix", "keyed", "4094"),
+        default_value_if("mix", "prepaid", "4094")
+    )]
     #[arg(long, default_value_t = BenchOptions::default().transfer_batch_size, value_name = "COUNT")]
     transfer_batch_size: u64,
     /// Make the transfers pending.

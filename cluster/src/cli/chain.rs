@@ -4,8 +4,9 @@ use std::process::ExitCode;
 
 use clap::{Args, Parser};
 use farthing_client::{ChainOutcome, Client};
+use farthing_ledger::billing::LEGS_MAX;
 
-use super::keyed::Keyed;
+use super::keyed::Charge;
 use super::prompt::words;
 use super::refund::RefundTerms;
 use super::transfer::{Create, show};
@@ -22,7 +23,7 @@ pub(super) struct Chain {
     #[arg(required = true, num_args = 2.., value_name = "TRANSFER")]
     transfers: Vec<String>,
     #[command(flatten)]
-    keyed: Keyed,
+    keyed: Charge,
 }
 
 /// One transfer of the chain.
@@ -83,6 +84,16 @@ impl Chain {
         let links: Vec<Create> = links
             .map(|(place, text)| parse::<Link>(place, text).map(|link| link.create))
             .collect::<Result<_, _>>()?;
+        let fits_transaction = links.len() <= LEGS_MAX && links.iter().all(Create::is_leg);
+        for link in &links {
+            if link.payee_controls
+                || link.sources.need_key()
+                || (fits_transaction && link.needs_key(client).await?)
+            {
+                let legs = links.iter().map(Create::leg).collect::<Result<_, _>>()?;
+                return self.keyed.transact(client, printer, legs).await;
+            }
+        }
         let (mut transfers, mut ids) = (Vec::new(), Vec::new());
         for link in &links {
             let id = chosen_id(client, "transfer", link.id).await?;

@@ -8,13 +8,14 @@ use std::time::Duration;
 use clap::Args;
 use farthing_client::access::{Grant, Member, Role, Verb};
 use farthing_client::{Client, format_id};
-use farthing_gateway::{Config, Error, Service, TlsFiles};
+use farthing_gateway::{Config, Error, Service, TlsFiles, WhenDown};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use super::api_key;
 use super::globals::Globals;
 use super::values::duration;
+use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{self, Printer, Report, Table};
 use crate::roles::write;
@@ -46,8 +47,31 @@ pub(super) struct GatewayArgs {
     /// Log every request, without its URL, credentials or body. Server errors are always logged.
     #[arg(long)]
     access_log: bool,
+    /// The edge that scores payments with a `risk_context`, HOST:PORT. It must run with --risk and trust this gateway.
+    #[arg(long, value_name = "ADDRESS")]
+    scorer: Option<String>,
+    /// What happens to such a payment when the scorer fails or times out.
+    #[arg(
+        long,
+        value_enum,
+        default_value = "refuse",
+        requires = "scorer",
+        value_name = "ACTION"
+    )]
+    scorer_down: ScorerDown,
+    /// How long each call to the scorer may take.
+    #[arg(long, default_value = "2s", value_parser = duration, requires = "scorer", value_name = "TIME")]
+    scorer_timeout: Duration,
     #[command(flatten)]
     service: crate::cli::service::Flags,
+}
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum ScorerDown {
+    /// Respond with 503 and book nothing.
+    Refuse,
+    /// Book it without a score.
+    Allow,
 }
 
 #[derive(Serialize)]
@@ -80,8 +104,19 @@ impl GatewayArgs {
         config.connections_max = self.connections_max as usize;
         config.client_timeout = self.client_timeout;
         config.access_log = self.access_log;
-        let service = Service::bind(config).await.map_err(cannot_start)?;
+        let mut service = Service::bind(config).await.map_err(cannot_start)?;
         let client = globals.connect().await?;
+        if let Some(address) = &self.scorer {
+            let edge = client
+                .with_deadline(self.scorer_timeout)
+                .edge(address)
+                .map_err(failure)?;
+            let when_down = match self.scorer_down {
+                ScorerDown::Refuse => WhenDown::Refuse,
+                ScorerDown::Allow => WhenDown::Allow,
+            };
+            service = service.with_scorer(edge, when_down);
+        }
         let runtime = super::service::start(&self.service).await?;
         printer.print(&Listening { url: service.url() })?;
         output::tell("The API is described at /openapi.json; Ctrl-C stops the gateway.");
@@ -92,7 +127,7 @@ impl GatewayArgs {
     }
 }
 
-fn cannot_start(error: Error) -> Failure {
+pub(super) fn cannot_start(error: Error) -> Failure {
     let text = error.to_string();
     match error {
         Error::Plaintext(_) => Failure::new(Code::Usage, text).advise(

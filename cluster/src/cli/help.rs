@@ -17,9 +17,8 @@ const HEADINGS: [&str; 6] = [
 fn heading_of(name: &str) -> &'static str {
     match name {
         "ledger" | "account" | "transfer" | "report" | "import" | "reconcile" | "id" => "Ledger",
-        "stream" | "workflow" | "rails" | "bank" | "treasury" | "edge" | "risk" | "gateway" => {
-            "Payment"
-        }
+        "credit" | "limit" | "stream" | "workflow" | "rails" | "bank" | "treasury" | "edge"
+        | "risk" | "gateway" => "Payment",
         "events" | "sink" => "Event",
         "cluster" | "top" | "console" | "backup" | "verify" | "bench" | "config" | "inspect" => {
             "Operations"

@@ -4,26 +4,40 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Args;
+use clap::{ArgGroup, Args};
 use farthing_table::TableFlags;
+use serde::Serialize;
 
 use super::globals::Globals;
 use super::values::duration;
 use crate::failure::{Code, Failure};
-use crate::import::{self, Columns, Options, Plan, Settings};
-use crate::output::{self, Printer};
+use crate::import::{self, Columns, ImportReport, Options, Plan, Settings};
+use crate::output::{self, Printer, Report, Table};
 
 /// Loads payments from a CSV or xlsx file as ordinary transfers.
 ///
 /// Ids are derived from the file's own names, so a second run changes nothing, and an import that was interrupted is
 /// finished by running it again. It goes on by itself when the leader dies.
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("keeps_notes").multiple(true)))]
 pub(super) struct ImportArgs {
     /// CSV or xlsx: plain, .zst or .gz (auto-detected). `-` reads standard input.
     file: PathBuf,
     /// Check the file and show its format, totals, and new, existing and changed rows. Books nothing.
     #[arg(long)]
     dry_run: bool,
+    /// Treat payers and payees as account names, and open the missing accounts. Keeps descriptions and references.
+    #[arg(long, group = "keeps_notes")]
+    named_accounts: bool,
+    /// Text before each payer's name, such as `users:`.
+    #[arg(long, value_name = "TEXT", requires = "named_accounts")]
+    debit_prefix: Option<String>,
+    /// Text before each payee's name, such as `shops:`.
+    #[arg(long, value_name = "TEXT", requires = "named_accounts")]
+    credit_prefix: Option<String>,
+    /// Book each row at its own time, to migrate history into a cluster without later transfers. Keeps descriptions and references.
+    #[arg(long, group = "keeps_notes")]
+    original_times: bool,
     /// Column with the unique payment id.
     #[arg(
         long,
@@ -70,6 +84,44 @@ pub(super) struct ImportArgs {
     /// Ignore a column or header that seems to name the currency.
     #[arg(long, conflicts_with = "currency_column", help_heading = "Columns")]
     no_currency_column: bool,
+    /// Column with the description [default: `description` or similar, if present].
+    #[arg(
+        long,
+        value_name = "NAME",
+        requires = "keeps_notes",
+        help_heading = "Columns"
+    )]
+    description_column: Option<String>,
+    /// Column to keep as the metadata `reference` [default: `reference` or similar, if present].
+    #[arg(
+        long,
+        value_name = "NAME",
+        requires = "keeps_notes",
+        help_heading = "Columns"
+    )]
+    reference_column: Option<String>,
+    /// Another column to keep as metadata, with NAME as its key; repeatable.
+    #[arg(
+        long,
+        value_name = "NAME",
+        requires = "keeps_notes",
+        help_heading = "Columns"
+    )]
+    metadata_column: Vec<String>,
+    /// Column with the status. Failed, cancelled and pending rows are not booked [default: `status` or similar, if present].
+    #[arg(long, value_name = "NAME", help_heading = "Columns")]
+    status_column: Option<String>,
+    /// Book only the rows with one of these statuses, separated by commas.
+    #[arg(
+        long,
+        value_name = "TEXT",
+        value_delimiter = ',',
+        help_heading = "Columns"
+    )]
+    book_status: Vec<String>,
+    /// Do not take this column for a status, description or reference; repeatable.
+    #[arg(long, value_name = "NAME", help_heading = "Columns")]
+    ignore_column: Vec<String>,
     /// Ledger number; created if missing.
     #[arg(long, default_value_t = 840, value_name = "NUMBER")]
     ledger: u32,
@@ -122,6 +174,26 @@ pub(super) struct ImportArgs {
     table: TableFlags,
 }
 
+/// The report, with the findings of the checks for scripts. People read those on standard error.
+#[derive(Serialize)]
+struct Summary<'a> {
+    #[serde(flatten)]
+    report: &'a ImportReport,
+    unpaid: u64,
+    unread_columns: &'a [String],
+    warnings: &'a [String],
+}
+
+impl Report for Summary<'_> {
+    fn table(&self) -> Table {
+        self.report.table()
+    }
+
+    fn notes(&self) -> Vec<String> {
+        self.report.notes()
+    }
+}
+
 impl ImportArgs {
     fn settings(&self) -> Settings {
         let mut settings = Settings::default();
@@ -131,6 +203,18 @@ impl ImportArgs {
         settings.exact_names = self.exact_names;
         settings.allow_similar = self.allow_similar;
         settings.skip_changed = self.skip_changed;
+        settings.named_accounts = self.named_accounts;
+        settings.debit_prefix = self.debit_prefix.clone().unwrap_or_default();
+        settings.credit_prefix = self.credit_prefix.clone().unwrap_or_default();
+        settings.original_times = self.original_times;
+        settings
+            .description_column
+            .clone_from(&self.description_column);
+        settings.reference_column.clone_from(&self.reference_column);
+        settings.metadata_columns.clone_from(&self.metadata_column);
+        settings.status_column.clone_from(&self.status_column);
+        settings.book_statuses.clone_from(&self.book_status);
+        settings.ignored_columns.clone_from(&self.ignore_column);
         settings
     }
 
@@ -181,18 +265,26 @@ impl ImportArgs {
         for finding in preview.findings() {
             output::tell(format!("import: {finding}"));
         }
+        let print = |report: &ImportReport| {
+            printer.print(&Summary {
+                report,
+                unpaid: preview.unpaid,
+                unread_columns: &preview.unread_columns,
+                warnings: &preview.warnings,
+            })
+        };
         if let Some(outcome) = checked.refused_rows() {
-            printer.print(&outcome.report)?;
+            print(&outcome.report)?;
         }
         let report = checked.book(&client).await?;
-        printer.print(&report)?;
+        print(&report)?;
         let refused = report.refused;
         if refused > 0 {
             return Err(Failure::new(
                 Code::ItemRefused,
                 format!("the ledger refused {refused} of the payments"),
             )
-            .advise("the report lists their statuses and lines"));
+            .advise("the report lists their statuses and lines. A decline for lack of funds or a closed account is final: to book such a row later, give it a new id"));
         }
         Ok(ExitCode::SUCCESS)
     }

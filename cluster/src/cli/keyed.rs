@@ -3,11 +3,12 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use farthing_client::billing::{TransactionResult, wire};
+use farthing_client::billing::{Decision, ItemResult, TransactionResult, wire};
 use farthing_client::{Client, Error, ids};
 
 use super::notes::Notes;
 use super::transfer_rows::Transfers;
+use super::wallet::{circumstances, print_balances};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{self, Printer, uuid};
@@ -39,6 +40,17 @@ impl Keyed {
         printer: Printer,
         legs: Vec<wire::Leg>,
     ) -> Result<ExitCode, Failure> {
+        self.send(client, printer, legs, String::new(), false).await
+    }
+
+    async fn send(
+        &self,
+        client: &Client,
+        printer: Printer,
+        legs: Vec<wire::Leg>,
+        spender: String,
+        shows_balances: bool,
+    ) -> Result<ExitCode, Failure> {
         let metadata = self.notes.metadata()?;
         let key = self.chosen_key();
         let transaction = wire::Transaction {
@@ -46,20 +58,71 @@ impl Keyed {
             legs,
             description: self.notes.description.clone().unwrap_or_default(),
             metadata,
-        };
-        let sent = client
-            .billing()
-            .with_transfers()
-            .transact(transaction)
-            .await;
-        let result = sent
-            .map_err(|error| keyed_failure("transaction", &key, error))?
-            .result;
-        if result.replayed {
-            printer.say("The transaction was already applied, so nothing was done.")?;
         }
-        print(client, printer, &result).await
+        .with_options(spender, true);
+        let sent = client.billing().with_transfers().decide(transaction).await;
+        let cause = match &sent {
+            Ok(Decision::Declined(result)) => circumstances(result),
+            Ok(Decision::Applied(applied)) if shows_balances => {
+                return print_balances(printer, applied);
+            }
+            _ => None,
+        };
+        let reported = report(client, printer, &key, sent.and_then(Decision::into_result)).await;
+        reported.map_err(|failure| cause.into_iter().fold(failure, Failure::because))
     }
+}
+
+/// The flags of a transaction that spends money.
+#[derive(Debug, Args)]
+pub(super) struct Charge {
+    #[command(flatten)]
+    keyed: Keyed,
+    /// The label whose spending limits apply.
+    #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "LABEL")]
+    spender: Option<String>,
+    /// Print the resulting balances instead of the transfers. A repeat prints the same.
+    #[arg(long, requires = "key")]
+    balances: bool,
+}
+
+impl Charge {
+    pub(super) fn is_used(&self) -> bool {
+        self.keyed.is_used() || self.spender.is_some()
+    }
+
+    pub(super) async fn transact(
+        &self,
+        client: &Client,
+        printer: Printer,
+        legs: Vec<wire::Leg>,
+    ) -> Result<ExitCode, Failure> {
+        self.keyed
+            .send(
+                client,
+                printer,
+                legs,
+                self.spender.clone().unwrap_or_default(),
+                self.balances,
+            )
+            .await
+    }
+}
+
+/// Prints the transfers of a transaction that was just sent.
+pub(super) async fn report(
+    client: &Client,
+    printer: Printer,
+    key: &str,
+    sent: ItemResult<TransactionResult>,
+) -> Result<ExitCode, Failure> {
+    let result = sent
+        .map_err(|error| keyed_failure("transaction", key, error))?
+        .result;
+    if result.replayed {
+        printer.say("The transaction was already applied, so nothing was done.")?;
+    }
+    print(client, printer, &result).await
 }
 
 /// The given key, or a new one that is printed first, so that an interrupted command can be repeated.
@@ -99,7 +162,16 @@ async fn print(
         .and_then(|views| views.into_iter().collect::<Option<Vec<_>>>());
     printer.print(&match views {
         Some(views) => Transfers::from_views(views)?,
-        None => Transfers::from_wire(&result.transfers)?,
+        None => {
+            for draw in result
+                .movements
+                .iter()
+                .filter_map(|movement| movement.draw.clone())
+            {
+                output::tell(super::wallet::Draw::from(draw).text());
+            }
+            Transfers::from_wire(&result.transfers)?
+        }
     })?;
     Ok(ExitCode::SUCCESS)
 }

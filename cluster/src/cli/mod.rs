@@ -4,6 +4,8 @@
 mod account;
 mod account_ref;
 mod account_rows;
+mod account_state;
+mod account_statement;
 mod account_update;
 mod api_key;
 mod audit;
@@ -15,6 +17,7 @@ mod chain;
 mod cluster;
 mod config;
 mod console;
+mod dev;
 mod edge;
 mod elsewhere;
 mod env;
@@ -22,6 +25,7 @@ mod events;
 mod explain;
 mod gateway;
 mod globals;
+mod grant;
 mod health;
 mod help;
 mod id;
@@ -58,6 +62,7 @@ mod treasury;
 mod values;
 mod verify;
 mod views;
+mod wallet;
 mod workflow;
 
 use std::path::PathBuf;
@@ -93,6 +98,7 @@ enum Subcommands {
     Repl(prompt::ReplArgs),
     /// Start a temporary three-node cluster and a shell that can inject faults.
     Demo(prompt::DemoArgs),
+    Dev(dev::DevArgs),
     /// Print a shell completion script.
     Completions {
         /// The shell.
@@ -146,6 +152,12 @@ enum Everyday {
     /// Pay continuously, at a rate per second.
     #[command(subcommand)]
     Stream(stream::StreamCommand),
+    /// Grant, list and revoke credit, which a wallet spends before its cash.
+    #[command(subcommand)]
+    Credit(wallet::CreditCommand),
+    /// Set, list and remove spending limits.
+    #[command(subcommand)]
+    Limit(wallet::LimitCommand),
     /// Show a trial balance or account totals, now or at a past time.
     #[command(subcommand)]
     Report(report::ReportCommand),
@@ -216,6 +228,8 @@ impl Everyday {
             Self::Ledger(command) => command.run(globals, printer).await,
             Self::Account(command) => command.run(globals, printer).await,
             Self::Transfer(command) => command.run(globals, printer).await,
+            Self::Credit(command) => command.run(globals, printer).await,
+            Self::Limit(command) => command.run(globals, printer).await,
             Self::Stream(command) => command.run(globals, printer).await,
             Self::Report(command) => command.run(globals, printer).await,
             Self::Events(command) => command.run(globals, printer).await,
@@ -329,6 +343,11 @@ fn run(matches: &ArgMatches) -> Result<ExitCode, Failure> {
         Subcommands::Repl(args) => {
             let runtime = runtime()?;
             let outcome = args.run(cli.globals, &runtime);
+            (runtime, outcome)
+        }
+        Subcommands::Dev(args) => {
+            let runtime = runtime()?;
+            let outcome = runtime.block_on(args.run(&cli.globals));
             (runtime, outcome)
         }
         Subcommands::Demo(args) => {

@@ -31,12 +31,21 @@ pub(super) struct MetadataFilter {
     /// Filter by metadata; repeatable, and every pair must match.
     #[arg(long, value_parser = pair, value_name = "KEY=VALUE")]
     metadata: Vec<(String, String)>,
+    /// More pairs, as a JSON object of strings. Use it for a key that contains `=`.
+    #[arg(long, value_parser = object, value_name = "JSON")]
+    metadata_json: Option<BTreeMap<String, String>>,
 }
 
 impl MetadataFilter {
     pub(super) fn pairs(&self) -> Result<BTreeMap<String, String>, Failure> {
-        distinct(&self.metadata)
+        let mut pairs = self.metadata.clone();
+        pairs.extend(self.metadata_json.clone().unwrap_or_default());
+        distinct(&pairs)
     }
+}
+
+fn object(text: &str) -> serde_json::Result<BTreeMap<String, String>> {
+    serde_json::from_str(text)
 }
 
 fn pair(text: &str) -> Result<(String, String), String> {

@@ -2,19 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;
-use std::str::FromStr;
 
 use clap::Subcommand;
 use farthing_client::Client;
-use farthing_client::access::{Grant, IdRange, Member, NAMESPACE, REQUEST_PAYOUTS, Role};
-use farthing_client::events::{CURSOR_NAMESPACE, EventBody, EventFilter, EventKind, EventsOptions};
+use farthing_client::access::{Member, NAMESPACE, Role};
+use farthing_client::events::{CURSOR_NAMESPACE, EventBody, EventsOptions};
 use farthing_client::services::CURSOR_OWNERS_PREFIX;
 use farthing_tls::Principal;
 use serde::Serialize;
 
-use super::account_ref::AccountRef;
 use super::globals::Globals;
-use super::values::id;
+use super::grant::Granted;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Align, Printer, Report, Table};
@@ -26,9 +24,10 @@ pub(super) enum RoleCommand {
     Set {
         /// Name: lower-case letters, digits, `.`, `-` and `_`.
         name: String,
-        /// Independent grants, such as "transfer,read ledgers=840 accounts=1..99 amount-max=5000". Permissions: read,
-        /// transfer, open_accounts, register_ledgers, use_records, follow, reserve, request_payouts, settle, operate, govern. An omitted
-        /// limit means unlimited. Accounts are ids, id ranges or names. Amounts are in minor units.
+        /// Independent grants, such as "read,transfer,open_prepaid prefix=acme: payees=fees:" or "transfer ledgers=840 accounts=1..99
+        /// amount-max=5000". Permissions: read, transfer, open_prepaid, open_accounts, register_ledgers, use_records, follow, reserve,
+        /// request_payouts, settle, operate, govern. An omitted limit means unlimited. Accounts are ids, id ranges or names. Amounts are in
+        /// minor units. With prefix, transfers may credit only the client's prefixes and payees.
         #[arg(required = true, value_name = "GRANT")]
         grants: Vec<Granted>,
     },
@@ -44,7 +43,7 @@ pub(super) enum RoleCommand {
     },
     /// List all roles and role assignments.
     ///
-    /// Scans the event history, so it needs the `follow` permission as well as `govern`, and takes longer on a large ledger.
+    /// Needs the `follow` permission as well as `govern`.
     List,
     /// Show the grants of roles and the roles of clients.
     Show {
@@ -67,110 +66,6 @@ pub(super) enum RoleCommand {
     },
 }
 
-/// A grant as it is typed, and the named accounts that it still lacks.
-#[derive(Clone, Debug)]
-pub(super) struct Granted {
-    grant: Grant,
-    names: Vec<AccountRef>,
-    requests_payouts: bool,
-}
-
-impl Granted {
-    async fn add_to(self, role: &mut Role, client: &Client) -> Result<(), Failure> {
-        let Self {
-            mut grant,
-            names,
-            requests_payouts,
-        } = self;
-        for name in names {
-            let id = name.resolve(client).await?.0;
-            grant
-                .accounts
-                .get_or_insert_default()
-                .push(IdRange { from: id, to: id });
-        }
-        if requests_payouts {
-            // An older node could not read the role.
-            super::api_key::require_level(
-                client,
-                farthing_ledger::custody::FEATURE_LEVEL,
-                "roles with request_payouts",
-            )
-            .await?;
-            role.request_payouts.push(Grant {
-                verbs: Vec::new(),
-                ..grant.clone()
-            });
-        }
-        if !grant.verbs.is_empty() {
-            role.grants.push(grant);
-        }
-        Ok(())
-    }
-}
-
-impl FromStr for Granted {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let mut words = text.split_whitespace();
-        let verbs = words.next().unwrap_or_default().split(',');
-        let requests_payouts = verbs.clone().any(|verb| verb == REQUEST_PAYOUTS);
-        let mut grant = Grant {
-            verbs: verbs
-                .filter(|verb| *verb != REQUEST_PAYOUTS)
-                .map(str::parse)
-                .collect::<Result<_, _>>()
-                .map_err(|error| format!("{error}, {REQUEST_PAYOUTS}"))?,
-            ledgers: None,
-            accounts: None,
-            amount_max: None,
-        };
-        let mut names = Vec::new();
-        for word in words {
-            let (name, value) = word.split_once('=').unwrap_or((word, ""));
-            let wrong = || {
-                format!(
-                    "invalid limit {word:?}: expected ledgers=N,N accounts=ID..ID,ID or amount-max=N"
-                )
-            };
-            match name {
-                "ledgers" => {
-                    let numbers = value.split(',').map(str::parse);
-                    grant.ledgers = Some(numbers.collect::<Result<_, _>>().map_err(|_| wrong())?);
-                }
-                "accounts" => {
-                    let range = |text: &str| -> Result<IdRange, String> {
-                        let (from, to) = text.split_once("..").unwrap_or((text, text));
-                        let (from, to) = (id(from)?, id(to)?);
-                        (from <= to)
-                            .then_some(IdRange { from, to })
-                            .ok_or_else(wrong)
-                    };
-                    let mut ranges = Vec::new();
-                    names.clear();
-                    for text in value.split(',') {
-                        match AccountRef::parse(text) {
-                            Ok(name @ AccountRef::Name(_)) if !text.contains("..") => {
-                                names.push(name)
-                            }
-                            _ => ranges.push(range(text)?),
-                        }
-                    }
-                    grant.accounts = Some(ranges);
-                }
-                "amount-max" => grant.amount_max = Some(value.parse().map_err(|_| wrong())?),
-                _ => return Err(wrong()),
-            }
-        }
-        Ok(Self {
-            grant,
-            names,
-            requests_payouts,
-        })
-    }
-}
-
 /// What is under one name.
 #[derive(Debug, Serialize)]
 struct Shown {
@@ -191,12 +86,7 @@ impl Report for All {
         for shown in &self.0 {
             let mut lines: Vec<String> = Vec::new();
             if let Some(role) = &shown.role {
-                lines.extend(role.grants.iter().map(words));
-                lines.extend(
-                    role.request_payouts
-                        .iter()
-                        .map(|grant| format!("{REQUEST_PAYOUTS}{}", words(grant))),
-                );
+                lines.extend(super::grant::lines(role));
             }
             if let Some(member) = &shown.member {
                 let rate = member.items_per_s;
@@ -212,24 +102,6 @@ impl Report for All {
         }
         table
     }
-}
-
-/// A grant as it is typed.
-fn words(grant: &Grant) -> String {
-    let verbs: Vec<&str> = grant.verbs.iter().map(|verb| verb.name()).collect();
-    let mut text = verbs.join(",");
-    if let Some(ledgers) = &grant.ledgers {
-        let ledgers: Vec<String> = ledgers.iter().map(u32::to_string).collect();
-        text.push_str(&format!(" ledgers={}", ledgers.join(",")));
-    }
-    if let Some(ranges) = &grant.accounts {
-        let ranges: Vec<String> = ranges.iter().map(|range| String::from(*range)).collect();
-        text.push_str(&format!(" accounts={}", ranges.join(",")));
-    }
-    if let Some(most) = grant.amount_max {
-        text.push_str(&format!(" amount-max={most}"));
-    }
-    text
 }
 
 impl RoleCommand {
@@ -326,16 +198,16 @@ pub(super) async fn record_keys(client: &Client) -> Result<BTreeSet<String>, Fai
     if newest == 0 {
         return Ok(BTreeSet::new());
     }
-    let mut events = client.events(EventsOptions {
-        from: 1,
-        until: Some(newest),
-        filter: EventFilter {
-            kinds: vec![EventKind::RecordWritten],
-            ..EventFilter::default()
+    let mut events = client.record_events(
+        NAMESPACE,
+        EventsOptions {
+            from: 1,
+            until: Some(newest),
+
+            patience: Some(client.deadline()),
+            ..EventsOptions::default()
         },
-        patience: Some(client.deadline()),
-        ..EventsOptions::default()
-    });
+    );
     let mut keys = BTreeSet::<String>::new();
     while let Some(event) = events.next_event().await.map_err(failure)? {
         if let EventBody::RecordWritten(written) = &event.body
@@ -389,35 +261,4 @@ async fn shown(client: &Client, name: String) -> Result<Shown, Failure> {
         member: None,
         name,
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use farthing_client::access::Verb;
-
-    use super::*;
-
-    #[test]
-    fn what_is_typed_is_what_is_shown() {
-        let typed = "transfer,read ledgers=840,978 accounts=1..99,7 amount-max=5000";
-        let Granted { grant, .. } = typed.parse().unwrap();
-        assert_eq!(grant.verbs, [Verb::Transfer, Verb::Read]);
-        assert_eq!(grant.ledgers.as_deref(), Some(&[840, 978][..]));
-        assert_eq!(
-            grant.accounts.as_ref().unwrap()[1],
-            IdRange { from: 7, to: 7 }
-        );
-        let Granted { grant: again, .. } = words(&grant).parse().unwrap();
-        assert_eq!(again, grant);
-        for wrong in [
-            "",
-            "everything",
-            "read ledgers=x",
-            "read accounts=2..1",
-            "transfer amount-max=1.5",
-            "read for=ever",
-        ] {
-            assert!(wrong.parse::<Granted>().is_err(), "{wrong}");
-        }
-    }
 }

@@ -43,7 +43,7 @@ pub(super) struct Statement {
     account: AccountRef,
     /// Show the balances at this time. A date means the start of that day (UTC).
     #[arg(long, value_parser = moment, conflicts_with_all = ["from", "to", "limit", "reversed"], value_name = "TIME")]
-    #[arg(conflicts_with_all = ["side", "metadata", "ledger", "code", "user_data_128", "user_data_64", "user_data_32"])]
+    #[arg(conflicts_with_all = ["side", "metadata", "metadata_json", "ledger", "code", "user_data_128", "user_data_64", "user_data_32"])]
     at: Option<u64>,
     /// Only transfers with the account on this side.
     #[arg(long, value_enum, value_name = "SIDE")]

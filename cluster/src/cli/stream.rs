@@ -3,12 +3,16 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use farthing_client::Client;
+use farthing_client::billing::ListStreamsRequest;
 use farthing_client::billing::wire::{StreamAction, StreamChange};
 
 use super::account_ref::AccountRef;
 use super::globals::Globals;
+use super::items::Freshness;
 use super::keyed::{key_or_new, keyed_failure};
-use super::stream_rows::{Receipt, Stream};
+use super::listing::Extent;
+use super::stream_rows::{Receipt, Stream, Streams};
 use super::values::id;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -58,6 +62,8 @@ pub(super) enum StreamCommand {
     Settle(Target),
     /// End the stream, pay what is due and refund the rest.
     Close(Target),
+    /// List streams, oldest first.
+    List(List),
     /// Show what has accrued and when the stream runs dry.
     Show {
         /// The stream's id.
@@ -74,6 +80,44 @@ pub(super) struct Target {
     /// Idempotency key. A repeat returns the first result [default: generated, and printed before sending].
     #[arg(long, value_name = "KEY")]
     key: Option<String>,
+}
+
+#[derive(Debug, Args)]
+#[command(mut_arg("reversed", |flag| flag.hide(true)))]
+pub(super) struct List {
+    /// Only streams with this payer or payee.
+    #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    account: Option<AccountRef>,
+    /// Only streams in this state.
+    #[arg(long, value_parser = ["running", "dry", "paused", "closed"], value_name = "STATE")]
+    state: Option<String>,
+    /// Filter by ledger.
+    #[arg(long, value_name = "NUMBER")]
+    ledger: Option<u32>,
+    #[command(flatten)]
+    extent: Extent,
+}
+
+impl List {
+    async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+        let found = self
+            .extent
+            .freshness
+            .billing(client)
+            .stream(ListStreamsRequest {
+                account: self
+                    .account
+                    .map(|account| account.to_string())
+                    .unwrap_or_default(),
+                state: self.state.unwrap_or_default(),
+                ledger: self.ledger.unwrap_or(0),
+                page: Some(self.extent.page()),
+                consistency: None,
+            });
+        let views = self.extent.rows(found).await.map_err(failure)?;
+        printer.print(&Streams(views.into_iter().map(Stream::from).collect()))?;
+        Ok(ExitCode::SUCCESS)
+    }
 }
 
 impl Target {
@@ -93,7 +137,12 @@ impl StreamCommand {
         globals: &Globals,
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
-        let billing = globals.connect().await?.billing();
+        let freshness = match &self {
+            Self::List(list) => list.extent.freshness,
+            _ => Freshness::default(),
+        };
+        let client = globals.connect_for(freshness).await?;
+        let billing = client.billing();
         let change = match self {
             Self::Open {
                 payer,
@@ -122,6 +171,7 @@ impl StreamCommand {
             Self::Resume(target) => target.change(StreamAction::Resume),
             Self::Settle(target) => target.change(StreamAction::Settle),
             Self::Close(target) => target.change(StreamAction::Close),
+            Self::List(list) => return list.run(&client, printer).await,
             Self::Show { stream } => {
                 let id = uuid(stream);
                 let found = billing.payment_stream(&id).await.map_err(failure)?;

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::values::moment_text;
 use super::views::padded;
-use crate::output::{Report, Table};
+use crate::output::{Align, Report, Table};
 
 #[derive(Debug, Serialize)]
 pub(super) struct Stream {
@@ -13,6 +13,8 @@ pub(super) struct Stream {
     state: String,
     payer_id: String,
     payee_id: String,
+    payer_name: String,
+    payee_name: String,
     ledger: u32,
     currency: String,
     rate: String,
@@ -33,6 +35,8 @@ impl From<StreamView> for Stream {
             state: view.state,
             payer_id: view.payer_id,
             payee_id: view.payee_id,
+            payer_name: view.payer_name,
+            payee_name: view.payee_name,
             ledger: view.ledger,
             currency: view.currency,
             rate: view.rate,
@@ -84,6 +88,41 @@ impl Report for Stream {
             return vec!["An account could not receive its share, which stays in escrow. Run `farthing stream settle` once it can.".to_owned()];
         }
         Vec::new()
+    }
+}
+
+#[derive(Debug, Serialize)]
+#[serde(transparent)]
+pub(super) struct Streams(pub(super) Vec<Stream>);
+
+impl Report for Streams {
+    fn table(&self) -> Table {
+        let mut table = Table::new(&[
+            ("id", Align::Left),
+            ("state", Align::Left),
+            ("payer", Align::Left),
+            ("payee", Align::Left),
+            ("currency", Align::Left),
+            ("rate per second", Align::Right),
+            ("paid", Align::Right),
+            ("due", Align::Right),
+            ("remaining", Align::Right),
+        ]);
+        let party = |name: &str, id: &str| if name.is_empty() { id } else { name }.to_owned();
+        for stream in &self.0 {
+            table.row(vec![
+                stream.id.clone(),
+                stream.state.clone(),
+                party(&stream.payer_name, &stream.payer_id),
+                party(&stream.payee_name, &stream.payee_id),
+                stream.currency.clone(),
+                stream.rate.clone(),
+                stream.paid.clone(),
+                stream.due.clone(),
+                stream.remaining.clone(),
+            ]);
+        }
+        table
     }
 }
 

@@ -7,19 +7,20 @@ use super::account_ref::{AccountRef, resolve_optional};
 use super::chain::Chain;
 use super::globals::Globals;
 use super::items::{Freshness, UserData, created_or_refused, missing, missing_is_failure, scales};
-use super::keyed::{Keyed, show_key};
+use super::keyed::{Charge, show_key};
 use super::refund::Refund;
 use super::statement::existing;
 use super::transfer_list::TransferList;
 use super::transfer_rows::Transfers;
 use super::values::{duration, id};
+use super::wallet::{Settle, Sources};
 use crate::cli::new_id::{NewId, chosen_id};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, uuid};
 use clap::{ArgGroup, Args, Subcommand};
-use farthing_client::Client;
 use farthing_client::billing::{LegKind, wire};
+use farthing_client::{Client, Reason};
 use farthing_ledger::{AMOUNT_MAX, AccountId, Transfer, TransferFlags, TransferId, amount};
 
 #[derive(Debug, Subcommand)]
@@ -29,12 +30,14 @@ pub(super) enum TransferCommand {
         #[command(flatten)]
         create: Box<Create>,
         #[command(flatten)]
-        keyed: Keyed,
+        keyed: Charge,
     },
     /// Create linked transfers atomically: all or none.
     Chain(Chain),
     /// Return all or part of a transfer. Refunds never add up to more than it moved.
     Refund(Box<Refund>),
+    /// End a hold at its actual cost, also above it or after its expiry.
+    Settle(Box<Settle>),
     /// Show transfers with their hold state and refunded amount.
     Get {
         /// Ids: UUID, hexadecimal or decimal.
@@ -73,6 +76,9 @@ pub(super) struct Create {
     /// Only reserve the amount; post or void it later.
     #[arg(long)]
     pending: bool,
+    /// Only the credit account can post or void it (with --pending).
+    #[arg(long, requires = "pending", conflicts_with_all = ["id", "post", "void"])]
+    pub(super) payee_controls: bool,
     /// A pending transfer expires after this time; whole seconds.
     #[arg(long, value_parser = duration, requires = "pending", value_name = "TIME")]
     timeout: Option<Duration>,
@@ -96,6 +102,8 @@ pub(super) struct Create {
     closing_credit: bool,
     #[command(flatten)]
     user_data: UserData,
+    #[command(flatten)]
+    pub(super) sources: Sources,
 }
 
 impl Create {
@@ -156,7 +164,7 @@ impl Create {
             Failure::new(
                 Code::Usage,
                 format!(
-                    "{flags} cannot be combined with --key, --description, --metadata or a refund"
+                    "{flags} cannot be combined with --key, --description, --metadata, --payee-controls, wallet flags or a refund"
                 ),
             )
         };
@@ -179,7 +187,7 @@ impl Create {
             _ => LegKind::Transfer,
         };
         let original = self.post.or(self.void);
-        Ok(wire::Leg {
+        let mut leg = wire::Leg {
             kind: kind.into(),
             debit_account: self
                 .debit
@@ -200,7 +208,46 @@ impl Create {
             timeout_s: self.timeout_s()?,
             ledger: self.ledger.unwrap_or(0),
             ..self.user_data.leg()
+        };
+        self.sources.add_to(&mut leg);
+        if self.payee_controls {
+            leg.controlling_payee = std::mem::take(&mut leg.credit_account);
+        }
+        Ok(leg)
+    }
+
+    /// Whether a transaction accepts it as written.
+    pub(super) fn is_leg(&self) -> bool {
+        let names_accounts = self.debit.is_some() || self.credit.is_some();
+        self.leg().is_ok_and(|leg| {
+            leg.original_id.is_empty()
+                || (!names_accounts && (self.post.is_some() || leg.amount.is_none()))
         })
+    }
+
+    /// Whether it needs a transaction: to place or post a payee's hold, or to inherit a hold's notes.
+    pub(super) async fn needs_key(&self, client: &Client) -> Result<bool, Failure> {
+        if self.sources.need_key() {
+            return Ok(true);
+        }
+        let Some(id) = self.post.filter(|_| self.is_leg()) else {
+            return Ok(self.payee_controls);
+        };
+        match client.billing().transfer(&uuid(id)).await {
+            Err(error)
+                if matches!(
+                    error.reason(),
+                    Some(Reason::Unsupported | Reason::PermissionDenied)
+                ) =>
+            {
+                Ok(false)
+            }
+            found => Ok(found.map_err(failure)?.is_some_and(|view| {
+                !view.description.is_empty()
+                    || !view.metadata.is_empty()
+                    || view.hold.is_some_and(|hold| hold.payee_controls)
+            })),
+        }
     }
 
     /// What is to be sent.
@@ -273,7 +320,9 @@ impl TransferCommand {
         };
         let client = globals.connect_for(freshness).await?;
         match self {
-            Self::Create { create, keyed } if keyed.is_used() => {
+            Self::Create { create, keyed }
+                if keyed.is_used() || create.needs_key(&client).await? =>
+            {
                 keyed.transact(&client, printer, vec![create.leg()?]).await
             }
             Self::Create { create, .. } => {
@@ -288,6 +337,7 @@ impl TransferCommand {
                 show(&client, printer, &[id]).await
             }
             Self::Chain(chain) => chain.run(&client, printer).await,
+            Self::Settle(settle) => settle.run(&client, printer).await,
             Self::Refund(refund) => refund.run(&client, printer).await,
             Self::Get { key: Some(key), .. } => show_key(&client, printer, &key).await,
             Self::Get { ids, .. } => show(&client, printer, &ids).await,

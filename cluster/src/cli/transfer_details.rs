@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::values::moment_text;
 use super::views::{metadata_text, padded};
+use super::wallet::Draw;
 use crate::output::Align;
 
 /// The columns of [`Details::cells`].
@@ -32,6 +33,8 @@ pub(super) struct Details {
     key: String,
     description: String,
     metadata: BTreeMap<String, String>,
+    #[serde(flatten)]
+    pub(super) draw: Option<Draw>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -40,6 +43,7 @@ struct Hold {
     posted_amount: Option<String>,
     resolved_by: Option<String>,
     expires_at: Option<u64>,
+    payee_controls: bool,
 }
 
 impl Details {
@@ -57,6 +61,7 @@ impl Details {
                 .then(|| padded(&hold.posted_amount, scale)),
             resolved_by: (!hold.resolved_by.is_empty()).then_some(hold.resolved_by),
             expires_at: (hold.expires_at != 0).then_some(hold.expires_at),
+            payee_controls: hold.payee_controls,
         });
         Self {
             debit_account_name: view.debit_account_name,
@@ -67,6 +72,7 @@ impl Details {
             key: view.key,
             description: view.description,
             metadata: view.metadata,
+            draw: view.draw.map(Draw::from),
         }
     }
 
@@ -74,7 +80,10 @@ impl Details {
         let hold = self.hold.clone().unwrap_or_default();
         let is_refunded = !self.refunded.trim_matches(['0', '.']).is_empty();
         [
-            hold.state.to_owned(),
+            match hold.payee_controls {
+                true => format!("{} (payee controls)", hold.state),
+                false => hold.state.to_owned(),
+            },
             hold.posted_amount.unwrap_or_default(),
             hold.resolved_by.unwrap_or_default(),
             hold.expires_at.map(moment_text).unwrap_or_default(),

@@ -14,7 +14,7 @@ use super::transfer_rows::{Listed, Transfers};
 use super::values::id;
 use crate::connect::failure;
 use crate::failure::Failure;
-use crate::output::{Printer, uuid};
+use crate::output::{Printer, tell, uuid};
 
 #[derive(Debug, Args)]
 pub(super) struct TransferList {
@@ -43,6 +43,17 @@ impl TransferList {
             Some(account) => Some(account.resolve_at(client, freshness).await?),
             None => None,
         };
+        if let Some(AccountRef::Id(id)) = &self.account
+            && matches!(
+                freshness.billing(client).account(&uuid(id.0)).await,
+                Ok(None)
+            )
+        {
+            tell(format!(
+                "warning: account {} does not exist, or you may not read it",
+                uuid(id.0)
+            ));
+        }
         let filter = self.carries.transfers(account, self.side);
         let transfers = if self.refund_of.is_none() && metadata.is_empty() {
             let found = client.query_transfers(filter, self.extent.options());

@@ -11,6 +11,7 @@ use super::items::{Freshness, scales_at};
 use super::transfer_details::{COLUMNS, Details};
 use super::values::moment_text;
 use super::views::{LOOKUP_MAX, or_absent, unreadable};
+use super::wallet::Draw;
 use crate::failure::Failure;
 use crate::output::{self, Align, Report, Table, uuid};
 
@@ -160,6 +161,8 @@ impl Transfers {
         columns.extend(COLUMNS);
         if !names_replace_ids {
             columns.extend([("debit name", Align::Left), ("credit name", Align::Left)]);
+        } else {
+            columns.push(("wallet", Align::Left));
         }
         let mut table = Table::new(&columns);
         let account = |id: &str, name: &str| {
@@ -182,6 +185,10 @@ impl Transfers {
                 row.flags.join(" "),
             ];
             cells.extend(details.cells());
+            cells.extend(
+                names_replace_ids
+                    .then(|| details.draw.as_ref().map(Draw::text).unwrap_or_default()),
+            );
             cells.extend([
                 details.debit_account_name.clone(),
                 details.credit_account_name.clone(),
@@ -204,6 +211,7 @@ impl Report for Transfers {
     fn display_table(&self) -> Table {
         self.tabulate(true)
             .without_empty(&COLUMNS.map(|(name, _)| name))
+            .without_empty(&["wallet"])
     }
 }
 

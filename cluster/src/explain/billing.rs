@@ -16,6 +16,9 @@ pub(super) fn transfer_entries() -> Vec<Entry> {
             "Send the transaction again with the same key.",
         )
         .entry(Kind::Transfer, None, "key_not_found"),
+text("Risk scoring denied the payment.","Fraud is too likely for this amount.","See the reasons with `farthing risk score`. A new attempt needs a new key.").entry(Kind::Transfer, None, "risk_denied"),
+text("Risk scoring asked for a manual review.","A review costs less than the expected fraud or a denial.","After the review, send it with a new key and without `risk_context`.").entry(Kind::Transfer, None, "risk_review"),
+text("The scorer could not read the payment's accounts.","An account did not exist, or the edge's role does not cover it.","Check the accounts and the edge's role, then use a new key.").entry(Kind::Transfer, None, "risk_not_scored"),
         text(
             "The transfer to refund does not exist.",
             "The id is wrong, or that transfer was declined.",
@@ -93,6 +96,36 @@ pub(super) fn account_entries() -> Vec<Entry> {
             "Remove other keys in the same update.",
         )
         .entry(Kind::Account, None, "metadata_too_large"),
+        text(
+            "The account to close still has funds.",
+            "Closing would strand its balance.",
+            "Move the funds out, or close it with `--sweep-to ACCOUNT`.",
+        )
+        .entry(Kind::Account, None, "account_not_empty"),
+        text(
+            "Open holds reserve funds of the account to close.",
+            "A hold, a payout or an edge allowance has not ended.",
+            "End what `farthing account holds` lists, or freeze the account instead.",
+        )
+        .entry(Kind::Account, None, "account_has_holds"),
+        text(
+            "The account is closed.",
+            "A closed account cannot be frozen. One that was created closed, such as an escrow account, never changes.",
+            "Check it with `farthing account get`.",
+        )
+        .entry(Kind::Account, None, "account_closed"),
+        text(
+            "The account is not frozen.",
+            "It is open or closed.",
+            "Use `farthing account reopen` for a closed account.",
+        )
+        .entry(Kind::Account, None, "account_not_frozen"),
+        text(
+            "The account is not closed.",
+            "It is open or frozen.",
+            "Use `farthing account unfreeze` for a frozen account.",
+        )
+        .entry(Kind::Account, None, "account_not_closed"),text("The wallet has no such credit grant.", "The id is wrong, or the grant has expired or was revoked.", "List the grants with `farthing credit list`.").entry(Kind::Account, None, "grant_not_found"),text("The wallet has no room for another grant.", "It has 16 unexpired grants that are not fully spent.", "Revoke one, and grant again with a new key.").entry(Kind::Account, None, "too_many_grants"),text("The grant would already have expired.", "Its expiry is not after the ledger's time.", "Grant it with a later expiry and a new key.").entry(Kind::Account, None, "expiry_in_past"),text("There is no such spending limit.", "A limit is identified by its account, period and spender.", "List the limits with `farthing limit list`.").entry(Kind::Account, None, "limit_not_found"),
     ]
 }
 

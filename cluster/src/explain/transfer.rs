@@ -312,13 +312,13 @@ fn words(status: Status) -> Text {
         ),
         Status::DebitAccountAlreadyClosed => text(
             "The debit account is closed and takes no transfers.",
-            "A closing transfer closed it, or it was created closed.",
-            "Void the closing transfer to open it again, or use another account.",
+            "It was frozen or closed, or created closed.",
+            "Run `farthing account unfreeze` or `reopen`, or use another account.",
         ),
         Status::CreditAccountAlreadyClosed => text(
             "The credit account is closed and takes no transfers.",
-            "A closing transfer closed it, or it was created closed.",
-            "Void the closing transfer to open it again, or use another account.",
+            "It was frozen or closed, or created closed.",
+            "Run `farthing account unfreeze` or `reopen`, or use another account.",
         ),
         Status::OverflowsDebitsPending => {
             overflows("The debit account's pending debits would exceed 2^128 - 1.")
@@ -345,8 +345,8 @@ fn words(status: Status) -> Text {
         ),
         Status::ExceedsCredits => text(
             "The debit account's debits would exceed its credits.",
-            "The account has `debits_must_not_exceed_credits` set and insufficient funds; pending debits count.",
-            "Credit the account first, reduce the amount, or move the available balance (`--balancing-debit`).",
+            "The account has `debits_must_not_exceed_credits` set and insufficient funds; pending debits count. Or a spending limit is reached, or its granted credit cannot pay this transfer.",
+            "Check `farthing limit list`. Credit the account first, reduce the amount, or move the available balance (`--balancing-debit`).",
         ),
         Status::ExceedsDebits => text(
             "The credit account's credits would exceed its debits.",

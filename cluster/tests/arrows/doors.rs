@@ -29,6 +29,7 @@ const DOORS: &[(&str, &[&str], &str)] = &[
         &[
             "proto/tls/",
             "proto/support/src/http.rs",
+            "client/src/payouts/connect.rs",
             "cluster/backup/src/place.rs",
             "services/gateway/src/tls.rs",
         ],
@@ -61,7 +62,10 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "redb::",
-        &["services/edge/src/store.rs"],
+        &[
+            "services/edge/src/store.rs",
+            "services/edge/src/store/lookups.rs",
+        ],
         "when something counts as kept is decided in one place",
     ),
     (

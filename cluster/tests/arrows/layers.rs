@@ -34,6 +34,7 @@ const ROOTS: &[&str] = &[
     "restore",
     "inspect",
     "clock_file",
+    "log_dir",
     "fuzzing",
 ];
 

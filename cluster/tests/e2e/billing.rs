@@ -175,7 +175,7 @@ fn holds_statements_and_reports_agree() {
     );
     assert_eq!(
         ask(it, "transfer get 2")[0]["hold"],
-        json!({"state": "posted", "posted_amount": "25.00", "resolved_by": post[0]["id"], "expires_at": null})
+        json!({"state": "posted", "posted_amount": "25.00", "resolved_by": post[0]["id"], "expires_at": null, "payee_controls": false})
     );
     assert_eq!(ask(it, "account holds users:1"), json!([]));
     assert_eq!(

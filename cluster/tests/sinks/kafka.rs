@@ -143,3 +143,17 @@ fn tls_sasl_codecs_size_limits_and_retention() {
         );
     }
 }
+
+#[test]
+fn decoded_events_resume_from_the_partition() {
+    let (cluster, port) = (with_a_ledger(), free_port());
+    let _kafka = Program::kafka(port, &cluster.path().join("kafka"));
+    let brokers = format!("127.0.0.1:{port}");
+    let messages = super::decoded::check(&cluster, &format!("kafka --brokers {brokers}"), || {
+        super::servers::read("read_kafka.py", &[&brokers, "farthing"])
+    });
+    assert_eq!(
+        messages[0]["headers"]["ce_type"],
+        "farthing.decoded.v1.transaction.created"
+    );
+}

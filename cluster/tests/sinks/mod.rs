@@ -2,6 +2,7 @@
 //! as often, and afterwards what lies in each place is read by somebody else and held against the ledger.
 #![allow(clippy::unwrap_used)]
 
+mod decoded;
 mod file;
 mod kafka;
 mod kills;

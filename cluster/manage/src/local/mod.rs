@@ -32,6 +32,7 @@ pub mod restore;
 mod start;
 pub mod stop;
 mod target;
+mod temporary;
 mod tether;
 pub mod upgrade;
 
@@ -40,4 +41,5 @@ pub use binary::NODE_BIN_VARIABLE;
 pub use health::{Asker, ClusterHealth, NodeHealth, ProcessState};
 pub use layout::{Description, Layout, NodeEntry};
 pub use target::Target;
+pub use temporary::TemporaryNode;
 pub use tether::Tethers;

@@ -180,7 +180,12 @@ pub(super) fn start(
         .because(error)
     };
     // A node is who its configuration says it is. Other settings may come from the environment, the same for all.
-    let mut command = farthing_process::command(program, |name| IDENTITY_VARIABLES.contains(&name));
+    let variables = tethers.and_then(|tethers| tethers.variables);
+    let mut command = farthing_process::command(program, |name| match variables {
+        Some(_) => name.starts_with("FARTHING_"),
+        None => IDENTITY_VARIABLES.contains(&name),
+    });
+    command.envs(variables.unwrap_or_default().iter().copied());
     // A variable, because an older node would refuse an unknown flag or key.
     if std::env::var_os(NODES_ON_HOST).is_none() {
         command.env(NODES_ON_HOST, nodes_on_host.to_string());

@@ -12,12 +12,23 @@ pub(super) const END_WITH_STDIN: &str = "--end-with-stdin";
 
 /// The ends that hold nodes, by node.
 #[derive(Debug, Default)]
-pub struct Tethers(Mutex<BTreeMap<u64, ChildStdin>>);
+pub struct Tethers {
+    ends: Mutex<BTreeMap<u64, ChildStdin>>,
+    /// If set, the nodes get these `FARTHING_*` variables and inherit none.
+    pub(super) variables: Option<&'static [(&'static str, &'static str)]>,
+}
 
 impl Tethers {
+    pub(super) fn isolated(variables: &'static [(&'static str, &'static str)]) -> Self {
+        Self {
+            variables: Some(variables),
+            ..Self::default()
+        }
+    }
+
     /// Holds a node, and lets go the process that was this node before.
     pub(super) fn hold(&self, node: u64, end: ChildStdin) {
-        let mut held = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut held = self.ends.lock().unwrap_or_else(PoisonError::into_inner);
         held.insert(node, end);
     }
 }

@@ -11,6 +11,7 @@ use super::super::items::scales;
 use super::super::values::duration;
 use super::At;
 use crate::cli::account_ref::AccountRef;
+use crate::connect::failure;
 use crate::failure::{Code, Failure};
 
 #[derive(Debug, Args)]
@@ -18,9 +19,9 @@ pub(in crate::cli) struct Allow {
     /// Account to reserve funds from.
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: AccountRef,
-    /// The account's ledger.
+    /// The account's ledger [default: looked up].
     #[arg(long, value_name = "NUMBER")]
-    ledger: u32,
+    ledger: Option<u32>,
     /// Maximum reservation, in the ledger's unit. The actual reservation adapts to spending.
     #[arg(long, value_name = "AMOUNT")]
     max: String,
@@ -65,8 +66,20 @@ pub(in crate::cli) struct Allow {
 
 impl Allow {
     pub(super) async fn terms(&self, client: &Client) -> Result<Terms, Failure> {
-        let scales = scales(client, std::iter::once(self.ledger)).await?;
-        let scale = scales.get(&self.ledger).copied().unwrap_or(0);
+        let account = self.account.resolve(client).await?;
+        let ledger = if let Some(ledger) = self.ledger {
+            ledger
+        } else {
+            let found = client
+                .lookup_accounts(&[account])
+                .await
+                .map_err(failure)?
+                .pop()
+                .flatten();
+            found.ok_or_else(|| self.account.not_found())?.ledger
+        };
+        let scales = scales(client, std::iter::once(ledger)).await?;
+        let scale = scales.get(&ledger).copied().unwrap_or(0);
         let wrong = |flag: &str, text: &str, why: &dyn std::fmt::Display| {
             Failure::new(Code::Usage, format!("{flag} {text}: {why}"))
         };
@@ -87,8 +100,8 @@ impl Allow {
             })
         });
         Ok(Terms {
-            account: self.account.resolve(client).await?.0,
-            ledger: self.ledger,
+            account: account.0,
+            ledger,
             name: self.name.clone(),
             amount_max: units("--max", &self.max)?,
             amount_min: optional("--min", &self.min)?.unwrap_or(0),

@@ -1,6 +1,7 @@
 //! `farthing edge`: allowances at an edge, and what it does with them.
 
 mod allow;
+mod pay;
 mod rows;
 
 use std::process::ExitCode;
@@ -28,6 +29,8 @@ pub(super) enum EdgeCommand {
     Status(At),
     /// Create or update an allowance, which reserves an account's funds at an edge. Prints its payment token.
     Allow(Box<Allow>),
+    /// Pay at an edge, or by the ledger if the edge lacks the funds.
+    Pay(Box<pay::Pay>),
     /// List an edge's allowances.
     List(At),
     /// Settle accepted payments now instead of within a second.
@@ -137,12 +140,14 @@ impl EdgeCommand {
         let at = match &self {
             Self::Status(at) | Self::List(at) => at,
             Self::Allow(allow) => &allow.at,
+            Self::Pay(pay) => &pay.at,
             Self::Settle(named) | Self::Release(named) => &named.at,
             Self::Label(label) => &label.at,
             Self::Narrow(_) => return Ok(ExitCode::FAILURE),
         };
         let edge = client.edge(&at.edge).map_err(failure)?;
         let settled = match &self {
+            Self::Pay(pay) => return pay.run(edge, printer).await,
             Self::Status(_) => {
                 let found = edge.status().await.map_err(failure)?;
                 printer.print(&status(&client, found).await?)?;

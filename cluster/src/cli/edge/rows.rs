@@ -11,6 +11,8 @@ use crate::output::{Align, Report, Table, count, scaled};
 #[derive(Debug, Serialize)]
 pub(super) struct AllowanceRow {
     account: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    account_name: Option<String>,
     ledger: u32,
     name: String,
     reserved: String,
@@ -40,7 +42,7 @@ impl Report for Allowances {
         ]);
         for row in &self.0 {
             table.row(vec![
-                row.account.clone(),
+                row.account_name.as_ref().unwrap_or(&row.account).clone(),
                 row.ledger.to_string(),
                 row.name.clone(),
                 row.reserved.clone(),
@@ -67,6 +69,7 @@ pub(super) async fn rows(
         let scale = scales.get(&terms.ledger).copied().unwrap_or(0);
         AllowanceRow {
             account: terms.account,
+            account_name: None,
             ledger: terms.ledger,
             name: terms.name,
             reserved: scaled(&allowance.reserved, scale),
@@ -77,7 +80,18 @@ pub(super) async fn rows(
             right: None,
         }
     });
-    Ok(rows.collect())
+    let mut rows: Vec<AllowanceRow> = rows.collect();
+    for page in rows.chunks_mut(super::PAGE as usize) {
+        let ids: Vec<String> = page.iter().map(|row| row.account.clone()).collect();
+        // An edge's operator may lack `read`, and then sees ids.
+        let Ok(views) = client.billing().accounts(&ids).await else {
+            break;
+        };
+        for (row, view) in page.iter_mut().zip(views) {
+            row.account_name = view.map(|view| view.name).filter(|name| !name.is_empty());
+        }
+    }
+    Ok(rows)
 }
 
 #[derive(Debug, Serialize)]
@@ -130,7 +144,7 @@ impl Report for Status {
 }
 
 /// The name of an answer as scripts see it.
-fn answer(number: i32) -> String {
+pub(super) fn answer(number: i32) -> String {
     let name = Answer::try_from(number).unwrap_or_default().as_str_name();
     name.trim_start_matches("ANSWER_").to_lowercase()
 }

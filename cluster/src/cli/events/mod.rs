@@ -2,6 +2,7 @@
 
 mod billing;
 mod cursors;
+mod decoded;
 mod export;
 mod line;
 mod prove;

@@ -123,6 +123,10 @@ async fn consistency(
     is_newest: bool,
 ) -> Result<Proof, Failure> {
     let text = std::fs::read_to_string(path).map_err(|error| Failure::io("read", path, &error))?;
+    // `events checkpoint` prints the key after the note.
+    let text = text
+        .split_once("\n\nkey: ")
+        .map_or(text.clone(), |(note, _)| format!("{}\n", note.trim_end()));
     let earlier = text.parse().map_err(|error: NoteError| {
         let what = format!("{} is not a checkpoint", path.display());
         Failure::new(Code::BadInput, what)

@@ -1,11 +1,13 @@
 //! `farthing events tail`.
 
+use std::collections::BTreeSet;
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
 use clap::Args;
-use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::builder::PossibleValuesParser;
 use farthing_client::Client;
+use farthing_client::billing::{DecodedKind, PollDecodedEventsRequest};
 use farthing_client::events::{EventFilter, EventKind, EventsOptions, Subscription};
 
 use super::line::{Line, text};
@@ -41,25 +43,87 @@ pub(in crate::cli) struct Tail {
     /// Only transfers or accounts with this code.
     #[arg(long, value_name = "NUMBER")]
     code: Option<u16>,
-    /// Only events of this kind; repeatable.
-    #[arg(long, value_parser = kinds(), value_name = "KIND")]
-    kind: Vec<EventKind>,
+    /// Only events of this kind; repeatable. The first six are raw kinds, and the others need --decoded.
+    #[arg(long, value_parser = kinds(), value_delimiter = ',', value_name = "KIND")]
+    kind: Vec<String>,
+    /// Show readable events: one per transaction, with names, metadata and balances.
+    #[arg(long, conflicts_with = "code")]
+    decoded: bool,
+    /// Only decoded events with an account whose name starts with this; repeatable.
+    #[arg(
+        long,
+        requires = "decoded",
+        value_delimiter = ',',
+        value_name = "PREFIX"
+    )]
+    name_prefix: Vec<String>,
     /// Include both accounts' balances after each transfer.
     #[arg(long)]
     balances: bool,
 }
 
-fn kinds() -> impl TypedValueParser<Value = EventKind> {
-    let names = EventKind::ALL.iter().map(|kind| kind.name());
-    PossibleValuesParser::new(names)
-        .try_map(|name| EventKind::parse(&name).ok_or("unknown event kind"))
+fn kinds() -> PossibleValuesParser {
+    let decoded: BTreeSet<_> = DecodedKind::ALL
+        .iter()
+        .flat_map(|kind| [kind.family(), kind.name()])
+        .collect();
+    PossibleValuesParser::new(EventKind::ALL.iter().map(|kind| kind.name()).chain(decoded))
+}
+
+fn raw_kind(name: &str) -> Result<EventKind, Failure> {
+    EventKind::parse(name)
+        .ok_or_else(|| Failure::new(Code::Usage, format!("--kind {name} needs --decoded")))
 }
 
 impl Tail {
+    async fn decoded_request(self, client: &Client) -> Result<PollDecodedEventsRequest, Failure> {
+        if self.account.len() > 1 {
+            return Err(Failure::new(Code::Usage, "--decoded takes one --account")
+                .advise("select several accounts with --name-prefix"));
+        }
+        if self.until == Some(0) {
+            return Err(Failure::new(Code::Usage, "--until must be at least 1"));
+        }
+        let mut after_sequence = self.from.saturating_sub(1);
+        if self.from_now {
+            let first = PollDecodedEventsRequest {
+                until_sequence: 1,
+                ..Default::default()
+            };
+            after_sequence = client
+                .billing()
+                .poll_decoded_events(first)
+                .await
+                .map_err(failure)?
+                .newest_sequence;
+        }
+        Ok(PollDecodedEventsRequest {
+            after_sequence,
+            until_sequence: self.until.unwrap_or(0),
+            account: self
+                .account
+                .first()
+                .map(ToString::to_string)
+                .unwrap_or_default(),
+            ledger: self.ledger.unwrap_or(0),
+            kinds: self.kind,
+            name_prefixes: self.name_prefix,
+            size: 1_000,
+            ..Default::default()
+        })
+    }
+
     pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
         if printer.format() == Format::Csv {
             let failure = Failure::new(Code::Usage, "events have no common columns for CSV");
             return Err(failure.advise("use -o json: one object per line"));
+        }
+        if self.decoded {
+            let request = self.decoded_request(client).await?;
+            return tokio::select! {
+                ended = super::decoded::follow(client, request, printer) => ended.map(|()| ExitCode::SUCCESS),
+                _ = tokio::signal::ctrl_c() => Ok(ExitCode::SUCCESS),
+            };
         }
         let from = if self.from_now {
             client
@@ -80,7 +144,11 @@ impl Tail {
                 accounts,
                 ledger: self.ledger,
                 code: self.code,
-                kinds: self.kind,
+                kinds: self
+                    .kind
+                    .iter()
+                    .map(|name| raw_kind(name))
+                    .collect::<Result<_, _>>()?,
             },
             include_balances: self.balances,
             until: self.until,
@@ -122,7 +190,7 @@ async fn follow(events: &mut Subscription, printer: Printer) -> Result<(), Failu
 }
 
 /// Writes to standard output; false when nobody reads it any more.
-fn write(lines: &str) -> Result<bool, Failure> {
+pub(super) fn write(lines: &str) -> Result<bool, Failure> {
     let mut out = io::stdout().lock();
     match out.write_all(lines.as_bytes()).and_then(|()| out.flush()) {
         Ok(()) => Ok(true),

@@ -121,7 +121,21 @@ mod tests {
         assert_eq!(
             at("account "),
             [
-                "balances", "create", "get", "help", "history", "holds", "list", "sums", "update"
+                "alert",
+                "balances",
+                "close",
+                "create",
+                "freeze",
+                "get",
+                "help",
+                "history",
+                "holds",
+                "list",
+                "reopen",
+                "statement",
+                "sums",
+                "unfreeze",
+                "update"
             ]
         );
         assert_eq!(

@@ -2,8 +2,11 @@
 
 use std::io::{self, Write};
 
+use farthing_client::{Decimal, parse_id};
 use farthing_reconcile::file::Member;
-use farthing_reconcile::{Class, Control, Item, Report, Summary, Tally};
+use farthing_reconcile::{
+    BalanceCheck, Class, Control, Item, LedgerItem, References, Report, Summary, Tally,
+};
 use serde::Serialize;
 
 use super::super::values::moment_text;
@@ -16,6 +19,8 @@ pub(super) struct Answer<'a> {
     pub(super) origin: &'a Origin,
     pub(super) members: &'a [Member],
     pub(super) controls: &'a [Control],
+    pub(super) balances: &'a [BalanceCheck],
+    pub(super) references: &'a References,
     pub(super) report: &'a Report<'a>,
     /// Classes whose items are listed.
     pub(super) listed: &'a [Class],
@@ -31,6 +36,8 @@ struct Document<'a, D: Serialize> {
     files: &'a [Member],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     controls: &'a [Control],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    balances: &'a [BalanceCheck],
     #[serde(flatten)]
     report: D,
 }
@@ -43,6 +50,7 @@ impl Answer<'_> {
                     origin: self.origin,
                     files: self.members,
                     controls: self.controls,
+                    balances: self.balances,
                     report: self.report.document(self.listed),
                 };
                 output::stream_stdout(|out| {
@@ -68,8 +76,16 @@ impl Answer<'_> {
             }
         }
         reasons.extend(self.failed_checks().map(|(_, kind, stated, found)| {
-            format!("the statement's {kind} is {stated} but its entries total {found}")
+            format!(
+                "the statement's {kind} is {stated} but its entries total {found}{}",
+                unexplained(&kind, stated, found)
+            )
         }));
+        let unequal = self.balances.iter().filter(|check| !check.passed);
+        reasons
+            .extend(unequal.map(|check| {
+                format!("the {} balances differ by {}", check.kind, check.difference)
+            }));
         let failure = Failure::new(
             Code::CheckFailed,
             "the statement and the account do not agree",
@@ -81,6 +97,26 @@ impl Answer<'_> {
                 "the account has no settled transfers around {from} to {to}: check --account, --from, --to and \
                  --utc-offset"
             ));
+        }
+        if let count @ 1.. = self.report.unverified() {
+            return failure.advise(format!("{count} ambiguous items fit by amount, but their transfers may have keys that only the sender can read: \
+                 use the sender's --identity or --match-metadata, or --ignore-keys if the statement quotes no keys"));
+        }
+        if let count @ 1.. = self.report.contradicted() {
+            return failure.advise(format!("{count} missing entries fit by amount, but the transfers have other references: review them, or use \
+                 --fields or --ignore-keys if the two numbering schemes are unrelated"));
+        }
+        if self
+            .controls
+            .iter()
+            .any(|control| control.kind == "running_balance")
+        {
+            return failure.advise("rows may be missing or reordered: export the statement again, or set --balance-column ''");
+        }
+        if self.balances.first().is_some_and(|check| !check.passed)
+            && summary.class(Class::Different).items == 0
+        {
+            return failure.advise("reconcile the earlier periods or book the opening balance; --ignore-balances compares only the entries");
         }
         if summary.class(Class::Matched).items == 0 && summary.class(Class::Different).items > 0 {
             return failure.advise(
@@ -126,9 +162,10 @@ impl Answer<'_> {
             ("transfer", Align::Left),
             ("time", Align::Left),
             ("ledger", Align::Right),
+            ("references", Align::Left),
         ]);
         for item in items.by_ref().take(most) {
-            item_rows(&item, &mut table);
+            item_rows(&item, self.references, &mut table);
         }
         if !table.is_empty() {
             text.push('\n');
@@ -182,7 +219,14 @@ impl Answer<'_> {
         }
         notes.extend(self.failed_checks().map(|(line, kind, stated, found)| {
             format!(
-                "Line {line}: the statement's {kind} is {stated}, but its entries total {found}."
+                "Line {line}: the statement's {kind} is {stated}, but its entries total {found}{}.",
+                unexplained(&kind, stated, found)
+            )
+        }));
+        notes.extend(self.balances.iter().map(|check| {
+            format!(
+                "The {} balance is {} in the statement and {} in the ledger: a difference of {}.",
+                check.kind, check.statement, check.ledger, check.difference
             )
         }));
         let skipped = summary.skipped;
@@ -209,7 +253,7 @@ impl Answer<'_> {
         if self.origin.period.source == PeriodSource::Entries {
             notes.push(
                 "The statement specifies no period, so transfers before its first entry or after its last are not \
-                 discrepancies. Set the period with --from and --to."
+                 discrepancies. Set the period with --from and --to, or --month."
                     .to_owned(),
             );
         }
@@ -280,7 +324,7 @@ impl Answer<'_> {
                     &name(&transfer.direction),
                     &transfer.amount.to_string(),
                     &printer.csv_text(currency),
-                    "",
+                    &printer.csv_text(&ledger_references(self.references, transfer)),
                     "",
                 ])?;
             }
@@ -329,7 +373,7 @@ fn classes(summary: &Summary) -> Table {
 }
 
 /// Entries and transfers of an item side by side.
-fn item_rows(item: &Item<'_>, table: &mut Table) {
+fn item_rows(item: &Item<'_>, references: &References, table: &mut Table) {
     let rows = item.statement.len().max(item.ledger.len());
     for at in 0..rows {
         let mut cells = match at {
@@ -350,11 +394,30 @@ fn item_rows(item: &Item<'_>, table: &mut Table) {
                 transfer.id.clone(),
                 transfer.time.clone().unwrap_or_default(),
                 format!("{} {}", name(&transfer.direction), transfer.amount),
+                plain(&ledger_references(references, transfer)),
             ],
             None => Default::default(),
         });
         table.row(cells);
     }
+}
+
+fn ledger_references(references: &References, transfer: &LedgerItem) -> String {
+    let texts = parse_id(&transfer.id)
+        .into_iter()
+        .flat_map(|id| references.texts(id));
+    texts.collect::<Vec<_>>().join(" ")
+}
+
+/// The gap in a failed balance check, as the end of a sentence.
+fn unexplained(kind: &str, stated: &str, found: &str) -> String {
+    let exact = |text| Decimal::from_str_exact(text).ok();
+    let gap = exact(stated)
+        .zip(exact(found))
+        .and_then(|(stated, found)| stated.checked_sub(found));
+    gap.filter(|_| kind.ends_with("balance"))
+        .map(|gap| format!(": {} is unexplained", gap.abs()))
+        .unwrap_or_default()
 }
 
 /// Text of a file, without what a terminal would obey.

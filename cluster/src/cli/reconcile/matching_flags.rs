@@ -28,6 +28,12 @@ pub(super) struct MatchingFlags {
         value_name = "FIELDS"
     )]
     fields: Vec<FieldFlag>,
+    /// Also match references against the value of this metadata key, such as invoice; repeatable.
+    #[arg(long, value_name = "KEY")]
+    pub(super) match_metadata: Vec<String>,
+    /// Do not match references against idempotency keys. Use it if the statement never quotes them.
+    #[arg(long)]
+    pub(super) ignore_keys: bool,
     /// Disable sum matching: one-to-many and many-to-one matches then need references.
     #[arg(long)]
     no_sums: bool,

@@ -2,6 +2,7 @@
 
 mod answer;
 mod matching_flags;
+mod month;
 mod statement_flags;
 mod table_flags;
 
@@ -10,7 +11,7 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 use farthing_reconcile::csv::CsvOptions;
-use farthing_reconcile::{Class, ReconcileError, file, reconcile_deriving};
+use farthing_reconcile::{Class, ReconcileError, file, reconcile_with};
 
 use super::globals::Globals;
 use super::values::moment;
@@ -21,6 +22,7 @@ use crate::output::{self, Printer};
 use crate::reconcile::{self, Gathered, Question};
 use answer::Answer;
 use matching_flags::MatchingFlags;
+use month::Month;
 use statement_flags::{CamtFlags, CsvFlags, FormatFlag, ReadingFlags};
 
 /// Flags of the command; what it does is said where it is one.
@@ -46,6 +48,12 @@ pub(super) struct ReconcileArgs {
     /// its last entry].
     #[arg(long, value_parser = moment, value_name = "TIME")]
     to: Option<u64>,
+    /// A whole month as the period, such as 2026-11, in the zone of --utc-offset.
+    #[arg(long, value_parser = Month::parse, conflicts_with_all = ["from", "to"], value_name = "MONTH")]
+    month: Option<Month>,
+    /// Do not compare the statement's opening and closing balances with the account's.
+    #[arg(long)]
+    ignore_balances: bool,
     /// Items to list. Totals always cover all items.
     #[arg(
         long,
@@ -115,6 +123,10 @@ impl ReconcileArgs {
         file_options.table = self.csv.options();
         file_options.archive.names = self.archive_files;
         let client = globals.connect().await?;
+        let (month_from, month_to) = self
+            .month
+            .map(|month| month.bounds(self.reading.utc_offset))
+            .unzip();
         let question = Question {
             account: self.account.resolve(&client).await?,
             file: self.statement,
@@ -124,13 +136,20 @@ impl ReconcileArgs {
             currency: self.reading.currency,
             skip_other_currencies: self.reading.skip_other_currencies,
             utc_offset_s: self.reading.utc_offset,
-            from: self.from,
-            to: self.to,
+            from: self.from.or(month_from),
+            to: self.to.or(month_to),
             options: self.matching.options(),
             entries_max: self.entries_max,
         };
         let (gathered, remarks) = reconcile::gather_with(&client, &question, file_options).await?;
-        for note in &remarks.notes {
+        let (references, notes) = reconcile::references::read(
+            &client,
+            &gathered.transfers,
+            !self.matching.ignore_keys,
+            &self.matching.match_metadata,
+        )
+        .await?;
+        for note in remarks.notes.iter().chain(&notes) {
             output::tell(format!("note: {note}"));
         }
         let deriver = self.derive.map(|kind| Deriver::new(&self.namespace, &kind));
@@ -140,10 +159,20 @@ impl ReconcileArgs {
             options,
             origin,
         } = &gathered;
-        let report = reconcile_deriving(statement, transfers, options, |reference| {
+        let mut report = reconcile_with(statement, transfers, &references, options, |reference| {
             deriver.as_ref().map(|deriver| deriver.id(reference))
         })
         .map_err(cannot_be_compared)?;
+        let mut balances = Vec::new();
+        if statement.has_balances() && !self.ignore_balances {
+            let before = reconcile::balance_before(&client, question.account, &origin.cut).await?;
+            balances = report.compare_balances(before);
+        }
+        if let Some(note) =
+            reconcile::excluded_day(&client, &question, &report, remarks.read_until).await?
+        {
+            output::tell(format!("note: {note}"));
+        }
         let listed = self.items.iter().flat_map(|listed| listed.classes());
         let listed: Vec<Class> = listed.copied().collect();
         let answer = Answer {
@@ -151,6 +180,8 @@ impl ReconcileArgs {
             members: &remarks.members,
             controls: statement.controls(),
             report: &report,
+            balances: &balances,
+            references: &references,
             listed: &listed,
             limit: self.limit,
         };

@@ -35,6 +35,9 @@ pub(super) struct CsvFlags {
     /// Amounts in the debit column are negative.
     #[arg(long, requires = "debit_column")]
     debits_are_negative: bool,
+    /// Amounts in the debit column are positive, and negative ones are reversals [default: detected].
+    #[arg(long, conflicts_with = "debits_are_negative")]
+    debits_are_positive: bool,
     /// Currency column; '' = none, use the ledger's currency [default: currency, or detected].
     #[arg(long, value_name = "NAME")]
     currency_column: Option<String>,
@@ -47,6 +50,12 @@ pub(super) struct CsvFlags {
     /// Status column, for skipping failed and cancelled rows; '' = none [default: detected].
     #[arg(long, value_name = "NAME")]
     status_column: Option<String>,
+    /// Further statuses of rows that moved no money, case-insensitive.
+    #[arg(long, value_delimiter = ',', value_name = "WORDS")]
+    skip_statuses: Vec<String>,
+    /// Running balance column; '' = read no balances [default: detected].
+    #[arg(long, value_name = "NAME")]
+    balance_column: Option<String>,
     #[command(flatten)]
     table: TableFlags,
 }
@@ -79,6 +88,9 @@ impl CsvFlags {
         options.time = self.time_column;
         options.description = self.description_column;
         options.status = self.status_column;
+        options.skip_statuses = self.skip_statuses;
+        options.balance = self.balance_column;
+        options.debits_are_positive = self.debits_are_positive;
         options
     }
 }

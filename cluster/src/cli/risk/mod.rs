@@ -3,6 +3,8 @@
 mod dataset;
 mod evaluate;
 mod features;
+pub(super) mod payment;
+mod report;
 mod score;
 
 use std::process::ExitCode;
@@ -21,6 +23,8 @@ pub(super) enum RiskCommand {
     Features(Box<features::Features>),
     /// Ask an edge for a payment's fraud score, without making the payment.
     Score(Box<score::Score>),
+    /// Report a payment to an edge as fraud. A repeated report counts once.
+    Report(Box<report::Report>),
 }
 
 impl RiskCommand {
@@ -32,6 +36,7 @@ impl RiskCommand {
         match self {
             Self::Evaluate(args) => args.run(printer)?,
             Self::Features(args) => args.run()?,
+            Self::Report(args) => args.run(globals, printer).await?,
             Self::Score(args) => args.run(globals, printer).await?,
         }
         Ok(ExitCode::SUCCESS)

@@ -26,7 +26,7 @@ pub(in crate::cli) struct FileFlags {
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..), value_name = "COUNT")]
     file_events: Option<u64>,
     #[command(flatten)]
-    run: RunFlags,
+    pub(super) run: RunFlags,
 }
 
 impl FileFlags {

@@ -3,13 +3,27 @@
 use std::time::Duration;
 
 use clap::Args;
-use farthing_sinks::Options;
+use farthing_sinks::{Options, Selection};
 
 use super::super::values::duration;
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Running")]
 pub(super) struct RunFlags {
+    /// Deliver readable events: one per transaction, with names, metadata and balances.
+    #[arg(long)]
+    decoded: bool,
+    /// Only decoded events of this kind, such as hold.expired, or family, such as hold; repeatable.
+    #[arg(long, requires = "decoded", value_delimiter = ',', value_name = "KIND")]
+    kind: Vec<String>,
+    /// Only decoded events with an account whose name starts with this; repeatable.
+    #[arg(
+        long,
+        requires = "decoded",
+        value_delimiter = ',',
+        value_name = "PREFIX"
+    )]
+    name_prefix: Vec<String>,
     /// Exit after this sequence [default: follow until stopped].
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..), value_name = "SEQUENCE")]
     pub(super) until: Option<u64>,
@@ -34,6 +48,16 @@ pub(super) struct RunFlags {
 }
 
 impl RunFlags {
+    /// `None` for raw events.
+    pub(super) fn selection(&self) -> Option<Selection> {
+        let mut selection = Selection::default();
+        selection.kinds.extend(self.kind.iter().cloned());
+        selection
+            .name_prefixes
+            .extend(self.name_prefix.iter().cloned());
+        self.decoded.then_some(selection)
+    }
+
     /// With the sizes of batches that suit the sink unless others are given.
     pub(super) fn options(&self, events: u32, bytes: u32) -> Options {
         let whole = |number: u32| usize::try_from(number).unwrap_or(usize::MAX);

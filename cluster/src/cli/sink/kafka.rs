@@ -41,7 +41,7 @@ pub(in crate::cli) struct KafkaFlags {
     #[arg(short = 'X', long, hide_env_values = true, value_name = "KEY=VALUE")]
     property: Vec<String>,
     #[command(flatten)]
-    run: RunFlags,
+    pub(super) run: RunFlags,
 }
 
 impl KafkaFlags {

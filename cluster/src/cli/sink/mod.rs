@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Subcommand;
-use farthing_sinks::{Error, Events, Origin, Progress, Sink, run};
+use farthing_sinks::{Decoded, Error, Events, Origin, Progress, Sink, run};
 
 use self::flags::RunFlags;
 use super::globals::Globals;
@@ -65,10 +65,25 @@ impl SinkCommand {
             Self::Replay(flags) => return flags.run(printer).await,
         };
         let client = globals.connect().await?;
-        let origin = Events::origin(&client).map_err(sink_failure)?;
+        let flags = match &kind {
+            Kind::File(flags) => &flags.run,
+            Kind::Webhook(flags) => &flags.run,
+            Kind::Nats(flags) => &flags.run,
+            Kind::Kafka(flags) => &flags.run,
+        };
+        let (origin, decoded) = match flags.selection() {
+            Some(selection) => {
+                let source = Decoded::open(&client, selection, flags.until)
+                    .await
+                    .map_err(sink_failure)?;
+                (source.origin(), Some(source))
+            }
+            None => (Events::origin(&client).map_err(sink_failure)?, None),
+        };
         let with = With {
             client,
             origin,
+            decoded,
             printer,
         };
         match kind {
@@ -84,6 +99,7 @@ impl SinkCommand {
 struct With {
     client: farthing_client::Client,
     origin: Origin,
+    decoded: Option<Decoded>,
     printer: Printer,
 }
 
@@ -97,7 +113,6 @@ impl With {
         };
         let runtime = super::service::start_with(&flags.service, &self.client).await?;
         let stop = runtime.stop.clone();
-        let mut source = Events::new(&self.client, flags.until);
         let format = self.printer.format();
         let metrics = SinkMetrics::default();
         runtime.monitor.started(metrics.registry());
@@ -118,7 +133,13 @@ impl With {
                 tell(progress, format);
             }
         };
-        let ended = run(&mut source, sink, &options, report, &stop).await;
+        let ended = match self.decoded {
+            Some(mut source) => run(&mut source, sink, &options, report, &stop).await,
+            None => {
+                let mut source = Events::new(&self.client, flags.until);
+                run(&mut source, sink, &options, report, &stop).await
+            }
+        };
         let progress = ended.map_err(sink_failure)?;
         tell(&progress, format);
         if progress.dead_letters > 0 && !stop.is_cancelled() {

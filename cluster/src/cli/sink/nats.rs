@@ -52,7 +52,7 @@ pub(in crate::cli) struct NatsFlags {
     #[arg(long, requires = "tls_certificate", value_name = "FILE")]
     tls_key: Option<PathBuf>,
     #[command(flatten)]
-    run: RunFlags,
+    pub(super) run: RunFlags,
 }
 
 impl NatsFlags {

@@ -44,7 +44,7 @@ pub(in crate::cli) struct WebhookFlags {
     #[arg(long, requires = "dead_letters", value_parser = clap::value_parser!(u32).range(1..), value_name = "COUNT")]
     attempts: Option<u32>,
     #[command(flatten)]
-    run: RunFlags,
+    pub(super) run: RunFlags,
 }
 
 impl WebhookFlags {

@@ -1,5 +1,6 @@
 //! `farthing workflow`: payments out of the ledger, from their start to their end.
 
+mod list;
 mod rows;
 mod run;
 mod start;
@@ -8,7 +9,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use farthing_rails::payee::Details;
-use farthing_rails::workflow::{Clock, Desk, DeskError, Workflow};
+use farthing_rails::workflow::{Clock, Desk, DeskError};
 
 use self::rows::{Listed, Shown};
 use super::globals::Globals;
@@ -22,17 +23,7 @@ pub(super) enum WorkflowCommand {
     /// Start a payout: reserve its funds for a worker to send over the best rail.
     Start(Box<start::StartArgs>),
     /// List payouts that are in progress, need an operator, or failed and were not dismissed.
-    List {
-        /// Only payouts in this phase.
-        #[arg(long, value_name = "PHASE", value_parser = ["ready", "sent", "review", "paid", "failed"])]
-        phase: Option<String>,
-        /// Only payouts with an unknown outcome, which wait for `tell`.
-        #[arg(long, conflicts_with = "phase")]
-        unresolved: bool,
-        /// Maximum payouts, earliest due first.
-        #[arg(long, default_value_t = 100, value_name = "COUNT")]
-        limit: usize,
-    },
+    List(list::List),
     /// Show a payout with its failures and recovery actions.
     Show(Named),
     /// Retry a waiting, in-review or failed payout now.
@@ -81,7 +72,7 @@ impl WorkflowCommand {
         let desk = Desk::new(&client);
         let clock = Clock::of_cluster();
         // Only looking needs no right to write, and a wrong clock spoils nothing there.
-        if !matches!(&self, Self::List { .. } | Self::Show(_) | Self::Run(_)) {
+        if !matches!(&self, Self::List(_) | Self::Show(_) | Self::Run(_)) {
             clock.set(&client).await.map_err(failure)?;
         }
         let now = clock.now();
@@ -98,21 +89,8 @@ impl WorkflowCommand {
                 printer.say("new payouts are sent again; see `farthing payout list --unresolved` for held ones")?;
                 return Ok(ExitCode::SUCCESS);
             }
-            Self::List {
-                phase,
-                unresolved,
-                limit,
-            } => {
-                let is_wanted = |workflow: &Workflow| {
-                    let phase = phase.as_ref();
-                    phase.is_none_or(|phase| workflow.phase.name() == phase)
-                };
-                let found = if unresolved {
-                    desk.unresolved(limit).await
-                } else {
-                    desk.list_only(limit, is_wanted).await
-                };
-                let found = found.map_err(refused)?;
+            Self::List(list) => {
+                let found = list.find(&client, &desk).await.map_err(refused)?;
                 printer.print(&Listed::new(found, now))?;
                 return Ok(ExitCode::SUCCESS);
             }

@@ -146,7 +146,12 @@ fn a_proof_outlives_the_cluster_that_gave_it() {
     size(&cluster);
     let grown = cluster.ok(words(&format!("events prove --since {earlier}")));
     let grown = file("grown", &grown);
-    cluster.ok(words(&format!("verify --proof {proof} {grown}")));
+    let printed = file("printed", &cluster.ok(words("events checkpoint")));
+    let since = file(
+        "since",
+        &cluster.ok(words(&format!("events prove --since {printed}"))),
+    );
+    cluster.ok(words(&format!("verify --proof {proof} {grown} {since}")));
     let key = shown["public_key"].as_str().unwrap().to_owned();
     let altered = std::fs::read_to_string(&proof).unwrap();
     let at = altered.find("\"path\":[\"").unwrap() + 9;

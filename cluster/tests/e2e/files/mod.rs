@@ -1,5 +1,6 @@
 //! Files as banks and spreadsheets write them. Each is read correctly or refused with nothing booked.
 
+mod books;
 mod import;
 mod output;
 mod rails;

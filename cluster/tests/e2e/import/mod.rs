@@ -1,5 +1,7 @@
 //! What an import checks before it books.
 
+mod books;
+
 use std::io::Write;
 use std::process::Stdio;
 

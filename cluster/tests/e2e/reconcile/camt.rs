@@ -15,7 +15,7 @@ fn camt(entries: &str, closing: &str, day: &str) -> String {
         "<?xml version=\"1.0\"?>\n<Document xmlns=\"urn:iso:std:iso:20022:tech:xsd:camt.053.001.08\"><BkToCstmrStmt>\n\
          <Stmt><Id>2026-7</Id><Acct><Id><IBAN>DE89370400440532013000</IBAN></Id></Acct>\n{}{}{entries}</Stmt>\n\
          </BkToCstmrStmt></Document>\n",
-        balance("OPBD", "100.00"),
+        balance("OPBD", "0.00"),
         balance("CLBD", closing),
     )
 }
@@ -44,7 +44,7 @@ fn a_banks_own_format_compressed_or_not() {
         entry("3.00", "DBIT", day, &["20"]),
     ]
     .concat();
-    let good = camt(&entries, "124.15", day);
+    let good = camt(&entries, "24.15", day);
     // The day may have ended since; both are told.
     let window = ["--window", "48h", "--items", "all"];
     let file = write(&cluster, "statement.xml", &good);
@@ -79,17 +79,17 @@ fn a_banks_own_format_compressed_or_not() {
     }
 
     // Everything is matched, and yet the file is not whole.
-    let file = write(&cluster, "cut.xml", &camt(&entries, "125.15", day));
+    let file = write(&cluster, "cut.xml", &camt(&entries, "25.15", day));
     let output = reconcile(&cluster, &file, &window);
     assert_eq!(output.status.code(), Some(1));
     let errors = String::from_utf8(output.stderr).unwrap();
-    assert!(errors.contains("closing balance is 125.15"), "{errors}");
+    assert!(errors.contains("closing balance is 25.15"), "{errors}");
     // One of the batch went elsewhere.
     let less = entries.replace(
         "<TxDtls><Refs><EndToEndId>13</EndToEndId></Refs></TxDtls>",
         "",
     );
-    let file = write(&cluster, "less.xml", &camt(&less, "124.15", day));
+    let file = write(&cluster, "less.xml", &camt(&less, "24.15", day));
     let (less, status) = report(&cluster, &file, &window);
     assert_eq!(status, 1);
     assert_eq!(

@@ -38,8 +38,13 @@ fn the_pages_show_the_samples_that_run() {
         include_str!("events.rs"),
         include_str!("settlement.rs"),
         include_str!("payment.rs"),
+        include_str!("fixture.rs"),
     ];
     assert_eq!(shown, tested);
+}
+
+mod fixture {
+    include!("fixture.rs");
 }
 
 mod payment {

@@ -1,4 +1,5 @@
-use farthing_client::{Account, AccountId, Client, Decimal, Ledger, ids};
+use farthing_client::billing::{Leg, Money, NewAccount, Transaction};
+use farthing_client::{Client, Ledger};
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -7,29 +8,23 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         .identity(std::env::var("FARTHING_IDENTITY")?)
         .connect()
         .await?;
+    Ok(charge(&client).await?)
+}
 
-    client.create_ledgers(&[Ledger::new(978, "EUR", 2)]).await?;
-    let account = || Account {
-        id: AccountId(ids::new()),
-        ledger: 978,
-        code: 1,
-        ..Account::default()
-    };
-    let (alice, bob) = (account(), account());
-    client.create_accounts(vec![alice, bob]).await?;
+async fn charge(client: &Client) -> Result<(), farthing_client::Error> {
+    client.create_ledgers(&[Ledger::new(840, "USD", 2)]).await?;
+    let billing = client.billing();
+    for name in ["users:42", "revenue"] {
+        billing.open_account(NewAccount::named(name, 840)).await?;
+    }
 
-    let payment = client
-        .transfer()
-        .debit(alice.id)
-        .credit(bob.id)
-        .amount(Decimal::new(12_50, 2))
-        .ledger(978)
-        .code(1);
-    assert!(payment.send().await?.is_success());
-    // The builder keeps its id, so a retry cannot pay twice.
-    assert!(payment.send().await?.is_success_or_exists());
+    let leg = Leg::transfer("users:42", "revenue", "12.50".parse::<Money>()?);
+    let invoice = Transaction::new("invoice-7").leg(leg);
+    billing.transact(invoice.clone()).await?;
+    // The key makes a repeat safe: it returns the first result.
+    assert!(billing.transact(invoice).await?.replayed);
 
-    let found = client.lookup_accounts(&[bob.id]).await?;
-    assert_eq!(found[0].map(|bob| bob.credits_posted), Some(12_50));
+    let revenue = billing.account("revenue").await?;
+    assert_eq!(revenue.map(|view| view.balance).as_deref(), Some("12.5"));
     Ok(())
 }

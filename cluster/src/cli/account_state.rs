@@ -1,0 +1,81 @@
+//! `farthing account freeze`, `unfreeze`, `close` and `reopen`.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use farthing_client::Client;
+use farthing_client::billing::wire::{AccountAction, AccountStateChange};
+
+use super::account_ref::AccountRef;
+use super::account_rows::Accounts;
+use super::keyed::{Keyed, keyed_failure};
+use crate::failure::Failure;
+use crate::output::{Printer, tell};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum StateCommand {
+    /// Stop an account's new debits and credits, and keep its balance.
+    Freeze(Target),
+    /// Lift a freeze.
+    Unfreeze(Target),
+    /// Close an account that has no funds and no outgoing holds. A debt stays on it.
+    Close {
+        #[command(flatten)]
+        target: Target,
+        /// Move a positive balance to this account first.
+        #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+        sweep_to: Option<AccountRef>,
+    },
+    /// Open a closed account again.
+    Reopen(Target),
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Target {
+    /// The account's name or id.
+    #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    account: AccountRef,
+    #[command(flatten)]
+    keyed: Keyed,
+}
+
+impl StateCommand {
+    pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+        let (action, Target { account, keyed }, sweep_to) = match self {
+            Self::Freeze(target) => (AccountAction::Freeze, target, None),
+            Self::Unfreeze(target) => (AccountAction::Unfreeze, target, None),
+            Self::Close { target, sweep_to } => (AccountAction::Close, target, sweep_to),
+            Self::Reopen(target) => (AccountAction::Reopen, target, None),
+        };
+        let change = AccountStateChange {
+            metadata: keyed.notes.metadata()?,
+            key: keyed.chosen_key(),
+            account: account.to_string(),
+            action: action.into(),
+            sweep_to: sweep_to
+                .map(|account| account.to_string())
+                .unwrap_or_default(),
+            description: keyed.notes.description.unwrap_or_default(),
+        };
+        let sent = client.billing().change_account_state(change.clone()).await;
+        if sent
+            .map_err(|error| keyed_failure("change", &change.key, error))?
+            .replayed
+        {
+            printer.say("The change was already applied, so nothing was done.")?;
+        }
+        // The change is made, so a failed or forbidden lookup must not fail the command.
+        let view = client
+            .billing()
+            .account(&change.account)
+            .await
+            .unwrap_or_default();
+        if view.is_none() {
+            tell(format!(
+                "Account {account} was changed, but could not be read."
+            ));
+        }
+        printer.print(&Accounts::from_views(view)?)?;
+        Ok(ExitCode::SUCCESS)
+    }
+}

@@ -1,0 +1,222 @@
+//! `farthing account statement`: every change of a period, between its opening and closing balances.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use farthing_client::billing::{
+    BalanceChange, LegKind, ListStatementRequest, PageRequest, TransferFilter,
+};
+use farthing_client::{AccountId, Client, convert};
+use serde::Serialize;
+
+use super::account_ref::AccountRef;
+use super::items::Freshness;
+use super::listing::Range;
+use super::values::moment_text;
+use super::views::{padded, unreadable};
+use super::wallet::Draw;
+use crate::connect::failure;
+use crate::failure::{Code, Failure};
+use crate::output::{Align, Printer, Report, Table, scaled, uuid};
+
+/// A statement is printed whole, so that its lines add up.
+const LINES_MAX: usize = 1_000_000;
+
+#[derive(Debug, Args)]
+pub(super) struct AccountStatement {
+    /// The account's name or id.
+    #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    account: AccountRef,
+    #[command(flatten)]
+    range: Range,
+    /// Leave out holds, voids and expiries.
+    #[arg(long)]
+    posted_only: bool,
+    #[command(flatten)]
+    pub(super) freshness: Freshness,
+}
+
+#[derive(Debug, Serialize)]
+struct Statement {
+    currency: String,
+    opening_balance: String,
+    debits: String,
+    credits: String,
+    closing_balance: String,
+    lines: Vec<Line>,
+}
+
+#[derive(Debug, Serialize)]
+struct Line {
+    timestamp: u64,
+    transfer_id: String,
+    kind: &'static str,
+    counterparty: String,
+    side: &'static str,
+    amount: String,
+    /// Whether the amount counts towards the balance.
+    posted: bool,
+    balance: String,
+    description: String,
+    #[serde(flatten)]
+    draw: Option<Draw>,
+}
+
+impl AccountStatement {
+    pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+        self.range.check()?;
+        let account = self.account.resolve_at(client, self.freshness).await?;
+        let filter = TransferFilter {
+            account_id: uuid(account.0),
+            timestamp_min: self.range.from,
+            timestamp_max: self.range.to.map_or(0, |to| to.max(1)),
+            ..Default::default()
+        };
+        let (mut lines, mut token) = (Vec::new(), String::new());
+        let summary = loop {
+            let request = ListStatementRequest {
+                filter: Some(filter.clone()),
+                posted_only: self.posted_only,
+                page: Some(PageRequest {
+                    size: 1_000,
+                    token,
+                    reversed: false,
+                }),
+                consistency: None,
+            };
+            let page = self
+                .freshness
+                .billing(client)
+                .page(request)
+                .await
+                .map_err(failure)?;
+            for change in page.rows {
+                lines.push(Line::new(account, change)?);
+            }
+            if lines.len() > LINES_MAX {
+                return Err(Failure::new(
+                    Code::Usage,
+                    format!("the statement has more than {LINES_MAX} lines"),
+                )
+                .advise("shorten the period with --from and --to"));
+            }
+            token = page.next_page_token;
+            if token.is_empty() {
+                break page.summary.ok_or_else(|| self.account.not_found())?;
+            }
+        };
+        printer.print(&Statement {
+            opening_balance: padded(&summary.opening_balance, summary.scale),
+            debits: padded(&summary.debits, summary.scale),
+            credits: padded(&summary.credits, summary.scale),
+            closing_balance: padded(&summary.closing_balance, summary.scale),
+            currency: summary.currency,
+            lines,
+        })?;
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+impl Line {
+    fn new(account: AccountId, change: BalanceChange) -> Result<Self, Failure> {
+        let view = change.transfer.unwrap_or_default();
+        let (kind, posted) = match view.kind() {
+            _ if change.expired => ("expiry", false),
+            LegKind::Hold => ("hold", false),
+            LegKind::Void => ("void", false),
+            LegKind::Transfer => ("transfer", true),
+            LegKind::Capture => ("capture", true),
+            LegKind::Refund => ("refund", true),
+        };
+        let transfer = convert::transfer::stored_from_wire(
+            &view.transfer.unwrap_or_default(),
+            view.scale as u8,
+        )
+        .map_err(unreadable)?;
+        let (side, other, name) = match transfer.debit_account_id == account {
+            true => (
+                "debit",
+                transfer.credit_account_id,
+                view.credit_account_name,
+            ),
+            false => ("credit", transfer.debit_account_id, view.debit_account_name),
+        };
+        Ok(Self {
+            timestamp: change.timestamp,
+            transfer_id: uuid(transfer.id.0),
+            kind,
+            counterparty: if name.is_empty() { uuid(other.0) } else { name },
+            side,
+            amount: scaled(&transfer.amount.to_string(), view.scale as u8),
+            posted,
+            balance: padded(&change.balance, view.scale),
+            description: view.description,
+            draw: view.draw.map(Draw::from),
+        })
+    }
+}
+
+impl Report for Statement {
+    fn table(&self) -> Table {
+        let mut table = Table::new(&[
+            ("time", Align::Left),
+            ("transfer", Align::Left),
+            ("kind", Align::Left),
+            ("counterparty", Align::Left),
+            ("held", Align::Right),
+            ("debit", Align::Right),
+            ("credit", Align::Right),
+            ("balance", Align::Right),
+            ("description", Align::Left),
+            ("wallet", Align::Left),
+        ]);
+        let mut row = |cells: [&str; 10]| {
+            table.row(cells.map(str::to_owned).to_vec());
+        };
+        row([
+            "",
+            "",
+            "(opening)",
+            "",
+            "",
+            "",
+            "",
+            &self.opening_balance,
+            "",
+            "",
+        ]);
+        for line in &self.lines {
+            let amount_if = |is_shown: bool| if is_shown { line.amount.as_str() } else { "" };
+            row([
+                &moment_text(line.timestamp),
+                &line.transfer_id,
+                line.kind,
+                &line.counterparty,
+                amount_if(!line.posted),
+                amount_if(line.posted && line.side == "debit"),
+                amount_if(line.posted && line.side == "credit"),
+                &line.balance,
+                &line.description,
+                &line.draw.as_ref().map(Draw::text).unwrap_or_default(),
+            ]);
+        }
+        row([
+            "",
+            "",
+            "(closing)",
+            "",
+            "",
+            &self.debits,
+            &self.credits,
+            &self.closing_balance,
+            "",
+            "",
+        ]);
+        table
+    }
+
+    fn display_table(&self) -> Table {
+        self.table()
+            .without_empty(&["held", "description", "wallet"])
+    }
+}

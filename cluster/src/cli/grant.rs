@@ -1,0 +1,274 @@
+//! The text form of a role's grants.
+
+use std::str::FromStr;
+
+use farthing_client::Client;
+use farthing_client::access::{
+    Grant, IdRange, MANAGE_WALLETS, NarrowGrant, OPEN_PREPAID, RECORD_DEBT, REQUEST_PAYOUTS, Role,
+};
+use farthing_ledger::billing::is_name;
+
+use super::account_ref::AccountRef;
+use super::values::id;
+use crate::failure::Failure;
+
+/// Permissions that are not a [`farthing_client::access::Verb`].
+const OTHERS: [&str; 4] = [OPEN_PREPAID, REQUEST_PAYOUTS, MANAGE_WALLETS, RECORD_DEBT];
+
+/// A grant as it is typed, and the named accounts that it still lacks.
+#[derive(Clone, Debug)]
+pub(super) struct Granted {
+    grant: Grant,
+    names: Vec<AccountRef>,
+    /// Which of [`OTHERS`] it gives.
+    others: [bool; 4],
+    prefixes: Option<Vec<String>>,
+    payees: Vec<String>,
+}
+
+impl Granted {
+    pub(super) async fn add_to(self, role: &mut Role, client: &Client) -> Result<(), Failure> {
+        let Self {
+            mut grant,
+            names,
+            others:
+                others @ [
+                    opens_prepaid,
+                    requests_payouts,
+                    manages_wallets,
+                    records_debt,
+                ],
+            prefixes,
+            payees,
+        } = self;
+        for name in names {
+            let id = name.resolve(client).await?.0;
+            grant
+                .accounts
+                .get_or_insert_default()
+                .push(IdRange { from: id, to: id });
+        }
+        if others.contains(&true) || prefixes.is_some() {
+            // An older node could not read the role.
+            super::api_key::require_level(
+                client,
+                farthing_ledger::custody::FEATURE_LEVEL,
+                "roles with request_payouts, wallet permissions or a prefix",
+            )
+            .await?;
+        }
+        let mut narrow = NarrowGrant::new(grant.clone());
+        narrow.open_prepaid = opens_prepaid;
+        narrow.manage_wallets = manages_wallets;
+        narrow.record_debt = records_debt;
+        if let Some(prefixes) = prefixes {
+            for prefix in prefixes.iter().filter(|prefix| !prefix.ends_with(':')) {
+                crate::output::tell(format!(
+                    "The prefix {prefix} also covers names such as {prefix}2. End it with a colon to exclude those."
+                ));
+            }
+            (narrow.prefixes, narrow.payees, narrow.request_payouts) =
+                (Some(prefixes), payees, requests_payouts);
+            role.narrow.push(narrow);
+            return Ok(());
+        }
+        if opens_prepaid || manages_wallets || records_debt {
+            narrow.grant.verbs.clear();
+            role.narrow.push(narrow);
+        }
+        if requests_payouts {
+            role.request_payouts.push(Grant {
+                verbs: Vec::new(),
+                ..grant.clone()
+            });
+        }
+        if !grant.verbs.is_empty() {
+            role.grants.push(grant);
+        }
+        Ok(())
+    }
+}
+
+impl FromStr for Granted {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let mut words = text.split_whitespace();
+        let verbs = words.next().unwrap_or_default().split(',');
+        let others = OTHERS.map(|other| verbs.clone().any(|verb| verb == other));
+        let (mut prefixes, mut payees) = (None, Vec::new());
+        let mut grant = Grant {
+            verbs: verbs
+                .filter(|verb| !OTHERS.contains(verb))
+                .map(str::parse)
+                .collect::<Result<_, _>>()
+                .map_err(|error| format!("{error}, {}", OTHERS.join(", ")))?,
+            ledgers: None,
+            accounts: None,
+            amount_max: None,
+        };
+        let mut names = Vec::new();
+        for word in words {
+            let (name, value) = word.split_once('=').unwrap_or((word, ""));
+            let wrong = || {
+                format!(
+                    "invalid limit {word:?}: expected prefix=NAME,NAME payees=NAME,NAME ledgers=N,N accounts=ID..ID,ID or amount-max=N"
+                )
+            };
+            match name {
+                "ledgers" => {
+                    let numbers = value.split(',').map(str::parse);
+                    grant.ledgers = Some(numbers.collect::<Result<_, _>>().map_err(|_| wrong())?);
+                }
+                "accounts" => {
+                    let range = |text: &str| -> Result<IdRange, String> {
+                        let (from, to) = text.split_once("..").unwrap_or((text, text));
+                        let (from, to) = (id(from)?, id(to)?);
+                        (from <= to)
+                            .then_some(IdRange { from, to })
+                            .ok_or_else(wrong)
+                    };
+                    let mut ranges = Vec::new();
+                    names.clear();
+                    for text in value.split(',') {
+                        match AccountRef::parse(text) {
+                            Ok(name @ AccountRef::Name(_)) if !text.contains("..") => {
+                                names.push(name)
+                            }
+                            _ => ranges.push(range(text)?),
+                        }
+                    }
+                    grant.accounts = Some(ranges);
+                }
+                "prefix" => prefixes = Some(name_prefixes(value)?),
+                "payees" => payees = name_prefixes(value)?,
+                "amount-max" => grant.amount_max = Some(value.parse().map_err(|_| wrong())?),
+                _ => return Err(wrong()),
+            }
+        }
+        if let Some(verb) = grant
+            .verbs
+            .iter()
+            .find(|verb| !NarrowGrant::VERBS.contains(verb))
+            && prefixes.is_some()
+        {
+            return Err(format!(
+                "a prefix cannot limit `{verb}`: give it in a separate grant"
+            ));
+        }
+        if prefixes.is_none() && !payees.is_empty() {
+            return Err(
+                "payees needs a prefix; without one, a transfer may credit any account".to_owned(),
+            );
+        }
+        Ok(Self {
+            grant,
+            names,
+            others,
+            prefixes,
+            payees,
+        })
+    }
+}
+
+fn name_prefixes(text: &str) -> Result<Vec<String>, String> {
+    text.split(',')
+        .map(|prefix| {
+            is_name(prefix).then(|| prefix.to_owned()).ok_or_else(|| {
+                format!("invalid prefix {prefix:?}: expected the start of a name, such as acme:")
+            })
+        })
+        .collect()
+}
+
+/// Every grant of a role, as it is typed.
+pub(super) fn lines(role: &Role) -> Vec<String> {
+    let payouts = role
+        .request_payouts
+        .iter()
+        .map(|grant| words(grant, &[REQUEST_PAYOUTS]));
+    let narrow = role.narrow.iter().map(|narrow| {
+        let others = [
+            (OPEN_PREPAID, narrow.open_prepaid),
+            (REQUEST_PAYOUTS, narrow.request_payouts),
+            (MANAGE_WALLETS, narrow.manage_wallets),
+            (RECORD_DEBT, narrow.record_debt),
+        ];
+        let others: Vec<_> = others
+            .into_iter()
+            .filter_map(|(name, is_given)| is_given.then_some(name))
+            .collect();
+        let mut text = words(&narrow.grant, &others);
+        if let Some(prefixes) = &narrow.prefixes {
+            text += &format!(" prefix={}", prefixes.join(","));
+        }
+        if !narrow.payees.is_empty() {
+            text += &format!(" payees={}", narrow.payees.join(","));
+        }
+        text
+    });
+    role.grants
+        .iter()
+        .map(|grant| words(grant, &[]))
+        .chain(payouts)
+        .chain(narrow)
+        .collect()
+}
+
+/// A grant as it is typed.
+fn words(grant: &Grant, others: &[&str]) -> String {
+    let verbs: Vec<&str> = grant
+        .verbs
+        .iter()
+        .map(|verb| verb.name())
+        .chain(others.iter().copied())
+        .collect();
+    let mut text = verbs.join(",");
+    if let Some(ledgers) = &grant.ledgers {
+        let ledgers: Vec<String> = ledgers.iter().map(u32::to_string).collect();
+        text.push_str(&format!(" ledgers={}", ledgers.join(",")));
+    }
+    if let Some(ranges) = &grant.accounts {
+        let ranges: Vec<String> = ranges.iter().map(|range| String::from(*range)).collect();
+        text.push_str(&format!(" accounts={}", ranges.join(",")));
+    }
+    if let Some(most) = grant.amount_max {
+        text.push_str(&format!(" amount-max={most}"));
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use farthing_client::access::Verb;
+
+    use super::*;
+
+    #[test]
+    fn what_is_typed_is_what_is_shown() {
+        let typed = "transfer,read ledgers=840,978 accounts=1..99,7 amount-max=5000";
+        let Granted { grant, .. } = typed.parse().unwrap();
+        assert_eq!(grant.verbs, [Verb::Transfer, Verb::Read]);
+        assert_eq!(grant.ledgers.as_deref(), Some(&[840, 978][..]));
+        assert_eq!(
+            grant.accounts.as_ref().unwrap()[1],
+            IdRange { from: 7, to: 7 }
+        );
+        let Granted { grant: again, .. } = words(&grant, &[]).parse().unwrap();
+        assert_eq!(again, grant);
+        for wrong in [
+            "",
+            "everything",
+            "read ledgers=x",
+            "read accounts=2..1",
+            "transfer amount-max=1.5",
+            "read for=ever",
+            "read prefix=",
+            "read prefix=a*",
+            "settle prefix=a:",
+            "transfer payees=a:",
+        ] {
+            assert!(wrong.parse::<Granted>().is_err(), "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! `farthing credit`.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use farthing_client::billing::WalletView;
+use farthing_client::billing::wire::{NewCreditGrant, WalletChange, wallet_change::Action};
+use serde::Serialize;
+
+use super::{AccountRef, get, time_text, unless_never};
+use crate::cli::globals::Globals;
+use crate::cli::keyed::{Keyed, report};
+use crate::cli::values::{duration, id, moment};
+use crate::failure::Failure;
+use crate::output::{Align, Printer, Report, Table, uuid};
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum CreditCommand {
+    /// Give a wallet credit. The transfer's id is the grant's id.
+    Grant(Box<NewGrant>),
+    /// List a wallet's unexpired grants in spending order.
+    List {
+        /// The wallet's name or id.
+        #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+        account: AccountRef,
+    },
+    /// Return what is neither spent nor held of a grant.
+    Revoke {
+        /// The grant's id.
+        #[arg(value_parser = id, value_name = "ID")]
+        grant: u128,
+        #[command(flatten)]
+        keyed: Keyed,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct NewGrant {
+    /// The wallet's name or id.
+    #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    account: AccountRef,
+    /// The account that pays for the credit, and gets back what is not used.
+    #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    from: AccountRef,
+    /// Decimal text in the ledger's unit.
+    #[arg(long, value_name = "AMOUNT")]
+    amount: String,
+    /// It expires after this time, such as 30d [default: never].
+    #[arg(long, value_parser = seconds, value_name = "TIME")]
+    expires_in: Option<u32>,
+    /// It expires at this instant (RFC 3339), or at the start of this day in UTC.
+    #[arg(long, value_parser = moment, conflicts_with = "expires_in", value_name = "TIME")]
+    expires_at: Option<u64>,
+    /// 0 to 100; lower numbers are spent first [default: 50].
+    #[arg(long, value_name = "NUMBER")]
+    priority: Option<u32>,
+    /// The only account that it may pay [default: any].
+    #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    payee: Option<AccountRef>,
+    #[command(flatten)]
+    keyed: Keyed,
+}
+
+fn seconds(text: &str) -> Result<u32, String> {
+    let time = duration(text)?;
+    u32::try_from(time.as_secs())
+        .ok()
+        .filter(|seconds| *seconds > 0 && time.subsec_nanos() == 0)
+        .ok_or_else(|| "expected whole seconds, above zero".to_owned())
+}
+
+impl CreditCommand {
+    pub(in crate::cli) async fn run(
+        self,
+        globals: &Globals,
+        printer: Printer,
+    ) -> Result<ExitCode, Failure> {
+        let client = globals.connect_for(Default::default()).await?;
+        let (account, action, keyed) = match self {
+            Self::List { account } => {
+                printer.print(&Grants::from(get(&client, &account, "").await?))?;
+                return Ok(ExitCode::SUCCESS);
+            }
+            Self::Revoke { grant, keyed } => (String::new(), Action::Revoke(uuid(grant)), keyed),
+            Self::Grant(new) => {
+                let grant = NewCreditGrant {
+                    from_account: new.from.to_string(),
+                    amount: new.amount,
+                    expires_at: new.expires_at,
+                    expires_in_s: new.expires_in,
+                    priority: new.priority,
+                    payee: new.payee.map(|payee| payee.to_string()).unwrap_or_default(),
+                };
+                (new.account.to_string(), Action::Grant(grant), new.keyed)
+            }
+        };
+        let change = WalletChange {
+            metadata: keyed.notes.metadata()?,
+            key: keyed.chosen_key(),
+            account,
+            action: Some(action),
+            description: keyed.notes.description.unwrap_or_default(),
+        };
+        let sent = client.billing().change_wallet(change.clone()).await;
+        report(&client, printer, &change.key, sent).await
+    }
+}
+
+#[derive(Serialize)]
+struct Grants {
+    cash: String,
+    credit: String,
+    grants: Vec<Grant>,
+}
+
+#[derive(Serialize)]
+struct Grant {
+    id: String,
+    amount: String,
+    remaining: String,
+    held: String,
+    expires_at: Option<u64>,
+    priority: u32,
+    payee_id: Option<String>,
+}
+
+impl From<WalletView> for Grants {
+    fn from(view: WalletView) -> Self {
+        let grants = view.grants.into_iter().map(|grant| Grant {
+            id: grant.id,
+            amount: grant.amount,
+            remaining: grant.remaining,
+            held: grant.held,
+            expires_at: unless_never(grant.expires_at),
+            priority: grant.priority,
+            payee_id: Some(grant.payee_id).filter(|id| !id.is_empty()),
+        });
+        Self {
+            cash: view.cash,
+            credit: view.credit,
+            grants: grants.collect(),
+        }
+    }
+}
+
+impl Report for Grants {
+    fn table(&self) -> Table {
+        let mut table = Table::new(&[
+            ("id", Align::Left),
+            ("amount", Align::Right),
+            ("remaining", Align::Right),
+            ("held", Align::Right),
+            ("expires", Align::Left),
+            ("priority", Align::Right),
+            ("payee", Align::Left),
+        ]);
+        for grant in &self.grants {
+            table.row(vec![
+                grant.id.clone(),
+                grant.amount.clone(),
+                grant.remaining.clone(),
+                grant.held.clone(),
+                time_text(grant.expires_at),
+                grant.priority.to_string(),
+                grant.payee_id.clone().unwrap_or_default(),
+            ]);
+        }
+        table
+    }
+
+    fn display_table(&self) -> Table {
+        self.table().without_empty(&["payee"])
+    }
+}

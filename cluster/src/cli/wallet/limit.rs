@@ -1,0 +1,163 @@
+//! `farthing limit`.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use farthing_client::billing::Period;
+use farthing_client::billing::wire::{SpendingLimit, SpendingLimitChange, wallet_change::Action};
+use serde::Serialize;
+
+use super::{AccountRef, get, set, time_text, unless_never};
+use crate::cli::globals::Globals;
+use crate::cli::values::{moment, utc_offset};
+use crate::failure::Failure;
+use crate::output::{Align, Printer, Report, Table};
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum LimitCommand {
+    /// Limit what an account or one of its spenders may spend in a period. An edit keeps the counter.
+    Set {
+        #[command(flatten)]
+        target: Target,
+        /// Decimal text in the ledger's unit.
+        #[arg(long, value_name = "AMOUNT")]
+        amount: String,
+        /// The start of any one window, in RFC 3339 [default: the calendar].
+        #[arg(long, value_parser = moment, value_name = "TIME")]
+        anchor: Option<u64>,
+        /// The fixed offset of the calendar, such as +01:00 [default: UTC].
+        #[arg(long, value_parser = utc_offset, allow_hyphen_values = true, value_name = "OFFSET")]
+        utc_offset: Option<i32>,
+    },
+    /// List an account's limits, with what remains and when they reset.
+    List {
+        /// The wallet's name or id.
+        #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+        account: AccountRef,
+    },
+    /// Remove a limit and its counter.
+    Remove(Target),
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Target {
+    /// The wallet's name or id.
+    #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    account: AccountRef,
+    /// The period.
+    #[arg(long, value_parser = Period::ALL.map(Period::name), value_name = "PERIOD")]
+    per: String,
+    /// A spender's label, or the name of a client [default: the whole account].
+    #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "LABEL")]
+    spender: Option<String>,
+    /// Idempotency key [default: generated, and printed before sending].
+    #[arg(long, value_name = "KEY")]
+    key: Option<String>,
+}
+
+impl LimitCommand {
+    pub(in crate::cli) async fn run(
+        self,
+        globals: &Globals,
+        printer: Printer,
+    ) -> Result<ExitCode, Failure> {
+        let client = globals.connect_for(Default::default()).await?;
+        let (target, change) = match self {
+            Self::List { account } => {
+                let (mut limits, mut from) = (Vec::new(), String::new());
+                loop {
+                    let page = get(&client, &account, &from).await?;
+                    limits.extend(page.limits);
+                    from = page.next_spender;
+                    if from.is_empty() {
+                        return print(printer, limits);
+                    }
+                }
+            }
+            Self::Remove(target) => (target, SpendingLimitChange::default()),
+            Self::Set {
+                target,
+                amount,
+                anchor,
+                utc_offset,
+            } => (
+                target,
+                SpendingLimitChange {
+                    amount: Some(amount),
+                    anchor: anchor.map_or(0, |time| time.max(1)),
+                    utc_offset_minutes: utc_offset.map(|seconds| seconds / 60),
+                    ..Default::default()
+                },
+            ),
+        };
+        let spender = target.spender.unwrap_or_default();
+        let action = Action::Limit(SpendingLimitChange {
+            period: target.per,
+            spender: spender.clone(),
+            ..change
+        });
+        let mut limits = set(&client, printer, &target.account, target.key, action)
+            .await?
+            .limits;
+        limits.retain(|limit| limit.spender == spender);
+        print(printer, limits)
+    }
+}
+
+#[derive(Serialize)]
+struct Limits {
+    limits: Vec<Limit>,
+}
+
+#[derive(Serialize)]
+struct Limit {
+    spender: Option<String>,
+    period: String,
+    amount: String,
+    spent: String,
+    remaining: String,
+    resets_at: Option<u64>,
+}
+
+fn print(printer: Printer, limits: Vec<SpendingLimit>) -> Result<ExitCode, Failure> {
+    let limits = limits.into_iter().map(|limit| Limit {
+        spender: Some(limit.spender).filter(|label| !label.is_empty()),
+        period: limit.period,
+        amount: limit.amount,
+        spent: limit.spent,
+        remaining: limit.remaining,
+        resets_at: unless_never(limit.resets_at),
+    });
+    printer.print(&Limits {
+        limits: limits.collect(),
+    })?;
+    Ok(ExitCode::SUCCESS)
+}
+
+impl Report for Limits {
+    fn table(&self) -> Table {
+        let mut table = Table::new(&[
+            ("spender", Align::Left),
+            ("period", Align::Left),
+            ("amount", Align::Right),
+            ("spent", Align::Right),
+            ("remaining", Align::Right),
+            ("resets", Align::Left),
+        ]);
+        for limit in &self.limits {
+            table.row(vec![
+                limit.spender.clone().unwrap_or_default(),
+                limit.period.clone(),
+                limit.amount.clone(),
+                limit.spent.clone(),
+                limit.remaining.clone(),
+                time_text(limit.resets_at),
+            ]);
+        }
+        table
+    }
+
+    fn display_table(&self) -> Table {
+        self.table().without_empty(&["spender"])
+    }
+}
