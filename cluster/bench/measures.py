@@ -54,7 +54,7 @@ RATE, P50, P99 = "transfers_per_second", "latency_us.p50", "latency_us.p99"
 SIZES = ("restart.restart_s", "sizes.rss_mib", "sizes.disk_bytes_per_transfer")
 
 # What runs when no measure is named.
-DEFAULT = ["compare", "wallet", "single-100", "lookups-1000"]
+DEFAULT = ["compare", "wallet", "keyed", "http", "single-100", "lookups-1000"]
 
 MEASURES = [
     Measure(
@@ -93,9 +93,33 @@ MEASURES = [
         (Aim(RATE, least=0.4, of="keyed-baseline"),),
     ),
     Measure(
+        "keyed-prepaid",
+        "the same between wallets with two grants and two limits each",
+        "--mix prepaid --transfer-count 2000000",
+        (Aim(RATE, least=0.6, of="keyed-batches"),),
+    ),
+    Measure(
         "keyed-100",
         "single keyed transfers, 100 callers in one client",
         "--mix keyed --callers 100 --transfer-count 500000 --warmup 10000",
+    ),
+    Measure("http-1", "keyed transfers over 64 HTTP connections, one API key", "10 1000 1", kind="http"),
+    Measure(
+        "http-1000",
+        "the same with 1,000 API keys of 100 clients",
+        "10 1000 1000",
+        (Aim(RATE, least=0.8, of="http-1"),),
+        shown=("gateway_rss_mib",),
+        kind="http",
+    ),
+    Measure(
+        "sink-decoded",
+        "keyed transactions into a raw file sink, then into a decoded one",
+        "--mix keyed --transfer-count 500000",
+        (Aim("decoded_of_raw", least=0.5),),
+        is_settled=True,
+        shown=("raw_per_second",),
+        kind="sinks",
     ),
     Measure("streams-baseline", "full batches, 5 million after a warmup", "--transfer-count 5000000 --warmup 1000000"),
     Measure(

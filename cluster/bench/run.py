@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shutil
 import signal
 import statistics
 import subprocess
@@ -16,6 +17,7 @@ from typing import Any
 from bare import bare
 from cluster import Cluster, Failed
 from floor import floor, steal_percent, ticks
+from gateway import http_load
 from measures import Measure
 from peer import benchmark, peak_rss_mib
 
@@ -89,6 +91,35 @@ class Runner:
             cluster.call("cluster", "down")
             least = bare(self.dir, rate, count)
         return report | {"bare_us": least, "over_bare_us": {name: report["latency_us"][name] - us for name, us in least.items()}}
+
+    def http(self, measure: Measure) -> dict[str, Any]:
+        """Load through a gateway; the flags are the arguments of its script."""
+        with self.cluster() as cluster:
+            return http_load(cluster, measure.flags.split())
+
+    def sinks(self, measure: Measure) -> dict[str, Any]:
+        """Raw and decoded file sinks deliver one history, twice each, in an order that favours neither."""
+        words = measure.flags.split()
+        count = int(words[words.index("--transfer-count") + 1])
+        seconds = {"raw": 0.0, "decoded": 0.0}
+        with self.cluster() as cluster:
+            cluster.bench(*words)
+            time.sleep(SETTLED_S if measure.is_settled else 0)
+            until = cluster.call("report", "totals")["sequence"]
+            folder = cluster.dir / "sink"
+            sink = ["sink", "run", "file", "--to", str(folder), "--until", str(until), "--progress", "1h"]
+            for form in ("raw", "decoded", "decoded", "raw"):
+                begun = time.monotonic()
+                progress = cluster.call(*sink, *(["--decoded"] if form == "decoded" else []))
+                seconds[form] += time.monotonic() - begun
+                if progress["delivered"] < count:
+                    raise Failed(f"the {form} sink delivered {progress['delivered']} events for {count} transactions")
+                shutil.rmtree(folder)
+        return {
+            "transfers_per_second": round(2 * count / seconds["decoded"]),
+            "raw_per_second": round(2 * count / seconds["raw"]),
+            "decoded_of_raw": round(seconds["raw"] / seconds["decoded"], 2),
+        }
 
     def growth(self, measure: Measure) -> dict[str, Any]:
         """A run of `farthing bench`, and a restart of a node that holds all of it."""

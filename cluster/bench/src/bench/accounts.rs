@@ -33,8 +33,8 @@ impl Accounts {
         Self {
             base: ids::new(),
             count,
-            are_wallets: traffic.mix == Mix::Wallet,
-            use_keys: traffic.mix == Mix::Keyed,
+            are_wallets: matches!(traffic.mix, Mix::Wallet | Mix::Prepaid),
+            use_keys: matches!(traffic.mix, Mix::Keyed | Mix::Prepaid),
             zipf: is_zipfian
                 .then(|| Zipf::new(count as f64, ZIPF_EXPONENT).expect("the count is positive")),
         }

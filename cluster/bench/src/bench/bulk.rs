@@ -21,11 +21,32 @@ pub(super) async fn create(client: &Client, accounts: Accounts) -> Result<u128, 
     let create = |client: Client, batch: Range<u64>| async move {
         let items = || batch.clone().map(|index| accounts.account(index)).collect();
         let outcomes = patiently(PATIENCE, |_| {}, || client.create_accounts(items())).await?;
-        require_success("an account", &outcomes)
+        require_success("an account", &outcomes)?;
+        if accounts.use_keys {
+            patiently(
+                PATIENCE,
+                |_| {},
+                || super::keyed::name_accounts(&client, items()),
+            )
+            .await?;
+        }
+        Ok(())
     };
     in_batches(client, accounts.total(), create, drop).await?;
     if !accounts.are_wallets {
         return Ok(0);
+    }
+    if accounts.use_keys {
+        let equip = |client: Client, batch: Range<u64>| async move {
+            patiently(
+                PATIENCE,
+                |_| {},
+                || super::keyed::equip_wallets(&client, accounts, batch.clone()),
+            )
+            .await
+        };
+        in_batches(client, accounts.count, equip, drop).await?;
+        return Ok(u128::from(accounts.count) * 2 * super::keyed::GRANT);
     }
     let fund = |client: Client, batch: Range<u64>| async move {
         let items = || {

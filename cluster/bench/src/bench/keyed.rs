@@ -1,19 +1,93 @@
-//! The keyed mix: each transfer is a transaction with its own idempotency key and 100 bytes of metadata.
+//! The keyed mix: each transfer is a transaction with accounts by name, its own idempotency key and 100 bytes of metadata.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Instant;
 
-use farthing_client::billing::{LegKind, wire};
+use farthing_client::billing::{
+    CreditGrant, LegKind, Money, Period, SpendingLimit, WalletChange, wire,
+};
 use farthing_client::convert::id::format_optional_id;
-use farthing_client::{Client, CreateTransferStatus, Error, Transfer, TransferFlags, format_id};
+use farthing_client::{
+    Account, AccountId, Client, CreateTransferStatus, Error, Transfer, TransferFlags, format_id,
+};
 
+use super::accounts::Accounts;
 use super::options::BATCH_ITEMS_MAX;
 use super::tally::Answer;
 
 /// A transaction and its leg each count as an item of the request.
 pub(super) const BATCH_MAX: u64 = BATCH_ITEMS_MAX / 2;
+/// The amount of each grant and limit in the prepaid mix. No run reaches it.
+pub(super) const GRANT: u128 = 1 << 48;
 /// The metadata value that all transactions share.
 const PRODUCT: &str = "metered-api/standard-plan/europe-west/monthly-billed";
+
+/// The low half of an id is enough to tell runs and accounts apart.
+fn name(id: AccountId) -> String {
+    let mut name = String::with_capacity(22);
+    name.push_str("bench:");
+    name.extend(
+        (0..16)
+            .rev()
+            .filter_map(|digit| char::from_digit((id.0 >> (4 * digit)) as u32 & 15, 16)),
+    );
+    name
+}
+
+/// Gives accounts their names. It is safe to repeat.
+pub(super) async fn name_accounts(client: &Client, accounts: Vec<Account>) -> Result<(), Error> {
+    for batch in accounts.chunks(1_000) {
+        let updates = batch.iter().map(|account| wire::AccountUpdate {
+            key: name(account.id),
+            account: format_id(account.id.0),
+            name: Some(name(account.id)),
+            ..Default::default()
+        });
+        for result in client.billing().update_accounts(updates.collect()).await? {
+            result?;
+        }
+    }
+    Ok(())
+}
+
+/// Gives each wallet two grants and two limits. It is safe to repeat.
+pub(super) async fn equip_wallets(
+    client: &Client,
+    accounts: Accounts,
+    indexes: Range<u64>,
+) -> Result<(), Error> {
+    let amount: Money = GRANT.to_string().parse()?;
+    let changes = indexes.flat_map(|index| {
+        let wallet = name(accounts.id(index));
+        let grant = |days: u32| {
+            let terms = CreditGrant::new(name(accounts.funding()), amount.clone())
+                .expires_in_s(days * 86_400);
+            WalletChange::grant(format!("{wallet}:{days}"), &wallet, terms)
+        };
+        let limit = |period: Period| {
+            WalletChange::set_limit(
+                format!("{wallet}:{}", period.name()),
+                &wallet,
+                amount.clone(),
+                SpendingLimit::per(period),
+            )
+        };
+        [
+            grant(30),
+            grant(60),
+            limit(Period::Day),
+            limit(Period::Month),
+        ]
+    });
+    let changes: Vec<_> = changes.collect();
+    for batch in changes.chunks(1_000) {
+        for result in client.billing().change_wallets(batch.to_vec()).await? {
+            result?;
+        }
+    }
+    Ok(())
+}
 
 fn transaction(transfer: &Transfer) -> wire::Transaction {
     let key = format_id(transfer.id.0);
@@ -28,11 +102,11 @@ fn transaction(transfer: &Transfer) -> wire::Transaction {
             ("product".to_owned(), PRODUCT.to_owned()),
         ]),
         key,
-        description: String::new(),
+
         legs: vec![wire::Leg {
             kind: kind.into(),
-            debit_account: format_id(transfer.debit_account_id.0),
-            credit_account: format_id(transfer.credit_account_id.0),
+            debit_account: name(transfer.debit_account_id),
+            credit_account: name(transfer.credit_account_id),
             amount: Some(transfer.amount.to_string()),
             code: transfer.code.into(),
             ledger: transfer.ledger,
@@ -41,6 +115,7 @@ fn transaction(transfer: &Transfer) -> wire::Transaction {
             user_data_32: transfer.user_data_32,
             ..wire::Leg::default()
         }],
+        description: String::new(),
     }
 }
 

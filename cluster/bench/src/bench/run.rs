@@ -66,9 +66,8 @@ pub async fn run_traffic(
     let clients: Arc<[Client]> = clients.into();
     let funded = bulk::create(&clients[0], accounts).await?;
     streams::open(&clients[0], open_streams).await?;
-    let wallets = accounts
-        .are_wallets
-        .then(|| Arc::new(Wallets::new(accounts)));
+    let wallets =
+        (accounts.are_wallets && !accounts.use_keys).then(|| Arc::new(Wallets::new(accounts)));
 
     let warm = warm_up(options, &clients, accounts, wallets.as_ref()).await?;
     let subscribers = match options.subscribers + options.stuck_subscribers {

@@ -28,8 +28,10 @@ pub enum Mix {
     Plain,
     /// Balance limits, payments with a linked fee, holds and captures, 1% retries and 10% reads.
     Wallet,
-    /// Like plain, but each transfer has an idempotency key and 100 bytes of indexed metadata.
+    /// Like plain, but each transfer has accounts by name, an idempotency key and 100 bytes of indexed metadata.
     Keyed,
+    /// Like keyed, between wallets that each have two credit grants and two spending limits.
+    Prepaid,
 }
 
 /// The settings that [`run_traffic`](super::run_traffic) takes in addition to [`BenchOptions`].
@@ -64,8 +66,8 @@ impl Traffic {
 
     pub(super) fn check(self, options: &BenchOptions) -> Result<(), Failure> {
         let conflict = match self.mix {
-            Mix::Wallet | Mix::Keyed if options.lookups => "--lookups",
-            Mix::Keyed if options.call_size() > keyed::BATCH_MAX => {
+            Mix::Wallet | Mix::Keyed | Mix::Prepaid if options.lookups => "--lookups",
+            Mix::Keyed | Mix::Prepaid if options.call_size() > keyed::BATCH_MAX => {
                 "a --transfer-batch-size above 4094"
             }
             Mix::Wallet if options.transfer_pending => "--transfer-pending",
@@ -74,11 +76,7 @@ impl Traffic {
             }
             _ => return Ok(()),
         };
-        let mix = if self.mix == Mix::Keyed {
-            "keyed"
-        } else {
-            "wallet"
-        };
+        let mix = format!("{:?}", self.mix).to_lowercase();
         Err(Failure::new(
             Code::Usage,
             format!("--mix {mix} cannot be used with {conflict}"),
