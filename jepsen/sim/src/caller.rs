@@ -139,6 +139,11 @@ impl Caller {
                     let batch = self.shared.billing.borrow_mut().batch();
                     self.submit(&|builder| batch.add_to(builder)).await;
                 }
+                45..48 => {
+                    if let Some(batch) = oracle::sweeps() {
+                        self.submit(&|builder| batch.add_to(builder)).await;
+                    }
+                }
                 _ => self.transfer().await,
             }
         }

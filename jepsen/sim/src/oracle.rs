@@ -13,6 +13,8 @@ use farthing_ledger::{
     SectionKind, TransferFlags, invariants,
 };
 use farthing_node::storage::LogId;
+use farthing_testkit::billing::Batch;
+use farthing_testkit::wallets::Checker;
 
 use crate::clock;
 use crate::state::Input;
@@ -35,6 +37,7 @@ struct Entry {
 struct Oracle {
     entries: BTreeMap<u64, Entry>,
     model: MemoryState,
+    wallets: Checker,
     accounts: BTreeMap<u128, Vec<(u64, Account)>>,
     /// Where a request of a tag was applied.
     requests: BTreeMap<u64, (u64, RequestResults)>,
@@ -192,6 +195,11 @@ pub fn read(
     }
 }
 
+/// The sweeps of expired credit that are due in the history.
+pub fn sweeps() -> Option<Batch> {
+    with(|oracle| Batch::sweeps(&oracle.model))
+}
+
 /// Checks every invariant of the model.
 pub fn check_model() {
     let checked = with(|oracle| invariants::check_all(&oracle.model));
@@ -264,6 +272,12 @@ impl Oracle {
             ));
         }
         self.model.absorb(&applied.changes);
+        if let Err(finding) = self.wallets.follow(&entry, &applied, &self.model) {
+            return Err(match invariants::check_all(&self.model) {
+                Ok(()) => finding,
+                Err(why) => format!("{finding}; {why}"),
+            });
+        }
         for change in &applied.changes.accounts {
             let versions = self.accounts.entry(change.after.id.0).or_default();
             versions.push((index, change.after));

@@ -59,6 +59,10 @@ fn planted_billing_and_stream_bugs_are_found() {
     for (bug, finding) in [
         ("refund-total-overwritten", "invariant 11"),
         ("stream-payment-forgotten", "invariant 13"),
+        ("limit-checked-late", "limit exceeded"),
+        ("credit-or-cash", "affordable charge declined"),
+        ("expired-credit-spent", "expired credit spent"),
+        ("refund-becomes-cash", "invariant 14"),
     ] {
         let output = farthing_sim(&["planted", "--seeds", "5", "--only", bug]);
         assert!(text(&output).contains(finding), "{}", text(&output));

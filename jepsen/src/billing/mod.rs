@@ -4,6 +4,7 @@
 
 mod check;
 pub(crate) mod streams;
+pub(crate) mod wallets;
 mod wire;
 
 use std::sync::Arc;

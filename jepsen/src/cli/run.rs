@@ -52,6 +52,9 @@ pub(super) struct Run {
     /// Also race refunds, idempotency keys, overdraft changes, account names and payment streams. Raises the feature level to 2.
     #[arg(long)]
     billing: bool,
+    /// Also race 64 callers on wallets with expiring credit and spending limits. Raises the feature level to 3.
+    #[arg(long)]
+    wallets: bool,
     /// Run partition, clock and slow-sync as long faults of one node at a time, beside key revocation and a sink.
     #[arg(long, requires = "billing")]
     partial: bool,
@@ -290,6 +293,7 @@ impl Run {
             round_trip,
             balancer: self.balancer,
             billing: self.billing,
+            wallets: self.wallets,
             partial: self.partial,
         };
         if !round_trip.is_zero() && self.shape.hosts != Some(HostsMode::Proxy) {

@@ -88,6 +88,10 @@ pub const BUGS: &[Bug] = &[
     bug("event-left-out", "events", "none", "the event stream leaves some events out"),
     bug("event-balances-swapped", "events", "none", "an event says the balances of the wrong account"),
     bug("says-no-after-yes", "transfer", "none", "what was done is answered as certainly not done"),
+    bug("limit-checked-late", "transfer", "kill", "a charge may cross a spending limit").with(&["--wallets", "--target leader"]),
+    bug("credit-or-cash", "transfer", "kill", "a charge that needs both credit and cash is declined").with(&["--wallets", "--target leader"]),
+    bug("expired-credit-spent", "transfer", "kill", "expired credit can be spent until its sweep").with(&["--wallets", "--target leader"]),
+    bug("refund-becomes-cash", "transfer", "kill", "refunded credit comes back as cash").with(&["--wallets", "--target leader"]),
 ];
 
 /// One line of the file of results.

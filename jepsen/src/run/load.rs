@@ -35,7 +35,8 @@ impl Load {
         field: &Arc<Field>,
     ) -> anyhow::Result<Self> {
         let mut shared = Shared::default();
-        shared.has_other_ledgers = topology.billing || !options.other_ledgers().is_empty();
+        shared.has_other_ledgers =
+            topology.billing || topology.wallets || !options.other_ledgers().is_empty();
         let shared = Arc::new(shared);
         let balancer = match topology.balancer {
             true => Some(

@@ -27,6 +27,7 @@ pub(crate) use interrupt::{interrupted, is_interrupted};
 pub(crate) use options::Topology;
 pub use options::{HostsMode, Options, accompanied};
 
+use crate::billing::wallets::{self, Wallets};
 use crate::billing::{self, Billing};
 use crate::check::{Checker, Report, Verdict, Violation, check};
 use crate::disk::Zone;
@@ -159,6 +160,10 @@ async fn carry_out(
         .context("cannot set up the nodes")?;
     cluster.links.set_round_trip(topology.round_trip);
     let (mut required, mut other_ledgers) = (options.required(), options.other_ledgers());
+    if topology.wallets {
+        required.extend(wallets::REQUIRED.map(|point| (point.to_owned(), 1)));
+        other_ledgers.push(wallets::LEDGER);
+    }
     if topology.billing {
         required.extend(billing::REQUIRED.map(|point| (point.to_owned(), 1)));
         other_ledgers.extend([billing::LEDGER, billing::streams::LEDGER]);
@@ -240,6 +245,10 @@ async fn carry_out(
         true => Some(Billing::start(&field, options.seed).await?),
         false => None,
     };
+    let wallets = match topology.wallets {
+        true => Some(Wallets::start(&field, options.seed).await?),
+        false => None,
+    };
     if options.disks_lie {
         let disks = field
             .cluster
@@ -298,6 +307,11 @@ async fn carry_out(
     }
     if let Some(settlements) = settlements {
         settlements.finish(&field).await?;
+    }
+    if let Some(wallets) = wallets {
+        wallets
+            .finish(&field, &options.dir.join("wallets.txt"))
+            .await?;
     }
     if let Some(billing) = billing {
         billing

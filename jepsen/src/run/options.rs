@@ -64,6 +64,7 @@ pub(crate) struct Topology {
     pub(crate) round_trip: Duration,
     pub(crate) balancer: bool,
     pub(crate) billing: bool,
+    pub(crate) wallets: bool,
     pub(crate) partial: bool,
 }
 
@@ -165,6 +166,9 @@ impl Options {
         }
         if topology.partial {
             command.push_str(" --partial");
+        }
+        if topology.wallets {
+            command.push_str(" --wallets");
         }
         if topology.billing {
             command.push_str(" --billing");
