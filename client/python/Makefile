@@ -1,6 +1,6 @@
 # The targets are described in ../conformance/README.md. They use the repository's Python environment.
 
-.PHONY: lint test driver example
+.PHONY: lint test driver example fixture oldest
 ROOT := $(abspath ../..)
 PYTHON_ENV ?= $(or $(CARGO_TARGET_DIR),$(ROOT)/target)/python
 PYTHON := $(PYTHON_ENV)/bin/python
@@ -24,6 +24,20 @@ example: | $(PYTHON)
 	"$(PROJECT)/venv/bin/pip" install --quiet --no-compile "$(PROJECT)"/farthing-*.whl
 	cp "$(EXAMPLE)" "$(PROJECT)/main.py"
 	cd "$(PROJECT)" && venv/bin/python -I main.py
+
+fixture:
+	$(if $(and $(PROJECT),$(EXAMPLE)),,$(error PROJECT and EXAMPLE are required))
+	"$(PROJECT)/venv/bin/pip" install --quiet --no-compile pytest
+	cp "$(EXAMPLE)" "$(PROJECT)/test_fixture.py"
+	cd "$(PROJECT)" && venv/bin/python -I -m pytest -q test_fixture.py
+
+# The lower bounds of pyproject.toml, as exact versions. The tests need the binaries of `make dev`.
+OLDEST = $(shell sed -n 's/^    "\([a-z-]*\)>=\([0-9.]*\).*/\1==\2/p' pyproject.toml)
+oldest: | $(PYTHON)
+	$(if $(OLDEST),,$(error pyproject.toml has no lower bounds))
+	test -x build/oldest/bin/pip || "$(PYTHON)" -m venv build/oldest
+	build/oldest/bin/pip install --quiet --disable-pip-version-check --no-compile -e ".[test]" $(OLDEST)
+	build/oldest/bin/python -m pytest -q $(patsubst %,tests/test_%.py,scripted values parity processes network identity)
 
 $(PYTHON):
 	$(MAKE) -C "$(ROOT)" "$(PYTHON_ENV)/installed"

@@ -13,7 +13,7 @@ python3 -m grpc_tools.protoc --proto_path="$protos" --python_out="$new" --pyi_ou
 mv "$new"/farthing/{,edge/}v1/*_pb2.py* "$new"
 rm -r "$new/farthing"
 # The generated modules import each other by the path of the .proto files; here they are neighbours.
-sed -i 's/^from farthing\.v1 import /from farthing._proto import /' "$new"/*_pb2.py*
+sed -i 's/^from farthing\.\(edge\.\)\?v1 import /from farthing._proto import /' "$new"/*_pb2.py*
 printf '"""Messages, generated from the .proto files by generate.sh. Do not edit."""\n' > "$new/__init__.py"
 
 if [[ "${1:-}" == --check ]]; then

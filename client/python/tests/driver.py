@@ -1,7 +1,7 @@
 """The conformance driver (client/conformance/protocol.md). It uses Client, or AsyncClient with --async."""
 
 import asyncio
-import dataclasses
+import contextlib
 import inspect
 import json
 import sys
@@ -39,35 +39,56 @@ def fields(item: Json, flag: Any = None) -> Json:
     return named
 
 
+def leg(original: str = "", settle: bool = False, controlling_payee: str = "", **item: Any) -> f.Leg:
+    if settle:
+        item["kind"] = {"capture": "settle"}.get(item["kind"], "invalid")
+    if controlling_payee:
+        item |= {"credit": controlling_payee, "payee_controls": True}
+    return f.Leg(original_id=original, **item)
+
+
 def transaction(item: Json) -> f.Transaction:
-    legs = [f.Leg(original_id=leg.pop("original", ""), **leg) for leg in item.pop("legs")]
-    return f.Transaction(legs=legs, **item)
+    return f.Transaction(legs=[leg(**it) for it in item.pop("legs")], **item)
+
+
+def wallet_change(key: str, account: str | None = None, **change: Any) -> f.WalletChange:
+    [(action, body)] = change.items()
+    if action == "revoke":
+        return f.RevokeCredit(key, body, account=account)
+    if action == "limit":
+        return f.SetLimit(key, account, body.pop("amount", None), **body)
+    return {"grant": f.GrantCredit, "alert": f.SetAlert}[action](key, account, **body)
+
+
+def context(item: Json) -> f.RiskContext | None:
+    return f.RiskContext(**item["context"]) if "context" in item else None
+
+
+def named_payment(item: Json) -> f.NamedPayment:
+    return f.NamedPayment(item["debit_account"], item["credit_account"], item["amount"], context=context(item))
 
 
 def shown(it: Any) -> Any:
     """The protocol's form of one of the SDK's values."""
+    plain = f.jsonable(it)
     match it:
         case f.Outcome():
-            return vars(it) | {"ok": bool(it)}
+            return plain | {"ok": bool(it)}
         case f.Account():
-            return {name: str(units) for name, units in vars(it.balances).items()}
+            return it.balances
         case f.Transfer():
-            return {
-                "debit": UUID(int=it.debit_account_id),
-                "credit": UUID(int=it.credit_account_id),
-                "units": str(it.amount),
-            }
-        case f.TransactionResult():
-            return vars(it) | {"transfer_ids": [UUID(int=number) for number in it.transfer_ids]}
+            return {"debit": plain["debit_account_id"], "credit": plain["credit_account_id"], "units": plain["amount"]}
         case f.TransferView():
-            return vars(it) | {"id": UUID(int=it.id), "hold_state": it.hold and it.hold.state}
-        case f.AccountResult() | f.AccountView():
-            return vars(it) | {"id": UUID(int=it.id)}
+            return plain | {"hold_state": it.hold and it.hold.state}
         case f.BalanceChange():
             return it.balance
         case f.Event():
-            return vars(it) | {"id": UUID(int=(it.transfer or it.account).id)}
-    return vars(it) if dataclasses.is_dataclass(it) else str(it)
+            return plain | {"id": UUID(int=(it.transfer or it.account).id)}
+        case f.Receipt():
+            return plain | {"paid": bool(it)}
+        case f.Assessment():
+            return plain | {"probability": it.score and it.score.probability}
+    return plain
 
 
 async def value(result: Any) -> Any:
@@ -96,12 +117,24 @@ async def together(calls: list[Any]) -> list[Any]:
         return list(pool.map(complete, calls))
 
 
+def payouts(op: str, gateway: str, api_key: str, deadline_s: float, ca: str | None = None, **request: Any) -> Any:
+    client = (f.AsyncPayouts if ASYNC else f.Payouts)(gateway, api_key, ca=ca, deadline_s=deadline_s)
+    if op == "create":
+        parties = {name: f.Party(**request.pop(name)) for name in ("payer", "payee")}
+        return client.create(debit=request.pop("debit_account"), **parties, **request)
+    return rows(client.list(**request)) if op == "list" else getattr(client, op)(request["id"])
+
+
 class Driver:
     client: Any = None
 
     async def respond(self, request: Json) -> Json:
         try:
-            return {"ok": await value(await self.call(**request))}
+            with f.trace(request.pop("traceparent", None)):
+                return {"ok": await value(await self.call(**request))}
+        except f.Declined as error:
+            conflict = isinstance(error, f.KeyConflict)
+            return {"error": "declined", "reason": error.status, "message": str(error), "key_conflict": conflict}
         except (f.FarthingError, ValueError, TypeError) as error:
             reason = getattr(error, "reason", None)
             kind = "invalid" if reason in ("INVALID_FIELD", "TOO_LARGE") else KINDS.get(type(error), "invalid")
@@ -118,6 +151,8 @@ class Driver:
                 return {"units": str(units), "text": amounts.to_text(units, request["scale"])}
             case "connect":
                 await value(self.client and self.client.close())
+                if "pem" in request:
+                    request["identity"] = f.Certificates(**request.pop("pem"))
                 self.client = (f.AsyncClient if ASYNC else f.Client)(**fields(request), deadline_s=120)
                 self.payments: dict[int, f.Payment] = {}
                 return True
@@ -141,13 +176,61 @@ class Driver:
                 page = {name: request.pop(name) for name in ("size", "reversed") if name in request}
                 kind = f.TransferFilter if op == "query_transfers" else f.AccountFilter
                 return [UUID(int=it.id) for it in await rows(method(kind(**fields(request)), **page))]
-            case "list_accounts" | "list_transfers" | "list_holds" | "list_balances":
+            case "list_accounts" | "list_transfers" | "list_holds" | "list_balances" | "list_streams" | "list_payouts":
                 return rows(method(**request))
             case "totals":
                 return method(**request)
-            case "events":
-                count = request.pop("count")
-                return rows(method(**request), count)
+            case "events" | "decoded_events":
+                count, cancel = request.pop("count"), request.pop("cancel", False)
+                found = await rows(source := method(**request), count)
+                if cancel:
+                    await value(self.client.close())
+                    with contextlib.suppress(f.Closed):
+                        while more := await rows(source, 1):
+                            found += more
+                return found
+            case "identify" | "lookup_ledgers" | "get_wallet":
+                return method(**request, **deadline)
+            case "balance_at":
+                return method(UUID(request["account"]))
+            case "sum_transfers":
+                return method(f.TransferFilter(**fields(request)))
+            case "transact":
+                item = transaction(request["item"])
+                return method(item.key, *item.legs, description=item.description, metadata=item.metadata, **deadline)
+            case "serialise":
+                transfer = f.Transfer(**fields(request["transfer"], f.TransferFlag))
+                results = await value(self.client.create_transactions([transaction(request["transaction"])]))
+                results += await value(self.client.create_transfers([transfer]))
+                results += await value(self.client.get_transfers([transfer.id]))
+                results += await value(self.client.get_accounts([transfer.debit_account_id]))
+                return [json.dumps(f.jsonable(result)) for result in results]
+            case "change_wallet":
+                return (await value(self.client.change_wallets([wallet_change(**request)], **deadline)))[0]
+            case "change_stream":
+                return (await value(self.client.change_streams([f.StreamChange(**request)], **deadline)))[0]
+            case "get_stream":
+                return (await value(self.client.get_streams([request["id"]], **deadline)))[0]
+            case "change_account_state" | "refund_transaction":
+                try:
+                    return await value(method(**request, **deadline))
+                except f.Declined as decline:
+                    return decline.result
+            case "list_statement":
+                page = await value(self.client.list_statement_page(**request))
+                return {"rows": await rows(method(**request)), "summary": page.summary}
+            case "pay_keyed":
+                return method(payment=named_payment(request.pop("payment")), **request, **deadline)
+            case "assess":
+                return method(map(named_payment, request.pop("payments")), **request, **deadline)
+            case "observe":
+                return method(
+                    [(it["transfer_id"], context(it)) for it in request.pop("payments")], **request, **deadline
+                )
+            case "report":
+                return self.client.report_fraud(debit=request.pop("debit_account", ""), **request, **deadline)
+            case "payouts_create" | "payouts_get" | "payouts_cancel" | "payouts_list":
+                return payouts(op.removeprefix("payouts_"), **request, **deadline)
             case "pay":
                 transfer = f.Transfer(**fields(request.pop("item"), f.TransferFlag))
                 payment = f.Payment(transfer, in_doubt=request.pop("resumed", False))
@@ -156,7 +239,7 @@ class Driver:
                 return together([self.respond(call) for call in request["calls"]])
             case "load":
                 return self.load(**request)
-        raise NotImplementedError(op)
+        raise ValueError(f"unknown op {op}")
 
     async def load(
         self, mode: str, count: int, callers: int, batch: int, debit: str, credit: str, ledger: int, first: int

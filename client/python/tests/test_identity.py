@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import shutil
 import time
 
 import pytest
 
-from farthing import Client, FarthingError, IdentityUnusable, Ledger
+from farthing import Certificates, Client, FarthingError, IdentityUnusable, Ledger
 
 
 def test_certificates_are_renewed_in_use_and_revoked(cluster) -> None:
@@ -31,3 +32,21 @@ def test_certificates_are_renewed_in_use_and_revoked(cluster) -> None:
 def test_a_folder_that_cannot_be_used_says_why(tmp_path) -> None:
     with pytest.raises(IdentityUnusable, match="farthing cert client"):
         Client(["127.0.0.1:1"], identity=tmp_path)
+
+
+def test_a_client_keeps_its_principal_from_files_or_memory(cluster, tmp_path, caplog) -> None:
+    cluster.run("cert", "client", "alice")
+    folder = shutil.copytree(cluster.identity(), tmp_path / "identity")
+    with Client(cluster.endpoints(), identity=folder, deadline_s=60) as client:
+        shutil.copytree(cluster.identity("alice"), folder, dirs_exist_ok=True)
+        assert client.identify() == "client/admin"
+        assert "client/alice" in caplog.text
+
+    ca, certificate, key = ((folder / f"{name}.pem").read_text() for name in ("ca", "certificate", "key"))
+    with Client(cluster.endpoints(), identity=Certificates(ca, certificate, key), deadline_s=60) as client:
+        assert client.identify() == "client/alice"
+    other_key = (cluster.identity() / "key.pem").read_bytes()
+    for bad in (Certificates(ca, certificate, other_key), Certificates(ca, key, key), Certificates("", certificate, key), key):
+        with pytest.raises(IdentityUnusable) as raised:
+            Client(cluster.endpoints(), identity=bad)
+        assert key.splitlines()[1] not in f"{raised.value} {Certificates(ca, certificate, key)}"

@@ -3,6 +3,7 @@
 import itertools
 import time
 from dataclasses import replace
+from decimal import Decimal
 from types import SimpleNamespace
 
 import pytest
@@ -11,6 +12,7 @@ from farthing import (
     Account,
     AccountFilter,
     AccountFlag,
+    AmountWarning,
     Balances,
     Client,
     Ledger,
@@ -152,3 +154,14 @@ def test_changed_chain_is_no_success_after_a_lost_response(client, monkeypatch, 
         assert [(it.status, it.difference) for it in outcomes] == [("exists", None), ("linked_event_failed", field)]
         assert not any(outcomes)
         assert all(create(chain))
+
+
+def test_a_decimal_counts_whole_units_and_warns_or_is_refused(client, cluster):
+    with pytest.warns(AmountWarning, match="minor units") as warned:
+        unknown_hold = Transfer(pending_id=404, amount=1, flags=POST)
+        outcomes = client.create_transfers([payment(amount=Decimal(1250)), payment(amount=1250), unknown_hold])
+    assert warned[0].filename == __file__ and outcomes[2].status == "pending_transfer_not_found"
+    with Client(cluster.endpoints(), identity=cluster.identity(), strict_amounts=True) as strict:
+        with pytest.raises(TypeError, match="minor units"):
+            strict.create_transfers([payment(amount=1), payment(amount=Decimal(1250))])
+    assert [it.amount for it in client.query_transfers()] == [125_000, 1250]

@@ -13,7 +13,7 @@ import farthing as f
 import grpc
 import pytest
 from farthing._failure import Failure
-from farthing._proto import admin_pb2, edge_pb2, packed_pb2, transfers_pb2
+from farthing._proto import admin_pb2, edge_pb2, ledgers_pb2, packed_pb2, transfers_pb2
 from farthing._proto import billing_pb2 as pb
 from farthing._stream import Stream, _before_fork
 
@@ -212,3 +212,23 @@ def test_idle_streams_end_before_a_fork_without_causing_doubt(server: Server) ->
     with pytest.raises(f.Refused):
         submit(server, packed_pb2.SubmitReply(refusal={"reason": "PERMISSION_DENIED"}))
     assert [it.request_number for it in server.submitted] == [1, 1]
+
+
+def test_an_empty_page_counts_only_from_a_node_with_a_quorum(server: Server) -> None:
+    page = pb.EventPage(events=[{"sequence": 1}], last_sequence=1)
+    server.script = [pb.EventPage(), ledgers_pb2.LookupLedgersReply(), pb.EventPage(), LOST, page]
+    assert [len(list(done(server.client.events(follow=False)))) for _ in range(2)] == [0, 1]
+
+
+def test_a_cancelled_task_gets_no_buffered_event(server: Server) -> None:
+    server.script, seen = [pb.EventPage(events=[{"sequence": 1}, {"sequence": 2}], last_sequence=2)], []
+
+    async def follow() -> None:
+        async with f.AsyncClient(server.address, deadline_s=60) as client:
+            async for event in client.events(follow=False):
+                seen.append(event.sequence)
+                asyncio.current_task().cancel()
+
+    with pytest.raises(asyncio.CancelledError):
+        asyncio.run(follow())
+    assert seen == [1]

@@ -38,3 +38,10 @@ def test_a_leg_takes_only_finite_decimals(amount: object) -> None:
 def test_a_plain_transfer_packs_only_minor_units(amount: object) -> None:
     with pytest.raises(ValueError):
         _packed.transfer(Transfer(1, 2, 3, amount))
+
+
+def test_an_id_can_be_passed_back_as_text() -> None:
+    for number in (7, ids.new()):
+        for text in (str(number), ids.format_id(number), f"{number:032x}"):
+            [leg] = transaction_to(Transaction("key", [Leg.void(text)])).legs
+            assert ids.parse_id(leg.original_id) == Transfer(pending_id=text).pending_id == number

@@ -198,9 +198,10 @@ def test_a_part_of_a_hold_is_never_posted_in_another_unit(cluster) -> None:
         hold = Transfer(**both, amount=500_00, flags=frozenset({TransferFlag.PENDING}))
         assert client.create_transfers([hold])[0].is_success
         part = Transfer(pending_id=hold.id, amount=3_21, flags=frozenset({TransferFlag.POST_PENDING_TRANSFER}))
-        with pytest.raises(ValueError, match="ledger"):
-            client.create_transfers([replace(part, pending_id=404)])
-        assert client.create_transfers([part])[0].is_success
+        elsewhere = replace(hold, id=405, ledger=999)
+        outcomes = client.create_transfers([replace(part, id=403, pending_id=404), elsewhere, part])
+        statuses = ["pending_transfer_not_found", "transfer_must_have_the_same_ledger_as_accounts", "created"]
+        assert [it.status for it in outcomes] == statuses
         assert client.lookup_transfers([part.id])[0].amount == 3_21
 
 

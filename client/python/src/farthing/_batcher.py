@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import math
-import os
 import threading
 import time
 from collections import deque
@@ -14,6 +13,7 @@ from typing import Any
 
 from . import errors
 from ._failure import Failure, lost, unsent
+from ._headers import TRACEPARENT, merged
 from ._router import Router
 from ._waiting import BLOCKING, Waiter, in_thread, run
 
@@ -59,6 +59,7 @@ class _Call:
     signal: Any
     calls_max: int
     """The most calls that its request may carry."""
+    traceparent: str
     sent: bool = False
     result: tuple[Any, Any] | Failure | None = None
 
@@ -68,24 +69,17 @@ class Batcher:
 
     def __init__(self, router: Router, waiter: Waiter, method: Method, bytes_max: int) -> None:
         self._router, self._waiter, self._method, self._bytes_max = router, waiter, method, bytes_max
-        self._reset()
-
-    def _reset(self) -> None:
         self._lock = threading.Lock()
         self._arrived = threading.Condition(self._lock)
         self._queue: deque[_Call] = deque()
         self._bytes = self._senders = self._in_flight = 0
         self._sent_at = -math.inf
-        self._process = os.getpid()
 
     async def attempt(self, part: Part, deadline: float) -> tuple[Any, Any]:
         """The part's own results and the shared response. Raises Failure."""
-        if self._process != os.getpid():
-            # Neither threads nor callers survive a fork.
-            self._reset()
         if deadline <= time.monotonic():
             raise unsent(errors.DeadlineExceeded("timed out before the request was sent"))
-        call = _Call(part, deadline, self._waiter.signal(), 1 if part.alone else ITEMS_MAX)
+        call = _Call(part, deadline, self._waiter.signal(), 1 if part.alone else ITEMS_MAX, TRACEPARENT.get())
         with self._lock:
             if self._bytes and self._bytes + len(part.data) > self._bytes_max:
                 raise unsent(errors.Overloaded("OVERLOADED", "the client's queue is full"))
@@ -171,6 +165,7 @@ class Batcher:
 
     def _send(self, address: str, calls: list[_Call]) -> tuple[Any, Any] | Failure:
         method, deadline = self._method, max(call.deadline for call in calls)
+        TRACEPARENT.set(merged([call.traceparent for call in calls if call.traceparent]))
         try:
             request = method.request(b"".join([call.part.data for call in calls]))
             reply = run(self._router.attempt(BLOCKING, address, method.name, request, method.reply, deadline))

@@ -70,12 +70,15 @@ class BillingCalls(Core):
         metadata: Mapping[str, str] | None = None,
         deadline_s: float | None = None,
     ) -> TransactionResult:
-        """Applies one transaction at most once. Raises Declined or Refused unless it succeeds."""
+        """Applies one transaction at most once. Raises Declined, KeyConflict or Refused unless it succeeds."""
         transaction = Transaction(key, legs, description, metadata or {})
         [result] = await self.create_transactions([transaction], deadline_s=deadline_s)
-        if not result:
-            raise result.refusal or errors.Declined(result.status, result.failed_leg)
-        return result
+        return result.check()
+
+    async def identify(self, *, deadline_s: float | None = None) -> str:
+        """The principal that owns this client's idempotency keys, such as ``client/shop``; empty without TLS."""
+        reply, _ = await self._call("Billing/Identify", pb.IdentifyRequest(), pb.IdentifyReply, self._until(deadline_s))
+        return str(reply.principal)
 
     async def get_transactions(
         self, keys: Iterable[str], *, deadline_s: float | None = None
@@ -132,7 +135,7 @@ class BillingCalls(Core):
         def unknown(cause: str) -> errors.UnknownOutcome:
             return errors.UnknownOutcome([], cause, keys)
 
-        part = Part(request.SerializeToString(), len(keys), weight)
+        part = Part(request.SerializeToString(), len(keys), weight, method.weight_max == 1)
         check_size("bytes", len(part.data), BYTES_MAX)
         (messages, reply), in_doubt = await self._batched(method, part, self._until(deadline_s), unknown)
         results = [convert(it, reply.log_index) for it in messages]

@@ -3,23 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from decimal import Context, Decimal
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from . import _wire, errors, ids
 from ._proto import billing_pb2 as pb
 from .billing import (
+    AccountBalance,
     AccountRef,
     AccountResult,
     AccountUpdate,
     AccountView,
     BalanceChange,
+    Draw,
     Event,
     Hold,
     Leg,
     Money,
+    Movement,
     NewAccount,
+    SpendingLimit,
     Total,
     Transaction,
     TransactionResult,
@@ -50,7 +54,8 @@ def _money(text: str) -> Decimal | None:
 
 
 def reference(value: AccountRef) -> str:
-    return value if isinstance(value, str) else ids.format_id(value)
+    # A name starts with a letter, so digits are an id, such as `str(id)`.
+    return value if isinstance(value, str) and not value.isdigit() else ids.format_id(value)
 
 
 def selector(value: AccountRef | None) -> str:
@@ -64,6 +69,21 @@ def several(values: Iterable[T]) -> list[T]:
     if isinstance(values, str):
         raise TypeError(f"expected a list, such as [{values!r}]")
     return list(values)
+
+
+def view(kind: Callable[..., T], message: Any, **given: Any) -> T:
+    """Fills a dataclass from the message's fields of the same names. Text becomes the annotated amount or id."""
+    for name, annotation in kind.__annotations__.items():
+        if name not in given:
+            value = getattr(message, name)
+            if annotation.endswith("| None") and not value:
+                value = None
+            elif annotation.startswith("Decimal"):
+                value = Decimal(value or 0)
+            elif annotation.startswith("int") and isinstance(value, str):
+                value = _wire.id_from(value)
+            given[name] = value
+    return kind(**given)
 
 
 def account_to(it: NewAccount) -> pb.NewAccount:
@@ -96,19 +116,32 @@ def update_to(it: AccountUpdate) -> pb.AccountUpdate:
 
 
 def _leg_to(it: Leg) -> pb.Leg:
-    return pb.Leg(
-        kind=f"LEG_KIND_{it.kind.upper()}",
+    leg = pb.Leg(
+        kind="LEG_KIND_CAPTURE" if it.kind == "settle" else f"LEG_KIND_{it.kind.upper()}",
         debit_account=reference(it.debit),
         credit_account=reference(it.credit),
         amount=money_to(it.amount),
-        original_id=reference(it.original_id),
-        code=it.code,
-        timeout_s=it.timeout_s,
-        ledger=it.ledger,
-        user_data_128=_wire.id_to(it.user_data_128),
-        user_data_64=it.user_data_64,
-        user_data_32=it.user_data_32,
     )
+    # Most legs have none of the other fields, and testing one is much cheaper than setting it.
+    if it.original_id != "":
+        leg.original_id, leg.settle = reference(it.original_id), it.kind == "settle"
+    if it.code or it.timeout_s or it.ledger:
+        leg.code, leg.timeout_s, leg.ledger = it.code or 0, it.timeout_s or 0, it.ledger or 0
+    if it.user_data_128 or it.user_data_64 or it.user_data_32:
+        leg.user_data_128 = _wire.id_to(it.user_data_128)
+        leg.user_data_64, leg.user_data_32 = it.user_data_64 or 0, it.user_data_32 or 0
+    if it.spender or it.cash_only or it.include_balances:
+        leg.spender, leg.cash_only, leg.include_balances = it.spender, it.cash_only, it.include_balances
+    if it.fallback_accounts:
+        leg.fallback_accounts.extend(map(reference, several(it.fallback_accounts)))
+    if it.on_shortfall != "decline":
+        leg.MergeFrom(pb.Leg(on_shortfall=f"ON_SHORTFALL_{it.on_shortfall.upper()}"))
+    if it.payee_controls:
+        leg.controlling_payee, leg.credit_account = leg.credit_account, ""
+    if it.risk_decline:
+        leg.risk_decline.status, leg.risk_decline.amount = it.risk_decline, leg.amount
+        leg.ClearField("amount")
+    return leg
 
 
 def transaction_to(it: Transaction) -> pb.Transaction:
@@ -116,13 +149,13 @@ def transaction_to(it: Transaction) -> pb.Transaction:
     return pb.Transaction(key=it.key, legs=legs, description=it.description, metadata=it.metadata)
 
 
-def _refusal(result: pb.AccountResult | pb.TransactionResult) -> errors.Refused | None:
+def refusal(result: Any) -> errors.Refused | None:
     if result.status != "refused":
         return None
 
     def own(text: str) -> str:
         # The item's position in a shared request means nothing to its caller.
-        return re.sub(r"\b(transactions|accounts|updates)\[\d+\]\.", "", text)
+        return re.sub(r"\b(transactions|accounts|updates|changes)\[\d+\]\.", "", text)
 
     violations = [errors.FieldViolation(own(it.field), it.description) for it in result.refusal.violations]
     return errors.Refused(result.refusal.reason, own(result.refusal.message), violations)
@@ -130,13 +163,21 @@ def _refusal(result: pb.AccountResult | pb.TransactionResult) -> errors.Refused 
 
 def transaction_result(it: pb.TransactionResult, log_index: int) -> TransactionResult:
     transfer_ids = [_wire.id_from(text) for text in it.transfer_ids]
-    failed_leg = it.failed_leg if it.HasField("failed_leg") else None
-    return TransactionResult(it.status, it.replayed, _refusal(it), log_index, transfer_ids, failed_leg, it.timestamp)
+    status, refused, failed_leg, limit = it.status, None, None, None
+    if status != "ok":
+        refused = refusal(it)
+        failed_leg = it.failed_leg if it.HasField("failed_leg") else None
+        limit = view(SpendingLimit, it.exceeded_limit) if it.HasField("exceeded_limit") else None
+    balances = [view(AccountBalance, row) for row in it.balances] if it.balances else ()
+    movements = [view(Movement, row, draw=view(Draw, row.draw)) for row in it.movements] if it.movements else ()
+    return TransactionResult(
+        status, it.replayed, refused, log_index, transfer_ids, failed_leg, it.timestamp, balances, movements, limit
+    )
 
 
 def account_result(it: pb.AccountResult, log_index: int) -> AccountResult:
     account = account_view(it.account) if it.account.HasField("account") else None
-    return AccountResult(it.status, it.replayed, _refusal(it), log_index, _wire.id_from(it.id), account)
+    return AccountResult(it.status, it.replayed, refusal(it), log_index, _wire.id_from(it.id), account)
 
 
 def account_view(it: pb.AccountView) -> AccountView:
@@ -152,12 +193,16 @@ def account_view(it: pb.AccountView) -> AccountView:
         version=it.version,
         currency=it.currency,
         account=account,
+        state=it.state,
+        credit=_money(it.credit),
     )
 
 
 def _hold(it: pb.Hold) -> Hold:
     state = _STATES.get(it.state, "unknown")
-    return Hold(state, _wire.id_from(it.resolved_by) or None, _money(it.posted_amount), it.expires_at or None)
+    return Hold(
+        state, _wire.id_from(it.resolved_by) or None, _money(it.posted_amount), it.expires_at or None, it.payee_controls
+    )
 
 
 def transfer_view(it: pb.TransferView) -> TransferView:
@@ -176,6 +221,8 @@ def transfer_view(it: pb.TransferView) -> TransferView:
         original_id=_wire.id_from(it.original_id) or None,
         refunded=_money(it.refunded),
         transfer=transfer,
+        draw=view(Draw, it.draw) if it.HasField("draw") else None,
+        has_key=it.has_key or bool(it.key),
     )
 
 

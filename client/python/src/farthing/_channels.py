@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import os
 import threading
 import time
 from typing import Any
 
 import grpc
 
-from . import _stream, errors
-from ._failure import failure_of, lost, unsent
+from . import _process, _stream, errors
+from ._failure import Failure, failure_of, lost, unsent
+from ._headers import TRACEPARENT, is_loopback
 from ._identity import Identity, Stamp
 from ._waiting import Waiter
 
@@ -20,22 +22,29 @@ _OPTIONS = [
     ("grpc.max_send_message_length", 8 << 20),
     ("grpc.keepalive_time_ms", 10_000),
     ("grpc.keepalive_timeout_ms", 3_000),
+    # Some versions of gRPC wait this long for a keepalive instead, a minute by default.
+    ("grpc.http2.ping_timeout_ms", 5_000),
+    # Otherwise a new channel reuses the connection that it replaces, even that of a parent process.
+    ("grpc.use_local_subchannel_pool", 1),
     # The SDK retries by itself, because it must know whether an attempt may have been applied.
     ("grpc.enable_retries", 0),
     # Otherwise it waits up to two minutes before it looks again whether a node is back, and says meanwhile that nobody
     # is there.
     ("grpc.initial_reconnect_backoff_ms", 100),
-    ("grpc.min_reconnect_backoff_ms", 1_000),
     ("grpc.max_reconnect_backoff_ms", 1_000),
+    # Despite its name, this is the connect timeout. It is shorter than an attempt, so that a failure leaves no doubt.
+    ("grpc.min_reconnect_backoff_ms", 4_000),
 ]
+_PROXY_VARIABLES = ("grpc_proxy", "https_proxy", "http_proxy")
 
 
 class Channels:
     """One channel per address. Any thread may use it."""
 
-    def __init__(self, identity: Identity | None, server_name: str) -> None:
+    def __init__(self, identity: Identity | None, server_name: str, api_key: str | None = None) -> None:
         self.identity = identity
         self._server_name = server_name
+        self._api_key = api_key
         self._lock = threading.Lock()
         self._channels: dict[str, tuple[Stamp | None, grpc.Channel]] = {}
         self._of_thread = threading.local()
@@ -60,11 +69,50 @@ class Channels:
         left = min(deadline - time.monotonic(), _ATTEMPT_TIMEOUT_S)
         if left <= 0:
             raise unsent(errors.DeadlineExceeded("timed out before the request was sent"), retryable=False)
+        if self._api_key:
+            if self.identity is None and not is_loopback(address):
+                refusal = errors.Refused("UNAUTHENTICATED", f"{address}: an API key requires TLS, so pass an identity")
+                raise unsent(refusal, retryable=False)
+            metadata += (("farthing-api-key", self._api_key),)
+        call, begun, channel = object(), time.monotonic(), self._channel(address)
+        _process.in_flight[call] = os.getpid()
+        try:
+            return await self._send(waiter, address, channel, path, request, reply, left, metadata)
+        except Failure as failure:
+            if isinstance(failure.error, errors.NotReachable):
+                if time.monotonic() - begun > 0.9 * _ATTEMPT_TIMEOUT_S:
+                    self._forget(address, channel)
+                if not is_loopback(address) and (variable := next(filter(os.getenv, _PROXY_VARIABLES), None)):
+                    hint = f"gRPC uses the proxy in {variable} unless no_proxy lists this host"
+                    failure.error = errors.NotReachable(f"{failure.error} ({hint})")
+            raise
+        finally:
+            del _process.in_flight[call]
+
+    def _forget(self, address: str, channel: grpc.Channel) -> None:
+        """Replaces a connection that was silent for a whole attempt. It ends with the last call that uses it."""
+        with self._lock:
+            if address in self._channels and self._channels[address][1] is channel:
+                del self._channels[address]
+
+    async def _send(
+        self,
+        waiter: Waiter,
+        address: str,
+        channel: grpc.Channel,
+        path: str,
+        request: bytes,
+        reply: Any,
+        left: float,
+        metadata: Any,
+    ) -> tuple[Any, dict[str, Any]]:
         try:
             if path == _stream.PATH:
-                stream = self._stream(address, metadata, time.monotonic() + left)
+                stream = self._stream(address, channel, metadata, time.monotonic() + left)
                 return stream.submit(request), stream.headers
-            method: Any = self._channel(address).unary_unary(path, response_deserializer=reply.FromString)
+            if traceparent := TRACEPARENT.get():
+                metadata += (("traceparent", traceparent),)
+            method: Any = channel.unary_unary(path, response_deserializer=reply.FromString)
             response, context = await waiter.rpc(method, request, timeout=left, metadata=metadata)
         except grpc.RpcError as error:
             raise failure_of(address, error) from None
@@ -73,9 +121,8 @@ class Channels:
             raise lost(f"{address}: {error}") from None
         return response, dict(context.initial_metadata() or ())
 
-    def _stream(self, address: str, metadata: Any, deadline: float) -> _stream.Stream:
+    def _stream(self, address: str, channel: grpc.Channel, metadata: Any, deadline: float) -> _stream.Stream:
         """Each of the batcher's sender threads has its own stream. One that is replaced ends when it is idle."""
-        channel = self._channel(address)
         stream: _stream.Stream | None = getattr(self._of_thread, "stream", None)
         if stream is None or stream.key != (channel, metadata) or not stream.claim(deadline):
             stream = self._of_thread.stream = _stream.Stream(address, channel, metadata, deadline)
@@ -87,11 +134,14 @@ class Channels:
             known = self._channels.get(address)
             if known is not None and known[0] == stamp:
                 return known[1]
+            # A proxy cannot reach this machine's loopback addresses.
+            options: list[tuple[str, Any]] = [*_OPTIONS, ("grpc.enable_http_proxy", int(not is_loopback(address)))]
             if credentials is None:
-                channel = grpc.insecure_channel(address, options=_OPTIONS)
+                channel = grpc.insecure_channel(address, options=options)
             else:
-                options = [*_OPTIONS, ("grpc.ssl_target_name_override", self._server_name)]
+                options.append(("grpc.ssl_target_name_override", self._server_name))
                 channel = grpc.secure_channel(address, credentials, options=options)
+            _process.channels.add(channel)
             # One with an earlier certificate ends with the last call that uses it.
             self._channels[address] = (stamp, channel)
             return channel

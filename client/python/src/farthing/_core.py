@@ -3,90 +3,69 @@
 from __future__ import annotations
 
 import os
-import random
-import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from typing import Any, TypeVar
 
-from . import errors, ids
+from . import _process, errors, ids
 from ._batcher import Batcher, Method, Part
 from ._channels import Channels
-from ._failure import Failure, unsent
-from ._identity import EDGE_NAME, NODE_NAME, Identity
+from ._failure import unsent
+from ._headers import checked_api_key
+from ._identity import EDGE_NAME, NODE_NAME, Certificates, Identity
+from ._retries import Retries, Unknown
 from ._router import Router
-from ._waiting import ASYNCIO
 from .types import Page
 
 T = TypeVar("T")
-Unknown = Callable[[str], errors.UnknownOutcome]
-"""Makes a write's error from its cause. Reads have none."""
 
 QUEUE_BYTES = 64 << 20
-_BACKOFF_S = (0.01, 0.25)
 
 
-class Core:
-    _waiter = ASYNCIO
-
+class Core(Retries):
     def __init__(
         self,
         endpoints: Iterable[str],
         *,
-        identity: str | os.PathLike[str] | None = None,
+        identity: str | os.PathLike[str] | Certificates | None = None,
         cluster_id: ids.Id | None = None,
         deadline_s: float = 10.0,
         queue_bytes: int = QUEUE_BYTES,
+        api_key: str | None = None,
+        strict_amounts: bool = False,
     ) -> None:
-        certificates = None if identity is None else Identity(identity)
-        addresses = endpoints.split(",") if isinstance(endpoints, str) else list(endpoints)
-        expected = None if cluster_id is None else ids.parse_id(ids.format_id(cluster_id))
-        self._router = Router(addresses, expected, Channels(certificates, NODE_NAME))
-        self._edges = Channels(certificates, EDGE_NAME)
+        self._identity = None if identity is None else Identity(identity)
+        self._api_key = None if api_key is None else checked_api_key(api_key)
         self._deadline_s = deadline_s
         self._queue_bytes = queue_bytes
-        self._batchers: dict[Method, Batcher] = {}
+        self._strict_amounts = strict_amounts
         self._scales: dict[int, int] = {}
-        self._close_count = 0
+        addresses = endpoints.split(",") if isinstance(endpoints, str) else list(endpoints)
+        self._start(addresses, None if cluster_id is None else ids.parse_id(ids.format_id(cluster_id)))
+
+    def _start(self, addresses: list[str], cluster_id: int | None) -> None:
+        """Creates everything that belongs to one process: connections, queues and their locks."""
+        _process.prepare()
+        self._router = Router(addresses, cluster_id, Channels(self._identity, NODE_NAME, self._api_key))
+        self._edges = Channels(self._identity, EDGE_NAME)
+        self._batchers: dict[Method, Batcher] = {}
+        self._process_id = os.getpid()
+
+    def _until(self, deadline_s: float | None) -> float:
+        # Every call starts here. A server that forks in C runs no Python hook, so compare the process id.
+        if self._process_id != os.getpid():
+            _process.keep_inherited()
+            self._start(*self._router.cluster())
+        return super()._until(deadline_s)
 
     async def close(self) -> None:
         """Ends all connections. Calls in progress raise Closed or UnknownOutcome; a later call connects again."""
         self._close_count += 1
+        if self._process_id != os.getpid():
+            return
         for batcher in list(self._batchers.values()):
             batcher.fail_queued(unsent(errors.Closed("the client was closed")))
         self._router.channels.close()
         self._edges.close()
-
-    def _until(self, deadline_s: float | None) -> float:
-        return time.monotonic() + (self._deadline_s if deadline_s is None else deadline_s)
-
-    async def _retry(
-        self,
-        attempt: Callable[[], Awaitable[T]],
-        until: float,
-        unknown: Unknown | None = None,
-        repeat: Callable[[bool], bool] | None = None,
-    ) -> tuple[T, bool]:
-        """The result, and whether an earlier attempt may have been applied. Given that, `repeat` can forbid a retry."""
-        wait_s, in_doubt, close_count = _BACKOFF_S[0], False, self._close_count
-        error: errors.FarthingError | None = None
-        while close_count == self._close_count:
-            try:
-                return await attempt(), in_doubt
-            except Failure as failure:
-                in_doubt = in_doubt or not failure.nothing_happened
-                # An attempt that the deadline cut short knows less than the one before it.
-                if error is None or time.monotonic() < until:
-                    error = failure.error
-                resume = time.monotonic() + max(wait_s * random.uniform(0.5, 1.0), failure.retry_after_s)
-                if not failure.retryable or resume >= until or (repeat and not repeat(in_doubt)):
-                    break
-            await self._waiter.wait(self._waiter.signal(), resume)
-            wait_s = min(wait_s * 2, _BACKOFF_S[1])
-        else:
-            error = errors.Closed("the client was closed")
-        if in_doubt and unknown:
-            raise unknown(str(error)) from error
-        raise error
 
     async def _call(
         self,

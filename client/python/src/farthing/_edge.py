@@ -71,7 +71,7 @@ class EdgeCalls(LedgerCalls, RecordCalls):
         if transfer.flags:
             raise ValueError("a payment at an edge cannot have flags")
         request = edge_pb2.AuthoriseRequest(transfers=_packed.transfer(transfer), right=bytes.fromhex(token))
-        edge, attempts = host_and_port(edge), payment._attempts
+        edge, attempts = self._edge_address(edge), payment._attempts
         if not attempts.busy.acquire(blocking=False):
             raise errors.UnknownOutcome([transfer.id], "another call is making this payment")
         # Set first, so that a cancelled call leaves the payment in doubt.
@@ -98,6 +98,11 @@ class EdgeCalls(LedgerCalls, RecordCalls):
             raise
         finally:
             attempts.busy.release()
+
+    def _edge_address(self, edge: str) -> str:
+        if self._api_key:
+            raise errors.Refused("UNSUPPORTED", "edges do not accept API keys: use a client without one")
+        return host_and_port(edge)
 
     async def _pay(self, payment: Payment, edge: str, request: bytes, in_doubt: bool, until: float) -> Paid:
         transfer, attempts = payment.transfer, payment._attempts
@@ -143,7 +148,10 @@ class EdgeCalls(LedgerCalls, RecordCalls):
             # A lookup misses a write in flight. Only resending it gives a final result.
             if not attempts.ledger:
                 return Paid("refused", answer)
+        return await self._fall_back(payment, edge, bool(answer), until)
 
+    async def _fall_back(self, payment: Payment, edge: str, answered: bool, until: float) -> Paid:
+        transfer, attempts = payment.transfer, payment._attempts
         sent_before, attempts.ledger = attempts.ledger, True
         try:
             [outcome] = await self._create(_packed.SUBMIT, _packed.transfer(transfer), [transfer], TransferFlag, until)
@@ -155,10 +163,10 @@ class EdgeCalls(LedgerCalls, RecordCalls):
                 if await self._is_settled(transfer, until):
                     return Paid("ledger", "exists")
             except errors.FarthingError as error:
-                raise unknown(str(error)) from error
+                raise errors.UnknownOutcome([transfer.id], str(error)) from error
         attempts.ledger = bool(outcome)
         # An edge claims the ids of the payments that it nets, and only it can tell a claim from a decline.
-        if not answer and outcome.status == "id_already_failed" and not attempts.edges:
+        if not answered and outcome.status == "id_already_failed" and not attempts.edges:
             attempts.edges.add(edge)
         return Paid("ledger", outcome.status)
 

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import time
+import warnings
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from decimal import Decimal
 from operator import attrgetter
 from typing import Any
 
 from . import _chains, _packed, _transfers, _wire, amounts, errors, ids
 from ._batcher import ITEMS_MAX, Method, Part
-from ._core import Core, Unknown, check_size
+from ._core import Core, check_size
 from ._proto import accounts_pb2, ledgers_pb2, transfers_pb2
-from .types import Account, AccountFlag, Ledger, Outcome, Transfer, TransferFlag, _Omitted
+from ._retries import Unknown
+from ._waiting import BLOCKING
+from .types import Account, AccountFlag, Ledger, Outcome, Transfer, TransferFlag
 
 _CREATE_ACCOUNTS = Method("Accounts/CreateAccounts", accounts_pb2.CreateAccountsReply, attrgetter("results"))
 _CREATE_TRANSFERS = Method("Transfers/CreateTransfers", transfers_pb2.CreateTransfersReply, attrgetter("results"))
@@ -52,22 +57,40 @@ class LedgerCalls(Core):
         """
         items, until = list(transfers), self._until(deadline_s)
         check_size("transfers", len(items), ITEMS_MAX)
-        scales = self._scales
-        packable = True
-        if [item for item in items if item.pending_id or type(item.amount) is _Omitted or item.ledger not in scales]:
-            items = await _transfers.completed(items, lambda holds: self._transfers(holds, None, until))
-            scales = await self._scales_of({item.ledger for item in items if item.ledger}, until)
-            packable = all(item.ledger in scales or not item.amount or isinstance(item.amount, str) for item in items)
+        if [item for item in items if type(item.amount) is not int]:
+            items = await self._in_minor_units(_transfers.completed(items), until)
         try:
-            data = b"".join(map(_packed.transfer, items)) if packable else None
+            data = b"".join(map(_packed.transfer, items))
         except ValueError:
             data = None
         if data is not None:
             return await self._create(_packed.SUBMIT, data, items, TransferFlag, until)
         # The typed call names the invalid fields.
+        items = await _transfers.with_ledgers(items, lambda holds: self._transfers(holds, None, until))
+        scales = await self._scales_of({item.ledger for item in items if item.ledger}, until)
         messages = [_wire.transfer_to(item, scales.get(item.ledger)) for item in items]
         data = transfers_pb2.CreateTransfersRequest(transfers=messages).SerializeToString()
         return await self._create(_CREATE_TRANSFERS, data, items, TransferFlag, until)
+
+    async def _in_minor_units(self, items: list[Transfer], until: float) -> list[Transfer]:
+        """Converts Decimal amounts, which count the ledger's unit."""
+        ledgers = {item.ledger for item in items if isinstance(item.amount, Decimal)}
+        if not ledgers:
+            return items
+        message = (
+            "a Transfer's Decimal amount counts the ledger's unit, not minor units: "
+            "use int(amount) for minor units such as cents, or client.units(amount, ledger)"
+        )
+        if self._strict_amounts:
+            raise TypeError(message)
+        warnings.warn(message, errors.AmountWarning, stacklevel=5 if self._waiter is BLOCKING else 3)
+        scales = await self._scales_of(ledgers - {0}, until)
+        return [
+            replace(item, amount=amounts.to_units(item.amount, scales[item.ledger]))
+            if isinstance(item.amount, Decimal) and item.ledger in scales
+            else item
+            for item in items
+        ]
 
     async def _create(
         self, method: Method, data: bytes, items: Sequence[Account | Transfer], flag: Any, until: float

@@ -53,6 +53,18 @@ def transfer(item: Transfer) -> bytes:
         raise ValueError(f"invalid transfer: {error}") from None
 
 
+def transfer_from(record: bytes) -> Transfer:
+    """The inverse of `transfer`. Raises ValueError for a record of another size."""
+    if len(record) != _TRANSFER.size:
+        raise ValueError(f"a transfer has {_TRANSFER.size} bytes, not {len(record)}")
+    *wide, data_64, data_32, timeout_s, ledger, code, bits, timestamp = _TRANSFER.unpack(record)
+    id, debit, credit, amount, pending, data_128 = (int.from_bytes(field, "little") for field in wide)
+    flags = frozenset(flag for flag, bit in _BITS.items() if bits & bit)
+    return Transfer(
+        id, debit, credit, amount, pending, ledger, code, flags, timeout_s, data_128, data_64, data_32, timestamp
+    )
+
+
 def outcomes(results: list[tuple[int, int, int]], log_index: int) -> list[Outcome]:
     def unusual(timestamp: int, status: Any, comparison: Any) -> Outcome:
         result = transfers_pb2.CreateTransferResult(

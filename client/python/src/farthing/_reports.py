@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping
+import json
+from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Any, Literal
 
 from . import _billing_wire as wire
 from . import _wire, errors, ids
 from ._core import Core, all_rows
 from ._proto import billing_pb2 as pb
+from ._proto.decoded_pb2 import DecodedEventPage, PollDecodedEventsRequest
 from ._proto.queries_pb2 import PageRequest
 from ._queries import ANY_ACCOUNT, ANY_TRANSFER
 from .billing import AccountRef, AccountView, BalanceChange, Event, Total, TransferView
@@ -55,7 +57,7 @@ class ReportCalls(Core):
     ) -> Page[TransferView]:
         """One page of the transfers that match all arguments, in log order."""
         request = pb.ListTransfersRequest(
-            filter=_filter(account, filter),
+            filter=transfer_filter(account, filter),
             metadata=metadata,
             refund_of=wire.selector(refund_of),
             page=PageRequest(size=size, token=token, reversed=reversed),
@@ -80,7 +82,7 @@ class ReportCalls(Core):
     ) -> AsyncIterator[BalanceChange]:
         """An account's balance after each change that matches the filter."""
         request = pb.ListBalancesRequest(
-            filter=_filter(account, filter), page=PageRequest(size=size, reversed=reversed)
+            filter=transfer_filter(account, filter), page=PageRequest(size=size, reversed=reversed)
         )
         async for page in self._pages("Billing/ListBalances", request, pb.BalancePage):
             for row in page.rows:
@@ -127,11 +129,55 @@ class ReportCalls(Core):
             size=1000,
             wait_ms=2000 if follow else 0,
         )
+        async for event in self._poll_events("Billing/PollEvents", request, pb.EventPage, follow):
+            yield wire.event(event)
+
+    async def decoded_events(
+        self,
+        after: int = 0,
+        *,
+        account: AccountRef | None = None,
+        ledger: int = 0,
+        kinds: Sequence[str] = (),
+        name_prefixes: Sequence[str] = (),
+        follow: bool = True,
+    ) -> AsyncIterator[dict[str, Any]]:
+        """One event per transaction, as ``decoded-event.schema.json`` describes it. Otherwise like ``events``.
+
+        ``kinds`` has kinds, such as ``hold.expired``, or families, such as ``hold``.
+        """
+        if isinstance(kinds, str) or isinstance(name_prefixes, str):
+            raise TypeError("kinds and name_prefixes must be lists of strings")
+        request = PollDecodedEventsRequest(
+            after_sequence=after,
+            account=wire.selector(account),
+            ledger=ledger,
+            kinds=kinds,
+            name_prefixes=name_prefixes,
+            size=1000,
+            wait_ms=2000 if follow else 0,
+        )
+        async for event in self._poll_events("DecodedEvents/PollDecodedEvents", request, DecodedEventPage, follow):
+            yield json.loads(event.json)
+
+    async def _poll_events(self, method: str, request: Any, reply: Any, follow: bool) -> AsyncIterator[Any]:
+        async def poll() -> Any:
+            address = await self._router.leader(self._waiter, until)
+            page = await self._router.attempt(self._waiter, address, method, request.SerializeToString(), reply, until)
+            if page.last_sequence <= request.after_sequence:
+                # A node that is cut off from its peers has nothing new either.
+                await self._router.confirm(self._waiter, address, until)
+            return page
+
         close_count = self._close_count
         while close_count == self._close_count:
-            page, _ = await self._call("Billing/PollEvents", request, pb.EventPage, self._until(None))
+            until = self._until(None)
+            page, _ = await self._retry(poll, until)
             for event in page.events:
-                yield wire.event(event)
+                await self._waiter.checkpoint()
+                if close_count != self._close_count:
+                    raise errors.Closed("the client was closed")
+                yield event
             # A node that lags must not move the position back.
             request.after_sequence = max(request.after_sequence, page.last_sequence)
             if not follow and request.after_sequence >= page.newest_sequence:
@@ -147,7 +193,7 @@ class ReportCalls(Core):
             request.page.token = page.next_page_token
 
 
-def _filter(account: AccountRef | None, filter: TransferFilter) -> Any:
+def transfer_filter(account: AccountRef | None, filter: TransferFilter) -> Any:
     message = _wire.transfer_filter_to(filter)
     message.account_id = wire.selector(account) or message.account_id
     return message

@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
+import math
 import threading
 import time
-from concurrent.futures import Future
+from concurrent.futures import FIRST_COMPLETED, Future, wait
 from typing import Any
 
 from . import errors, ids
 from ._channels import Channels, host_and_port
-from ._failure import Failure, unsent
-from ._proto import admin_pb2
+from ._failure import Failure, lost, unsent
+from ._proto import admin_pb2, ledgers_pb2
 from ._waiting import BLOCKING, Waiter, in_thread, run
 
 _CLUSTER_ID = "farthing-cluster-id"
+_CONFIRM_TIMEOUT_S = 3.0
 _DETOUR_S = 10.0
+# How long a silent node delays a search once another has responded. Its probe goes on, to complete a slow handshake.
 _STATUS_TIMEOUT_S = 1.0
 
 
@@ -66,6 +69,22 @@ class Router:
             words = f"{address} belongs to cluster {told}, not to {ids.format_id(expected)}: check the endpoints"
             raise Failure(errors.ClusterMismatch(words), retryable=False, nothing_happened=False, leaves=True)
 
+    def cluster(self) -> tuple[list[str], int | None]:
+        """The known endpoints and cluster id. It takes no lock, which a fork may have left held."""
+        return list(self._endpoints), self._cluster_id
+
+    async def confirm(self, waiter: Waiter, address: str, deadline: float) -> None:
+        """Leaves a node that cannot reach a quorum, and raises Failure. This linearizable read needs no permission."""
+        request = ledgers_pb2.LookupLedgersRequest(numbers=[1]).SerializeToString()
+        until = min(deadline, time.monotonic() + _CONFIRM_TIMEOUT_S)
+        try:
+            await self.attempt(waiter, address, "Ledgers/LookupLedgers", request, ledgers_pb2.LookupLedgersReply, until)
+        except Failure as failure:
+            if not isinstance(failure.error, errors.Refused):
+                failure.retryable = failure.leaves = True
+                self._note(address, failure)
+                raise
+
     def any_node(self) -> str:
         with self._lock:
             self._turn += 1
@@ -93,7 +112,7 @@ class Router:
         search.add_done_callback(lambda _: waiter.wake([signal]))
         await waiter.wait(signal, deadline)
         if not search.done():
-            raise unsent(errors.NotReachable("timed out looking for the leader"))
+            raise unsent(errors.NotReachable(f"timed out looking for the leader at {', '.join(self._endpoints)}"))
         found = search.result()
         if isinstance(found, Failure):
             raise found.copy()
@@ -107,18 +126,28 @@ class Router:
             return found
         leader, source = found
         # Behind a load balancer the leader's own address is unreachable, and the node that named it forwards.
-        direct = not source or (leader != source and not isinstance(self._status(leader), Failure))
+        direct = not source or (leader != source and self._responds(leader))
         with self._lock:
             self._leader = leader if direct else source
             self._detour_until = None if direct else time.monotonic() + _DETOUR_S
             return self._leader
+
+    def _responds(self, address: str) -> bool:
+        done, _ = wait([in_thread(self._status, address)], _STATUS_TIMEOUT_S)
+        return any(not isinstance(probe.result(), Failure) for probe in done)
 
     def _ask_all(self) -> tuple[str, str] | Failure:
         """The leader, and the node that named it unless that is the leader itself."""
         with self._lock:
             endpoints, expected = list(self._endpoints), self._cluster_id
         probes = {address: in_thread(self._status, address) for address in endpoints}
-        answers = {address: probe.result() for address, probe in probes.items()}
+        done, pending = wait(probes.values(), _STATUS_TIMEOUT_S)
+        while pending and all(_is_unreachable(probe.result()) for probe in done):
+            done, pending = wait(pending, return_when=FIRST_COMPLETED)
+        answers = {
+            address: probe.result() if probe.done() else lost(f"{address}: no response")
+            for address, probe in probes.items()
+        }
         found = [(*answer, source) for source, answer in answers.items() if not isinstance(answer, Failure)]
         causes = [answer.error for answer in answers.values() if isinstance(answer, Failure)]
         for cause in causes:
@@ -126,6 +155,8 @@ class Router:
                 # With endpoints of two clusters, the faster one must not become the client's cluster.
                 with self._lock:
                     self._endpoints, self._cluster_id = endpoints, expected
+                return unsent(cause, retryable=False)
+            if not found and isinstance(cause, errors.Refused) and cause.reason == "UNAUTHENTICATED":
                 return unsent(cause, retryable=False)
         if not found:
             message = "; ".join(map(str, causes))
@@ -143,9 +174,8 @@ class Router:
 
     def _status(self, address: str) -> tuple[int, bool, str] | Failure:
         """Term, whether it leads itself, and who leads."""
-        until = time.monotonic() + _STATUS_TIMEOUT_S
         try:
-            status = run(self.attempt(BLOCKING, address, "Admin/Status", b"", admin_pb2.StatusReply, until))
+            status = run(self.attempt(BLOCKING, address, "Admin/Status", b"", admin_pb2.StatusReply, math.inf))
         except Failure as failure:
             return failure
         with self._lock:
@@ -157,3 +187,7 @@ class Router:
         leads = status.role == admin_pb2.ROLE_LEADER
         leader = address if leads else host_and_port(status.leader_address)
         return (status.term, leads, leader) if leader else unsent(errors.NotReachable(f"{address}: no leader"))
+
+
+def _is_unreachable(status: tuple[int, bool, str] | Failure) -> bool:
+    return isinstance(status, Failure) and status.leaves and status.retryable

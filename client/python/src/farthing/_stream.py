@@ -11,6 +11,7 @@ from typing import Any
 
 import grpc
 
+from . import _process
 from ._failure import failure_of, lost, refusal_of
 from ._proto import packed_pb2
 from ._waiting import in_thread
@@ -34,7 +35,9 @@ class Stream:
         self._call = method(iter(self._requests.get, None), metadata=metadata)
         self._ended = threading.Event()
         self._poller: threading.Thread | None = None
-        self._call.add_callback(self._on_end)
+        _process.in_flight[self] = os.getpid()
+        if not self._call.add_callback(self._on_end):
+            del _process.in_flight[self]
         _open.add(self)
         try:
             in_thread(self._watch)
@@ -89,6 +92,7 @@ class Stream:
 
     def _on_end(self) -> None:
         self._poller = threading.current_thread()
+        del _process.in_flight[self]
         self._ended.set()
 
     def _watch(self) -> None:

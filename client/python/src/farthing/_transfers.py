@@ -11,8 +11,21 @@ _BALANCING = {TransferFlag.BALANCING_DEBIT, TransferFlag.BALANCING_CREDIT}
 _INHERITED = "debit_account_id credit_account_id ledger code user_data_128 user_data_64 user_data_32".split()
 
 
-async def completed(items: Sequence[Transfer], look_up: Lookup) -> list[Transfer]:
-    """Resolves omitted amounts, and gives a partial post its hold's ledger, whose scale the amount needs."""
+def completed(items: Sequence[Transfer]) -> list[Transfer]:
+    """Resolves omitted amounts."""
+
+    def complete(item: Transfer) -> Transfer:
+        if TransferFlag.POST_PENDING_TRANSFER in item.flags:
+            return replace(item, amount=ALL)
+        if _BALANCING.intersection(item.flags):
+            raise ValueError("a balancing transfer requires an amount: a limit, or AS_MUCH_AS_POSSIBLE")
+        return item
+
+    return [complete(item) if isinstance(item.amount, _Omitted) else item for item in items]
+
+
+async def with_ledgers(items: Sequence[Transfer], look_up: Lookup) -> list[Transfer]:
+    """Gives a partial post its hold's ledger, whose scale a decimal amount needs."""
 
     def needs_ledger(item: Transfer) -> bool:
         return bool(item.pending_id and not item.ledger and isinstance(item.amount, int) and item.amount)
@@ -21,15 +34,7 @@ async def completed(items: Sequence[Transfer], look_up: Lookup) -> list[Transfer
     unknown = [item.pending_id for item in items if needs_ledger(item) and item.pending_id not in ledgers]
     ledgers.update((hold.id, hold.ledger) for hold in await look_up(unknown) if hold)
 
-    def complete(item: Transfer) -> Transfer:
-        if isinstance(item.amount, _Omitted):
-            if TransferFlag.POST_PENDING_TRANSFER in item.flags:
-                return replace(item, amount=ALL)
-            if _BALANCING.intersection(item.flags):
-                raise ValueError("a balancing transfer requires an amount: a limit, or AS_MUCH_AS_POSSIBLE")
-        return replace(item, ledger=ledgers.get(item.pending_id, 0)) if needs_ledger(item) else item
-
-    return [complete(item) for item in items]
+    return [replace(item, ledger=ledgers.get(item.pending_id, 0)) if needs_ledger(item) else item for item in items]
 
 
 async def as_stored(sent: Transfer, stored: Transfer, look_up: Lookup) -> Transfer:

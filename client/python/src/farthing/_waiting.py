@@ -29,6 +29,9 @@ class Waiter(Protocol):
     async def wait(self, signal: Any, deadline: float) -> None:
         """Returns when the signal is woken or the deadline passes."""
 
+    async def checkpoint(self) -> None:
+        """Lets a cancellation reach a caller that has nothing to wait for."""
+
     async def rpc(self, method: Any, request: bytes, **options: Any) -> tuple[Any, Any]:
         """The response and context of a unary gRPC call."""
 
@@ -46,12 +49,17 @@ class _Blocking:
     async def wait(self, signal: Any, deadline: float) -> None:
         signal.acquire(timeout=min(max(deadline - time.monotonic(), 0), threading.TIMEOUT_MAX))
 
+    async def checkpoint(self) -> None:
+        pass
+
     async def rpc(self, method: Any, request: bytes, **options: Any) -> tuple[Any, Any]:
         response, context = method.with_call(request, **options)
         return response, context
 
 
 class _Asyncio:
+    _suspended_at = 0.0
+
     def signal(self) -> Any:
         return asyncio.get_running_loop().create_future()
 
@@ -68,6 +76,13 @@ class _Asyncio:
             await signal
         finally:
             timer.cancel()
+
+    async def checkpoint(self) -> None:
+        # Suspending is slow, so do it only when cancelled, or every millisecond. Python 3.10 cannot tell the former.
+        cancelling = getattr(asyncio.current_task(), "cancelling", None)
+        if not cancelling or cancelling() or time.monotonic() > self._suspended_at + 0.001:
+            await asyncio.sleep(0)
+            self._suspended_at = time.monotonic()
 
     async def rpc(self, method: Any, request: bytes, **options: Any) -> tuple[Any, Any]:
         signal, call = self.signal(), method.future(request, **options)

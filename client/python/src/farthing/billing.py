@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from decimal import Decimal
-from typing import Literal
+from typing import Literal, TypedDict
 
-from .errors import Refused
+from typing_extensions import Self, Unpack
+
+from .errors import FarthingError, Refused, declined
 from .ids import Id
 from .types import Account, AccountFlag, Transfer
 
@@ -15,6 +17,7 @@ Money = Decimal | str
 """Such as ``"12.50"``. A float is refused, and so is an integer, which means minor units elsewhere."""
 AccountRef = str | Id
 """An account's name or id."""
+OnShortfall = Literal["decline", "collect", "debt"]
 
 
 @dataclass(frozen=True)
@@ -54,11 +57,25 @@ class AccountUpdate:
     expected_version: int | None = None
 
 
+class LegOptions(TypedDict, total=False):
+    """The fields of Leg that its static methods pass on."""
+
+    code: int
+    ledger: int
+    spender: str
+    fallback_accounts: Sequence[AccountRef]
+    on_shortfall: OnShortfall
+    cash_only: bool
+    include_balances: bool
+    payee_controls: bool
+    risk_decline: str
+
+
 @dataclass(frozen=True)
 class Leg:
     """One movement in a transaction. The static methods build the usual ones."""
 
-    kind: Literal["transfer", "hold", "capture", "void", "refund"]
+    kind: Literal["transfer", "hold", "capture", "settle", "void", "refund"]
     _: KW_ONLY
     debit: AccountRef = ""
     credit: AccountRef = ""
@@ -71,31 +88,51 @@ class Leg:
     user_data_128: Id = 0
     user_data_64: int = 0
     user_data_32: int = 0
+    spender: str = ""
+    """The label whose spending limits apply to the whole transaction."""
+    fallback_accounts: Sequence[AccountRef] = ()
+    """For a transfer: the accounts that pay, in order, what the debit account cannot."""
+    on_shortfall: OnShortfall = "decline"
+    cash_only: bool = False
+    """Spend no granted credit."""
+    include_balances: bool = False
+    """Return the transaction's ``balances`` and ``movements``."""
+    payee_controls: bool = False
+    """For a hold: only the payee can capture or void it."""
+    risk_decline: str = ""
+    """Book nothing, and store ``risk_denied``, ``risk_review`` or ``risk_not_scored`` as the result of the key."""
 
     @staticmethod
-    def transfer(debit: AccountRef, credit: AccountRef, amount: Money, *, code: int = 0) -> Leg:
+    def transfer(debit: AccountRef, credit: AccountRef, amount: Money, **options: Unpack[LegOptions]) -> Leg:
         """Moves the amount from the debit account to the credit account."""
-        return Leg("transfer", debit=debit, credit=credit, amount=amount, code=code)
+        return Leg("transfer", debit=debit, credit=credit, amount=amount, **options)
 
     @staticmethod
-    def hold(debit: AccountRef, credit: AccountRef, amount: Money, *, timeout_s: int = 0, code: int = 0) -> Leg:
+    def hold(
+        debit: AccountRef, credit: AccountRef, amount: Money, *, timeout_s: int = 0, **options: Unpack[LegOptions]
+    ) -> Leg:
         """Reserves the amount. Without a timeout, the hold never expires."""
-        return Leg("hold", debit=debit, credit=credit, amount=amount, timeout_s=timeout_s, code=code)
+        return Leg("hold", debit=debit, credit=credit, amount=amount, timeout_s=timeout_s, **options)
 
     @staticmethod
-    def capture(hold_id: Id | str, amount: Money | None = None) -> Leg:
+    def capture(hold_id: Id | str, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
         """Posts the amount, by default the whole hold, and releases the rest."""
-        return Leg("capture", original_id=hold_id, amount=amount)
+        return Leg("capture", original_id=hold_id, amount=amount, **options)
 
     @staticmethod
-    def void(hold_id: Id | str) -> Leg:
+    def settle(hold_id: Id | str, amount: Money, **options: Unpack[LegOptions]) -> Leg:
+        """Charges the actual cost, which may exceed the hold. The hold may have expired."""
+        return Leg("settle", original_id=hold_id, amount=amount, **options)
+
+    @staticmethod
+    def void(hold_id: Id | str, **options: Unpack[LegOptions]) -> Leg:
         """Releases a hold."""
-        return Leg("void", original_id=hold_id)
+        return Leg("void", original_id=hold_id, **options)
 
     @staticmethod
-    def refund(transfer_id: Id | str, amount: Money | None = None) -> Leg:
+    def refund(transfer_id: Id | str, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
         """Returns money that a transfer or capture moved, by default all that remains."""
-        return Leg("refund", original_id=transfer_id, amount=amount)
+        return Leg("refund", original_id=transfer_id, amount=amount, **options)
 
 
 @dataclass(frozen=True)
@@ -123,15 +160,76 @@ class Result:
     def __bool__(self) -> bool:
         return self.status == "ok"
 
+    def check(self) -> Self:
+        """Returns the result if it is ``ok``. Otherwise raises Refused, KeyConflict or Declined."""
+        if not self:
+            raise self.refusal or self._decline()
+        return self
+
+    def _decline(self) -> FarthingError:
+        return declined(self.status)
+
+
+@dataclass(frozen=True)
+class AccountBalance:
+    """An account as a transaction left it."""
+
+    account_id: int
+    name: str
+    balance: Decimal
+    held: Decimal
+    """The part of the balance that open holds reserve."""
+
+
+@dataclass(frozen=True)
+class Draw:
+    """How much of a transfer was granted credit, was not collected, or became debt."""
+
+    credit_amount: Decimal
+    shortfall: Decimal
+    debt: Decimal
+
+
+@dataclass(frozen=True)
+class Movement:
+    """What one transfer of a transaction moved."""
+
+    transfer_id: int
+    amount: Decimal
+    draw: Draw
+
+
+@dataclass(frozen=True)
+class SpendingLimit:
+    """A limit in its current window. The account's own limit has an empty spender."""
+
+    spender: str
+    period: str
+    amount: Decimal
+    spent: Decimal
+    remaining: Decimal
+    resets_at: int | None
+
 
 @dataclass(frozen=True)
 class TransactionResult(Result):
     """The result of a transaction."""
 
     transfer_ids: list[int]
-    """With ``ok``: one per leg."""
+    """With ``ok``: one per leg, each followed by those of its fallback accounts or its cost above the hold."""
     failed_leg: int | None
     timestamp: int
+    balances: Sequence[AccountBalance] = field(default=(), compare=False)
+    """With ``include_balances``: the accounts that the caller may read. A decline has its debit account."""
+    movements: Sequence[Movement] = field(default=(), compare=False)
+    """One per transfer, with ``include_balances``, ``fallback_accounts``, ``on_shortfall`` or a settlement."""
+    exceeded_limit: SpendingLimit | None = None
+    """The limit that caused ``exceeds_credits``, if one did."""
+
+    def _decline(self) -> FarthingError:
+        error = declined(self.status, self.failed_leg)
+        error.result = self
+        return error
 
 
 @dataclass(frozen=True)
@@ -160,6 +258,10 @@ class AccountView:
     currency: str
     account: Account
     """The stored account, in minor units."""
+    state: str = field(default="", compare=False)
+    """``open``, ``frozen`` or ``closed``; empty in an event."""
+    credit: Decimal | None = None
+    """The granted credit that is part of ``available``; None without grants."""
 
 
 @dataclass(frozen=True)
@@ -170,6 +272,7 @@ class Hold:
     resolved_by: int | None
     posted_amount: Decimal | None
     expires_at: int | None
+    payee_controls: bool = False
 
 
 @dataclass(frozen=True)
@@ -190,6 +293,10 @@ class TransferView:
     refunded: Decimal | None
     transfer: Transfer
     """The stored transfer, in minor units."""
+    draw: Draw | None = None
+    """None if it moved only cash, and in full."""
+    has_key: bool = field(default=False, compare=False)
+    """It has a key, even if only its sender sees it."""
 
 
 @dataclass(frozen=True)

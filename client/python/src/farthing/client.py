@@ -6,17 +6,17 @@ import os
 from collections.abc import Iterable
 
 from . import ids
-from ._billing import BillingCalls
 from ._core import QUEUE_BYTES
-from ._edge import EdgeCalls
-from ._ledger import LedgerCalls
+from ._identity import Certificates
 from ._queries import QueryCalls
-from ._records import RecordCalls
-from ._reports import ReportCalls
 from ._waiting import BLOCKING, blocking, iterating
+from .lifecycle import LifecycleCalls
+from .risk import RiskCalls
+from .streams import StreamCalls
+from .wallets import WalletCalls
 
 
-class AsyncClient(BillingCalls, ReportCalls, EdgeCalls, LedgerCalls, QueryCalls, RecordCalls):
+class AsyncClient(WalletCalls, StreamCalls, LifecycleCalls, RiskCalls, QueryCalls):
     """The asyncio form of Client, with the same arguments and methods. A cancelled write may still be applied."""
 
     async def __aenter__(self) -> AsyncClient:
@@ -33,27 +33,37 @@ class _BlockingCalls(AsyncClient):
 class Client:
     """Calls to a cluster. Any thread may use it; close it, or use it in a ``with``.
 
-    ``identity`` is the folder of the client's certificate, as ``farthing cert client`` makes it; its files may be
-    replaced at any time. Without it the client speaks plaintext, which only nodes started with ``--insecure``
-    understand.
+    ``identity`` is a directory from ``farthing cert client``, or Certificates. The files may be renewed at any time,
+    for the same principal. Without an identity the client uses plaintext, which only ``--insecure`` nodes accept.
+    With ``api_key``, calls have the roles and idempotency keys of that key's client.
 
     ``deadline_s`` holds for every call that names none. Reads are linearizable; with ``min_log_index`` they see at
     least that index, on any node, and with ``stale`` whatever a node has applied.
 
     Concurrent calls share requests. Each kind of call queues up to ``queue_bytes``; further calls wait.
+
+    With ``strict_amounts``, a Transfer with a Decimal amount raises TypeError instead of an AmountWarning.
     """
 
     def __init__(
         self,
         endpoints: Iterable[str],
         *,
-        identity: str | os.PathLike[str] | None = None,
+        identity: str | os.PathLike[str] | Certificates | None = None,
         cluster_id: ids.Id | None = None,
         deadline_s: float = 10.0,
         queue_bytes: int = QUEUE_BYTES,
+        api_key: str | None = None,
+        strict_amounts: bool = False,
     ) -> None:
         self._calls = _BlockingCalls(
-            endpoints, identity=identity, cluster_id=cluster_id, deadline_s=deadline_s, queue_bytes=queue_bytes
+            endpoints,
+            identity=identity,
+            cluster_id=cluster_id,
+            deadline_s=deadline_s,
+            queue_bytes=queue_bytes,
+            api_key=api_key,
+            strict_amounts=strict_amounts,
         )
 
     def __enter__(self) -> Client:
@@ -63,6 +73,7 @@ class Client:
         self.close()
 
     close = blocking(AsyncClient.close)
+    identify = blocking(AsyncClient.identify)
 
     create_ledgers = blocking(AsyncClient.create_ledgers)
     create_accounts = blocking(AsyncClient.create_accounts)
@@ -96,7 +107,26 @@ class Client:
     list_balances = iterating(AsyncClient.list_balances)
     totals = blocking(AsyncClient.totals)
     events = iterating(AsyncClient.events)
+    decoded_events = iterating(AsyncClient.decoded_events)
+
+    change_wallets = blocking(AsyncClient.change_wallets)
+    change_wallet = blocking(AsyncClient.change_wallet)
+    get_wallet = blocking(AsyncClient.get_wallet)
+    change_streams = blocking(AsyncClient.change_streams)
+    change_stream = blocking(AsyncClient.change_stream)
+    get_streams = blocking(AsyncClient.get_streams)
+    list_streams = iterating(AsyncClient.list_streams)
+
+    change_account_state = blocking(AsyncClient.change_account_state)
+    refund_transaction = blocking(AsyncClient.refund_transaction)
+    list_statement_page = blocking(AsyncClient.list_statement_page)
+    list_statement = iterating(AsyncClient.list_statement)
+    list_payouts = iterating(AsyncClient.list_payouts)
 
     write_records = blocking(AsyncClient.write_records)
     lookup_records = blocking(AsyncClient.lookup_records)
     pay = blocking(AsyncClient.pay)
+    pay_keyed = blocking(AsyncClient.pay_keyed)
+    assess = blocking(AsyncClient.assess)
+    observe = blocking(AsyncClient.observe)
+    report_fraud = blocking(AsyncClient.report_fraud)

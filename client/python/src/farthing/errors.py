@@ -7,6 +7,10 @@ and the others: after every other error nothing of the call was or will be appli
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .billing import TransactionResult
 
 
 class FarthingError(Exception):
@@ -28,7 +32,8 @@ class UnknownOutcome(FarthingError):
         """In a billing call: the idempotency keys, or the names of new accounts."""
 
     def __str__(self) -> str:
-        return f"the outcome is unknown ({self.args[1]}): retry with the same {'keys' if self.keys else 'ids'}"
+        advice = f": retry with the same {'keys' if self.keys else 'ids'}" if self.keys or self.ids else ""
+        return f"the outcome is unknown ({self.args[1]}){advice}"
 
 
 class DeadlineExceeded(FarthingError):
@@ -80,8 +85,19 @@ class Closed(FarthingError):
     """The client was closed during the call; nothing was applied."""
 
 
+class Forked(FarthingError):
+    """The process was forked during a call, which grpcio before 1.80 does not survive; nothing was sent."""
+
+
+class AmountWarning(UserWarning):
+    """A Transfer has a Decimal amount, which counts the ledger's unit, whereas an integer counts minor units."""
+
+
 class Declined(FarthingError):
-    """The ledger declined the transaction given to ``transact``; nothing was applied."""
+    """The ledger declined a keyed write; nothing was applied."""
+
+    result: TransactionResult | None = None
+    """For a transaction or a wallet change: its result, with ``balances`` and ``exceeded_limit``."""
 
     def __init__(self, status: str, failed_leg: int | None) -> None:
         super().__init__(status, failed_leg)
@@ -91,3 +107,12 @@ class Declined(FarthingError):
 
     def __str__(self) -> str:
         return self.status if self.failed_leg is None else f"leg {self.failed_leg}: {self.status}"
+
+
+class KeyConflict(Declined):
+    """The key was used with other content. That first use may have paid, so look it up instead of using a new key."""
+
+
+def declined(status: str, failed_leg: int | None = None) -> Declined:
+    """The exception for a decline with this status."""
+    return (KeyConflict if status == "key_conflict" else Declined)(status, failed_leg)

@@ -27,6 +27,7 @@ _last = (0, 0)
 _steps: list[int] = []
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_steps.clear)
+    os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release, after_in_child=_lock.release)
 
 
 def new() -> int:
@@ -49,12 +50,16 @@ def new() -> int:
     return millisecond << 80 | 7 << 76 | high << 64 | 2 << 62 | low
 
 
-def to_int(value: Id) -> int:
-    """The integer form of an id."""
+def to_int(value: Id | str) -> int:
+    """The integer form of an id. Text is a UUID, 32 hexadecimal digits, or decimal digits of another length."""
+    if type(value) is int:
+        return value
+    if isinstance(value, str):
+        return int(value) if value.isascii() and value.isdigit() and len(value) != 32 else parse_id(value)
     return value.int if isinstance(value, UUID) else value
 
 
-def format_id(number: Id) -> str:
+def format_id(number: Id | str) -> str:
     """The UUID of 128 bits, as the wire carries it."""
     number = to_int(number)
     if not 0 <= number <= MAX:

@@ -121,7 +121,7 @@ class Transfer:
     """0 = inherited from the pending transfer (posts and voids only)."""
     amount: int | str = _OMITTED
     """In the smallest unit; or ALL, or AS_MUCH_AS_POSSIBLE. A post without one posts ALL; a balancing transfer requires
-    one."""
+    one. A Decimal counts the ledger's unit instead, and causes an AmountWarning."""
     pending_id: int = 0
     ledger: int = 0
     code: int = 0

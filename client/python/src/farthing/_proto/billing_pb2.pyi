@@ -19,6 +19,12 @@ class LegKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     LEG_KIND_VOID: _ClassVar[LegKind]
     LEG_KIND_REFUND: _ClassVar[LegKind]
 
+class OnShortfall(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    ON_SHORTFALL_DECLINE: _ClassVar[OnShortfall]
+    ON_SHORTFALL_COLLECT: _ClassVar[OnShortfall]
+    ON_SHORTFALL_DEBT: _ClassVar[OnShortfall]
+
 class HoldState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     HOLD_STATE_UNSPECIFIED: _ClassVar[HoldState]
@@ -38,6 +44,9 @@ LEG_KIND_HOLD: LegKind
 LEG_KIND_CAPTURE: LegKind
 LEG_KIND_VOID: LegKind
 LEG_KIND_REFUND: LegKind
+ON_SHORTFALL_DECLINE: OnShortfall
+ON_SHORTFALL_COLLECT: OnShortfall
+ON_SHORTFALL_DEBT: OnShortfall
 HOLD_STATE_UNSPECIFIED: HoldState
 HOLD_STATE_OPEN: HoldState
 HOLD_STATE_POSTED: HoldState
@@ -143,7 +152,7 @@ class AccountResults(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[AccountResult, _Mapping]]] = ..., log_index: _Optional[int] = ...) -> None: ...
 
 class AccountView(_message.Message):
-    __slots__ = ("account", "name", "description", "metadata", "balance", "available", "overdraft_limit", "version", "currency", "scale")
+    __slots__ = ("account", "name", "description", "metadata", "balance", "available", "overdraft_limit", "version", "currency", "scale", "state", "credit")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -161,6 +170,8 @@ class AccountView(_message.Message):
     VERSION_FIELD_NUMBER: _ClassVar[int]
     CURRENCY_FIELD_NUMBER: _ClassVar[int]
     SCALE_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_FIELD_NUMBER: _ClassVar[int]
     account: _accounts_pb2.Account
     name: str
     description: str
@@ -171,11 +182,22 @@ class AccountView(_message.Message):
     version: int
     currency: str
     scale: int
-    def __init__(self, account: _Optional[_Union[_accounts_pb2.Account, _Mapping]] = ..., name: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., balance: _Optional[str] = ..., available: _Optional[str] = ..., overdraft_limit: _Optional[str] = ..., version: _Optional[int] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ...) -> None: ...
+    state: str
+    credit: str
+    def __init__(self, account: _Optional[_Union[_accounts_pb2.Account, _Mapping]] = ..., name: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., balance: _Optional[str] = ..., available: _Optional[str] = ..., overdraft_limit: _Optional[str] = ..., version: _Optional[int] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., state: _Optional[str] = ..., credit: _Optional[str] = ...) -> None: ...
+
+class RiskDecline(_message.Message):
+    __slots__ = ("status", "amount")
+    STATUS_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    status: str
+    amount: str
+    def __init__(self, status: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
 
 class Leg(_message.Message):
-    __slots__ = ("kind", "debit_account", "credit_account", "amount", "original_id", "code", "timeout_s", "ledger", "user_data_128", "user_data_64", "user_data_32")
+    __slots__ = ("kind", "risk_decline", "debit_account", "credit_account", "amount", "original_id", "code", "timeout_s", "ledger", "user_data_128", "user_data_64", "user_data_32", "controlling_payee", "fallback_accounts", "on_shortfall", "cash_only", "settle", "spender", "include_balances")
     KIND_FIELD_NUMBER: _ClassVar[int]
+    RISK_DECLINE_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -186,7 +208,15 @@ class Leg(_message.Message):
     USER_DATA_128_FIELD_NUMBER: _ClassVar[int]
     USER_DATA_64_FIELD_NUMBER: _ClassVar[int]
     USER_DATA_32_FIELD_NUMBER: _ClassVar[int]
+    CONTROLLING_PAYEE_FIELD_NUMBER: _ClassVar[int]
+    FALLBACK_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    ON_SHORTFALL_FIELD_NUMBER: _ClassVar[int]
+    CASH_ONLY_FIELD_NUMBER: _ClassVar[int]
+    SETTLE_FIELD_NUMBER: _ClassVar[int]
+    SPENDER_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_BALANCES_FIELD_NUMBER: _ClassVar[int]
     kind: LegKind
+    risk_decline: RiskDecline
     debit_account: str
     credit_account: str
     amount: str
@@ -197,7 +227,14 @@ class Leg(_message.Message):
     user_data_128: str
     user_data_64: int
     user_data_32: int
-    def __init__(self, kind: _Optional[_Union[LegKind, str]] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., original_id: _Optional[str] = ..., code: _Optional[int] = ..., timeout_s: _Optional[int] = ..., ledger: _Optional[int] = ..., user_data_128: _Optional[str] = ..., user_data_64: _Optional[int] = ..., user_data_32: _Optional[int] = ...) -> None: ...
+    controlling_payee: str
+    fallback_accounts: _containers.RepeatedScalarFieldContainer[str]
+    on_shortfall: OnShortfall
+    cash_only: bool
+    settle: bool
+    spender: str
+    include_balances: bool
+    def __init__(self, kind: _Optional[_Union[LegKind, str]] = ..., risk_decline: _Optional[_Union[RiskDecline, _Mapping]] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., original_id: _Optional[str] = ..., code: _Optional[int] = ..., timeout_s: _Optional[int] = ..., ledger: _Optional[int] = ..., user_data_128: _Optional[str] = ..., user_data_64: _Optional[int] = ..., user_data_32: _Optional[int] = ..., controlling_payee: _Optional[str] = ..., fallback_accounts: _Optional[_Iterable[str]] = ..., on_shortfall: _Optional[_Union[OnShortfall, str]] = ..., cash_only: bool = ..., settle: bool = ..., spender: _Optional[str] = ..., include_balances: bool = ...) -> None: ...
 
 class Transaction(_message.Message):
     __slots__ = ("key", "legs", "description", "metadata")
@@ -227,7 +264,7 @@ class CreateTransactionsRequest(_message.Message):
     def __init__(self, transactions: _Optional[_Iterable[_Union[Transaction, _Mapping]]] = ..., include_transfers: bool = ...) -> None: ...
 
 class TransactionResult(_message.Message):
-    __slots__ = ("status", "replayed", "refusal", "failed_leg", "timestamp", "transfer_ids", "transfers")
+    __slots__ = ("status", "replayed", "refusal", "failed_leg", "timestamp", "transfer_ids", "transfers", "balances", "movements", "exceeded_limit")
     STATUS_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     REFUSAL_FIELD_NUMBER: _ClassVar[int]
@@ -235,6 +272,9 @@ class TransactionResult(_message.Message):
     TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     TRANSFER_IDS_FIELD_NUMBER: _ClassVar[int]
     TRANSFERS_FIELD_NUMBER: _ClassVar[int]
+    BALANCES_FIELD_NUMBER: _ClassVar[int]
+    MOVEMENTS_FIELD_NUMBER: _ClassVar[int]
+    EXCEEDED_LIMIT_FIELD_NUMBER: _ClassVar[int]
     status: str
     replayed: bool
     refusal: _common_pb2.Refusal
@@ -242,7 +282,58 @@ class TransactionResult(_message.Message):
     timestamp: int
     transfer_ids: _containers.RepeatedScalarFieldContainer[str]
     transfers: _containers.RepeatedCompositeFieldContainer[_transfers_pb2.Transfer]
-    def __init__(self, status: _Optional[str] = ..., replayed: bool = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., failed_leg: _Optional[int] = ..., timestamp: _Optional[int] = ..., transfer_ids: _Optional[_Iterable[str]] = ..., transfers: _Optional[_Iterable[_Union[_transfers_pb2.Transfer, _Mapping]]] = ...) -> None: ...
+    balances: _containers.RepeatedCompositeFieldContainer[AccountBalance]
+    movements: _containers.RepeatedCompositeFieldContainer[Movement]
+    exceeded_limit: SpendingLimit
+    def __init__(self, status: _Optional[str] = ..., replayed: bool = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., failed_leg: _Optional[int] = ..., timestamp: _Optional[int] = ..., transfer_ids: _Optional[_Iterable[str]] = ..., transfers: _Optional[_Iterable[_Union[_transfers_pb2.Transfer, _Mapping]]] = ..., balances: _Optional[_Iterable[_Union[AccountBalance, _Mapping]]] = ..., movements: _Optional[_Iterable[_Union[Movement, _Mapping]]] = ..., exceeded_limit: _Optional[_Union[SpendingLimit, _Mapping]] = ...) -> None: ...
+
+class AccountBalance(_message.Message):
+    __slots__ = ("account_id", "name", "balance", "held")
+    ACCOUNT_ID_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    BALANCE_FIELD_NUMBER: _ClassVar[int]
+    HELD_FIELD_NUMBER: _ClassVar[int]
+    account_id: str
+    name: str
+    balance: str
+    held: str
+    def __init__(self, account_id: _Optional[str] = ..., name: _Optional[str] = ..., balance: _Optional[str] = ..., held: _Optional[str] = ...) -> None: ...
+
+class Draw(_message.Message):
+    __slots__ = ("credit_amount", "shortfall", "debt")
+    CREDIT_AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    SHORTFALL_FIELD_NUMBER: _ClassVar[int]
+    DEBT_FIELD_NUMBER: _ClassVar[int]
+    credit_amount: str
+    shortfall: str
+    debt: str
+    def __init__(self, credit_amount: _Optional[str] = ..., shortfall: _Optional[str] = ..., debt: _Optional[str] = ...) -> None: ...
+
+class Movement(_message.Message):
+    __slots__ = ("transfer_id", "amount", "draw")
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    DRAW_FIELD_NUMBER: _ClassVar[int]
+    transfer_id: str
+    amount: str
+    draw: Draw
+    def __init__(self, transfer_id: _Optional[str] = ..., amount: _Optional[str] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ...) -> None: ...
+
+class SpendingLimit(_message.Message):
+    __slots__ = ("spender", "period", "amount", "spent", "remaining", "resets_at")
+    SPENDER_FIELD_NUMBER: _ClassVar[int]
+    PERIOD_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    SPENT_FIELD_NUMBER: _ClassVar[int]
+    REMAINING_FIELD_NUMBER: _ClassVar[int]
+    RESETS_AT_FIELD_NUMBER: _ClassVar[int]
+    spender: str
+    period: str
+    amount: str
+    spent: str
+    remaining: str
+    resets_at: int
+    def __init__(self, spender: _Optional[str] = ..., period: _Optional[str] = ..., amount: _Optional[str] = ..., spent: _Optional[str] = ..., remaining: _Optional[str] = ..., resets_at: _Optional[int] = ...) -> None: ...
 
 class TransactionResults(_message.Message):
     __slots__ = ("results", "log_index")
@@ -253,19 +344,21 @@ class TransactionResults(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[TransactionResult, _Mapping]]] = ..., log_index: _Optional[int] = ...) -> None: ...
 
 class Hold(_message.Message):
-    __slots__ = ("state", "resolved_by", "posted_amount", "expires_at")
+    __slots__ = ("state", "resolved_by", "posted_amount", "expires_at", "payee_controls")
     STATE_FIELD_NUMBER: _ClassVar[int]
     RESOLVED_BY_FIELD_NUMBER: _ClassVar[int]
     POSTED_AMOUNT_FIELD_NUMBER: _ClassVar[int]
     EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_CONTROLS_FIELD_NUMBER: _ClassVar[int]
     state: HoldState
     resolved_by: str
     posted_amount: str
     expires_at: int
-    def __init__(self, state: _Optional[_Union[HoldState, str]] = ..., resolved_by: _Optional[str] = ..., posted_amount: _Optional[str] = ..., expires_at: _Optional[int] = ...) -> None: ...
+    payee_controls: bool
+    def __init__(self, state: _Optional[_Union[HoldState, str]] = ..., resolved_by: _Optional[str] = ..., posted_amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., payee_controls: bool = ...) -> None: ...
 
 class TransferView(_message.Message):
-    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale")
+    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -285,6 +378,8 @@ class TransferView(_message.Message):
     REFUNDED_FIELD_NUMBER: _ClassVar[int]
     CURRENCY_FIELD_NUMBER: _ClassVar[int]
     SCALE_FIELD_NUMBER: _ClassVar[int]
+    DRAW_FIELD_NUMBER: _ClassVar[int]
+    HAS_KEY_FIELD_NUMBER: _ClassVar[int]
     transfer: _transfers_pb2.Transfer
     kind: LegKind
     debit_account_name: str
@@ -297,7 +392,9 @@ class TransferView(_message.Message):
     refunded: str
     currency: str
     scale: int
-    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ...) -> None: ...
+    draw: Draw
+    has_key: bool
+    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ...) -> None: ...
 
 class GetRequest(_message.Message):
     __slots__ = ("references", "consistency")

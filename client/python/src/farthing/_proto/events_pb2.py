@@ -29,45 +29,45 @@ from farthing._proto import records_pb2 as farthing_dot_v1_dot_records__pb2
 from farthing._proto import transfers_pb2 as farthing_dot_v1_dot_transfers__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18\x66\x61rthing/v1/events.proto\x12\x0b\x66\x61rthing.v1\x1a\x1a\x66\x61rthing/v1/accounts.proto\x1a\x19\x66\x61rthing/v1/ledgers.proto\x1a\x19\x66\x61rthing/v1/queries.proto\x1a\x19\x66\x61rthing/v1/records.proto\x1a\x1b\x66\x61rthing/v1/transfers.proto\"g\n\x0b\x45ventFilter\x12\x13\n\x0b\x61\x63\x63ount_ids\x18\x01 \x03(\t\x12\x0e\n\x06ledger\x18\x02 \x01(\r\x12\x0c\n\x04\x63ode\x18\x03 \x01(\r\x12%\n\x05kinds\x18\x04 \x03(\x0e\x32\x16.farthing.v1.EventKind\"\x95\x01\n\x10SubscribeRequest\x12\x15\n\rfrom_sequence\x18\x01 \x01(\x04\x12(\n\x06\x66ilter\x18\x02 \x01(\x0b\x32\x18.farthing.v1.EventFilter\x12\x18\n\x10include_balances\x18\x03 \x01(\x08\x12\x16\n\x0euntil_sequence\x18\x04 \x01(\x04\x12\x0e\n\x06packed\x18\x05 \x01(\x08\"\x9e\x01\n\x0eSubscribeReply\x12\"\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x12.farthing.v1.Event\x12\x0e\n\x06packed\x18\x02 \x01(\x0c\x12\x15\n\rlast_sequence\x18\x03 \x01(\x04\x12\x17\n\x0fnewest_sequence\x18\x04 \x01(\x04\x12(\n\x06scales\x18\x05 \x03(\x0b\x32\x18.farthing.v1.LedgerScale\"\xf1\x02\n\x05\x45vent\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\x11\n\ttimestamp\x18\x02 \x01(\x04\x12\x36\n\x10transfer_created\x18\x03 \x01(\x0b\x32\x1a.farthing.v1.TransferEventH\x00\x12/\n\x0f\x61\x63\x63ount_created\x18\x04 \x01(\x0b\x32\x14.farthing.v1.AccountH\x00\x12\x30\n\x11ledger_registered\x18\x05 \x01(\x0b\x32\x13.farthing.v1.LedgerH\x00\x12\x32\n\x0erecord_written\x18\x06 \x01(\x0b\x32\x18.farthing.v1.RecordEventH\x00\x12\x36\n\x10transfer_expired\x18\x07 \x01(\x0b\x32\x1a.farthing.v1.TransferEventH\x00\x12\x34\n\x0fsetting_changed\x18\x08 \x01(\x0b\x32\x19.farthing.v1.SettingEventH\x00\x42\x06\n\x04\x62ody\"\xa1\x01\n\rTransferEvent\x12\'\n\x08transfer\x18\x01 \x01(\x0b\x32\x15.farthing.v1.Transfer\x12\x32\n\rdebit_account\x18\x02 \x01(\x0b\x32\x1b.farthing.v1.BalanceAmounts\x12\x33\n\x0e\x63redit_account\x18\x03 \x01(\x0b\x32\x1b.farthing.v1.BalanceAmounts\"C\n\x0bRecordEvent\x12#\n\x06record\x18\x01 \x01(\x0b\x32\x13.farthing.v1.Record\x12\x0f\n\x07\x64\x65leted\x18\x02 \x01(\x08\".\n\x0cSettingEvent\x12\x0f\n\x07setting\x18\x01 \x01(\r\x12\r\n\x05value\x18\x02 \x01(\x04\"$\n\x14GetCheckpointRequest\x12\x0c\n\x04size\x18\x01 \x01(\x04\"6\n\x12GetCheckpointReply\x12\x0c\n\x04note\x18\x01 \x01(\t\x12\x12\n\npublic_key\x18\x02 \x01(\t\"7\n\x15ProveInclusionRequest\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\x0c\n\x04size\x18\x02 \x01(\x04\"N\n\x13ProveInclusionReply\x12\r\n\x05\x65vent\x18\x01 \x01(\x0c\x12\x0c\n\x04size\x18\x02 \x01(\x04\x12\x0c\n\x04path\x18\x03 \x03(\x0c\x12\x0c\n\x04root\x18\x04 \x01(\x0c\"=\n\x17ProveConsistencyRequest\x12\x14\n\x0c\x65\x61rlier_size\x18\x01 \x01(\x04\x12\x0c\n\x04size\x18\x02 \x01(\x04\"W\n\x15ProveConsistencyReply\x12\x0c\n\x04size\x18\x01 \x01(\x04\x12\x0c\n\x04path\x18\x02 \x03(\x0c\x12\x14\n\x0c\x65\x61rlier_root\x18\x03 \x01(\x0c\x12\x0c\n\x04root\x18\x04 \x01(\x0c\"\x1f\n\x0fGetPeaksRequest\x12\x0c\n\x04size\x18\x01 \x01(\x04\"\x1e\n\rGetPeaksReply\x12\r\n\x05peaks\x18\x01 \x03(\x0c*\xce\x01\n\tEventKind\x12\x1f\n\x1b\x45VENT_KIND_TRANSFER_CREATED\x10\x00\x12\x1e\n\x1a\x45VENT_KIND_ACCOUNT_CREATED\x10\x01\x12 \n\x1c\x45VENT_KIND_LEDGER_REGISTERED\x10\x02\x12\x1d\n\x19\x45VENT_KIND_RECORD_WRITTEN\x10\x03\x12\x1f\n\x1b\x45VENT_KIND_TRANSFER_EXPIRED\x10\x04\x12\x1e\n\x1a\x45VENT_KIND_SETTING_CHANGED\x10\x05\x32\xa4\x03\n\x06\x45vents\x12I\n\tSubscribe\x12\x1d.farthing.v1.SubscribeRequest\x1a\x1b.farthing.v1.SubscribeReply0\x01\x12S\n\rGetCheckpoint\x12!.farthing.v1.GetCheckpointRequest\x1a\x1f.farthing.v1.GetCheckpointReply\x12V\n\x0eProveInclusion\x12\".farthing.v1.ProveInclusionRequest\x1a .farthing.v1.ProveInclusionReply\x12\\\n\x10ProveConsistency\x12$.farthing.v1.ProveConsistencyRequest\x1a\".farthing.v1.ProveConsistencyReply\x12\x44\n\x08GetPeaks\x12\x1c.farthing.v1.GetPeaksRequest\x1a\x1a.farthing.v1.GetPeaksReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18\x66\x61rthing/v1/events.proto\x12\x0b\x66\x61rthing.v1\x1a\x1a\x66\x61rthing/v1/accounts.proto\x1a\x19\x66\x61rthing/v1/ledgers.proto\x1a\x19\x66\x61rthing/v1/queries.proto\x1a\x19\x66\x61rthing/v1/records.proto\x1a\x1b\x66\x61rthing/v1/transfers.proto\"g\n\x0b\x45ventFilter\x12\x13\n\x0b\x61\x63\x63ount_ids\x18\x01 \x03(\t\x12\x0e\n\x06ledger\x18\x02 \x01(\r\x12\x0c\n\x04\x63ode\x18\x03 \x01(\r\x12%\n\x05kinds\x18\x04 \x03(\x0e\x32\x16.farthing.v1.EventKind\"\xaf\x01\n\x10SubscribeRequest\x12\x15\n\rfrom_sequence\x18\x01 \x01(\x04\x12(\n\x06\x66ilter\x18\x02 \x01(\x0b\x32\x18.farthing.v1.EventFilter\x12\x18\n\x10include_balances\x18\x03 \x01(\x08\x12\x16\n\x0euntil_sequence\x18\x04 \x01(\x04\x12\x0e\n\x06packed\x18\x05 \x01(\x08\x12\x18\n\x10record_namespace\x18\x06 \x01(\r\"\x9e\x01\n\x0eSubscribeReply\x12\"\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x12.farthing.v1.Event\x12\x0e\n\x06packed\x18\x02 \x01(\x0c\x12\x15\n\rlast_sequence\x18\x03 \x01(\x04\x12\x17\n\x0fnewest_sequence\x18\x04 \x01(\x04\x12(\n\x06scales\x18\x05 \x03(\x0b\x32\x18.farthing.v1.LedgerScale\"\xf1\x02\n\x05\x45vent\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\x11\n\ttimestamp\x18\x02 \x01(\x04\x12\x36\n\x10transfer_created\x18\x03 \x01(\x0b\x32\x1a.farthing.v1.TransferEventH\x00\x12/\n\x0f\x61\x63\x63ount_created\x18\x04 \x01(\x0b\x32\x14.farthing.v1.AccountH\x00\x12\x30\n\x11ledger_registered\x18\x05 \x01(\x0b\x32\x13.farthing.v1.LedgerH\x00\x12\x32\n\x0erecord_written\x18\x06 \x01(\x0b\x32\x18.farthing.v1.RecordEventH\x00\x12\x36\n\x10transfer_expired\x18\x07 \x01(\x0b\x32\x1a.farthing.v1.TransferEventH\x00\x12\x34\n\x0fsetting_changed\x18\x08 \x01(\x0b\x32\x19.farthing.v1.SettingEventH\x00\x42\x06\n\x04\x62ody\"\xa1\x01\n\rTransferEvent\x12\'\n\x08transfer\x18\x01 \x01(\x0b\x32\x15.farthing.v1.Transfer\x12\x32\n\rdebit_account\x18\x02 \x01(\x0b\x32\x1b.farthing.v1.BalanceAmounts\x12\x33\n\x0e\x63redit_account\x18\x03 \x01(\x0b\x32\x1b.farthing.v1.BalanceAmounts\"C\n\x0bRecordEvent\x12#\n\x06record\x18\x01 \x01(\x0b\x32\x13.farthing.v1.Record\x12\x0f\n\x07\x64\x65leted\x18\x02 \x01(\x08\".\n\x0cSettingEvent\x12\x0f\n\x07setting\x18\x01 \x01(\r\x12\r\n\x05value\x18\x02 \x01(\x04\"$\n\x14GetCheckpointRequest\x12\x0c\n\x04size\x18\x01 \x01(\x04\"6\n\x12GetCheckpointReply\x12\x0c\n\x04note\x18\x01 \x01(\t\x12\x12\n\npublic_key\x18\x02 \x01(\t\"7\n\x15ProveInclusionRequest\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\x0c\n\x04size\x18\x02 \x01(\x04\"N\n\x13ProveInclusionReply\x12\r\n\x05\x65vent\x18\x01 \x01(\x0c\x12\x0c\n\x04size\x18\x02 \x01(\x04\x12\x0c\n\x04path\x18\x03 \x03(\x0c\x12\x0c\n\x04root\x18\x04 \x01(\x0c\"=\n\x17ProveConsistencyRequest\x12\x14\n\x0c\x65\x61rlier_size\x18\x01 \x01(\x04\x12\x0c\n\x04size\x18\x02 \x01(\x04\"W\n\x15ProveConsistencyReply\x12\x0c\n\x04size\x18\x01 \x01(\x04\x12\x0c\n\x04path\x18\x02 \x03(\x0c\x12\x14\n\x0c\x65\x61rlier_root\x18\x03 \x01(\x0c\x12\x0c\n\x04root\x18\x04 \x01(\x0c\"\x1f\n\x0fGetPeaksRequest\x12\x0c\n\x04size\x18\x01 \x01(\x04\"\x1e\n\rGetPeaksReply\x12\r\n\x05peaks\x18\x01 \x03(\x0c*\xce\x01\n\tEventKind\x12\x1f\n\x1b\x45VENT_KIND_TRANSFER_CREATED\x10\x00\x12\x1e\n\x1a\x45VENT_KIND_ACCOUNT_CREATED\x10\x01\x12 \n\x1c\x45VENT_KIND_LEDGER_REGISTERED\x10\x02\x12\x1d\n\x19\x45VENT_KIND_RECORD_WRITTEN\x10\x03\x12\x1f\n\x1b\x45VENT_KIND_TRANSFER_EXPIRED\x10\x04\x12\x1e\n\x1a\x45VENT_KIND_SETTING_CHANGED\x10\x05\x32\xa4\x03\n\x06\x45vents\x12I\n\tSubscribe\x12\x1d.farthing.v1.SubscribeRequest\x1a\x1b.farthing.v1.SubscribeReply0\x01\x12S\n\rGetCheckpoint\x12!.farthing.v1.GetCheckpointRequest\x1a\x1f.farthing.v1.GetCheckpointReply\x12V\n\x0eProveInclusion\x12\".farthing.v1.ProveInclusionRequest\x1a .farthing.v1.ProveInclusionReply\x12\\\n\x10ProveConsistency\x12$.farthing.v1.ProveConsistencyRequest\x1a\".farthing.v1.ProveConsistencyReply\x12\x44\n\x08GetPeaks\x12\x1c.farthing.v1.GetPeaksRequest\x1a\x1a.farthing.v1.GetPeaksReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'farthing.v1.events_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_EVENTKIND']._serialized_start=1699
-  _globals['_EVENTKIND']._serialized_end=1905
+  _globals['_EVENTKIND']._serialized_start=1725
+  _globals['_EVENTKIND']._serialized_end=1931
   _globals['_EVENTFILTER']._serialized_start=179
   _globals['_EVENTFILTER']._serialized_end=282
   _globals['_SUBSCRIBEREQUEST']._serialized_start=285
-  _globals['_SUBSCRIBEREQUEST']._serialized_end=434
-  _globals['_SUBSCRIBEREPLY']._serialized_start=437
-  _globals['_SUBSCRIBEREPLY']._serialized_end=595
-  _globals['_EVENT']._serialized_start=598
-  _globals['_EVENT']._serialized_end=967
-  _globals['_TRANSFEREVENT']._serialized_start=970
-  _globals['_TRANSFEREVENT']._serialized_end=1131
-  _globals['_RECORDEVENT']._serialized_start=1133
-  _globals['_RECORDEVENT']._serialized_end=1200
-  _globals['_SETTINGEVENT']._serialized_start=1202
-  _globals['_SETTINGEVENT']._serialized_end=1248
-  _globals['_GETCHECKPOINTREQUEST']._serialized_start=1250
-  _globals['_GETCHECKPOINTREQUEST']._serialized_end=1286
-  _globals['_GETCHECKPOINTREPLY']._serialized_start=1288
-  _globals['_GETCHECKPOINTREPLY']._serialized_end=1342
-  _globals['_PROVEINCLUSIONREQUEST']._serialized_start=1344
-  _globals['_PROVEINCLUSIONREQUEST']._serialized_end=1399
-  _globals['_PROVEINCLUSIONREPLY']._serialized_start=1401
-  _globals['_PROVEINCLUSIONREPLY']._serialized_end=1479
-  _globals['_PROVECONSISTENCYREQUEST']._serialized_start=1481
-  _globals['_PROVECONSISTENCYREQUEST']._serialized_end=1542
-  _globals['_PROVECONSISTENCYREPLY']._serialized_start=1544
-  _globals['_PROVECONSISTENCYREPLY']._serialized_end=1631
-  _globals['_GETPEAKSREQUEST']._serialized_start=1633
-  _globals['_GETPEAKSREQUEST']._serialized_end=1664
-  _globals['_GETPEAKSREPLY']._serialized_start=1666
-  _globals['_GETPEAKSREPLY']._serialized_end=1696
-  _globals['_EVENTS']._serialized_start=1908
-  _globals['_EVENTS']._serialized_end=2328
+  _globals['_SUBSCRIBEREQUEST']._serialized_end=460
+  _globals['_SUBSCRIBEREPLY']._serialized_start=463
+  _globals['_SUBSCRIBEREPLY']._serialized_end=621
+  _globals['_EVENT']._serialized_start=624
+  _globals['_EVENT']._serialized_end=993
+  _globals['_TRANSFEREVENT']._serialized_start=996
+  _globals['_TRANSFEREVENT']._serialized_end=1157
+  _globals['_RECORDEVENT']._serialized_start=1159
+  _globals['_RECORDEVENT']._serialized_end=1226
+  _globals['_SETTINGEVENT']._serialized_start=1228
+  _globals['_SETTINGEVENT']._serialized_end=1274
+  _globals['_GETCHECKPOINTREQUEST']._serialized_start=1276
+  _globals['_GETCHECKPOINTREQUEST']._serialized_end=1312
+  _globals['_GETCHECKPOINTREPLY']._serialized_start=1314
+  _globals['_GETCHECKPOINTREPLY']._serialized_end=1368
+  _globals['_PROVEINCLUSIONREQUEST']._serialized_start=1370
+  _globals['_PROVEINCLUSIONREQUEST']._serialized_end=1425
+  _globals['_PROVEINCLUSIONREPLY']._serialized_start=1427
+  _globals['_PROVEINCLUSIONREPLY']._serialized_end=1505
+  _globals['_PROVECONSISTENCYREQUEST']._serialized_start=1507
+  _globals['_PROVECONSISTENCYREQUEST']._serialized_end=1568
+  _globals['_PROVECONSISTENCYREPLY']._serialized_start=1570
+  _globals['_PROVECONSISTENCYREPLY']._serialized_end=1657
+  _globals['_GETPEAKSREQUEST']._serialized_start=1659
+  _globals['_GETPEAKSREQUEST']._serialized_end=1690
+  _globals['_GETPEAKSREPLY']._serialized_start=1692
+  _globals['_GETPEAKSREPLY']._serialized_end=1722
+  _globals['_EVENTS']._serialized_start=1934
+  _globals['_EVENTS']._serialized_end=2354
 # @@protoc_insertion_point(module_scope)

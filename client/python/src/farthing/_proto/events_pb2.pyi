@@ -40,18 +40,20 @@ class EventFilter(_message.Message):
     def __init__(self, account_ids: _Optional[_Iterable[str]] = ..., ledger: _Optional[int] = ..., code: _Optional[int] = ..., kinds: _Optional[_Iterable[_Union[EventKind, str]]] = ...) -> None: ...
 
 class SubscribeRequest(_message.Message):
-    __slots__ = ("from_sequence", "filter", "include_balances", "until_sequence", "packed")
+    __slots__ = ("from_sequence", "filter", "include_balances", "until_sequence", "packed", "record_namespace")
     FROM_SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_BALANCES_FIELD_NUMBER: _ClassVar[int]
     UNTIL_SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     PACKED_FIELD_NUMBER: _ClassVar[int]
+    RECORD_NAMESPACE_FIELD_NUMBER: _ClassVar[int]
     from_sequence: int
     filter: EventFilter
     include_balances: bool
     until_sequence: int
     packed: bool
-    def __init__(self, from_sequence: _Optional[int] = ..., filter: _Optional[_Union[EventFilter, _Mapping]] = ..., include_balances: bool = ..., until_sequence: _Optional[int] = ..., packed: bool = ...) -> None: ...
+    record_namespace: int
+    def __init__(self, from_sequence: _Optional[int] = ..., filter: _Optional[_Union[EventFilter, _Mapping]] = ..., include_balances: bool = ..., until_sequence: _Optional[int] = ..., packed: bool = ..., record_namespace: _Optional[int] = ...) -> None: ...
 
 class SubscribeReply(_message.Message):
     __slots__ = ("events", "packed", "last_sequence", "newest_sequence", "scales")

@@ -22,32 +22,56 @@ _runtime_version.ValidateProtobufRuntimeVersion(
 _sym_db = _symbol_database.Default()
 
 
-from farthing.edge.v1 import edge_pb2 as farthing_dot_edge_dot_v1_dot_edge__pb2
+from farthing._proto import edge_pb2 as farthing_dot_edge_dot_v1_dot_edge__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x66\x61rthing/edge/v1/risk.proto\x12\x10\x66\x61rthing.edge.v1\x1a\x1b\x66\x61rthing/edge/v1/edge.proto\"V\n\x0ePaymentContext\x12\x11\n\tdevice_id\x18\x01 \x01(\t\x12\x0f\n\x07network\x18\x02 \x01(\t\x12\x0f\n\x07\x63ountry\x18\x03 \x01(\t\x12\x0f\n\x07\x63hannel\x18\x04 \x01(\t\"\x86\x01\n\x1b\x41uthoriseWithContextRequest\x12\x33\n\x07request\x18\x01 \x01(\x0b\x32\".farthing.edge.v1.AuthoriseRequest\x12\x32\n\x08\x63ontexts\x18\x02 \x03(\x0b\x32 .farthing.edge.v1.PaymentContext\"@\n\x0cScoreRequest\x12\x30\n\x08payments\x18\x01 \x03(\x0b\x32\x1e.farthing.edge.v1.ScorePayment\"\xba\x01\n\x0cScorePayment\x12\x18\n\x10\x64\x65\x62it_account_id\x18\x01 \x01(\t\x12\x19\n\x11\x63redit_account_id\x18\x02 \x01(\t\x12\x0e\n\x06\x61mount\x18\x03 \x01(\t\x12\x0e\n\x06ledger\x18\x04 \x01(\r\x12\x0c\n\x04\x63ode\x18\x05 \x01(\r\x12\x14\n\x0cuser_data_64\x18\x06 \x01(\x04\x12\x31\n\x07\x63ontext\x18\x07 \x01(\x0b\x32 .farthing.edge.v1.PaymentContext\"5\n\nScoreReply\x12\'\n\x06scores\x18\x01 \x03(\x0b\x32\x17.farthing.edge.v1.Score\"\x85\x01\n\x05Score\x12\x13\n\x0bprobability\x18\x01 \x01(\x01\x12(\n\x06\x61\x64vice\x18\x02 \x01(\x0e\x32\x18.farthing.edge.v1.Advice\x12.\n\x07reasons\x18\x03 \x03(\x0b\x32\x1d.farthing.edge.v1.ScoreReason\x12\r\n\x05model\x18\x04 \x01(\t\"/\n\x0bScoreReason\x12\x0f\n\x07\x66\x65\x61ture\x18\x01 \x01(\t\x12\x0f\n\x07percent\x18\x02 \x01(\x11*V\n\x06\x41\x64vice\x12\x16\n\x12\x41\x44VICE_UNSPECIFIED\x10\x00\x12\x10\n\x0c\x41\x44VICE_ALLOW\x10\x01\x12\x11\n\rADVICE_REVIEW\x10\x02\x12\x0f\n\x0b\x41\x44VICE_DENY\x10\x03\x32\xb6\x01\n\x04Risk\x12\x45\n\x05Score\x12\x1e.farthing.edge.v1.ScoreRequest\x1a\x1c.farthing.edge.v1.ScoreReply\x12g\n\x14\x41uthoriseWithContext\x12-.farthing.edge.v1.AuthoriseWithContextRequest\x1a .farthing.edge.v1.AuthoriseReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x66\x61rthing/edge/v1/risk.proto\x12\x10\x66\x61rthing.edge.v1\x1a\x1b\x66\x61rthing/edge/v1/edge.proto\"\x8e\x01\n\x0cNamedPayment\x12\x15\n\rdebit_account\x18\x01 \x01(\t\x12\x16\n\x0e\x63redit_account\x18\x02 \x01(\t\x12\x0e\n\x06\x61mount\x18\x03 \x01(\t\x12\x0c\n\x04\x63ode\x18\x04 \x01(\r\x12\x31\n\x07\x63ontext\x18\x05 \x01(\x0b\x32 .farthing.edge.v1.PaymentContext\"Y\n\nPayRequest\x12\x0b\n\x03key\x18\x01 \x01(\t\x12/\n\x07payment\x18\x02 \x01(\x0b\x32\x1e.farthing.edge.v1.NamedPayment\x12\r\n\x05right\x18\x03 \x01(\x0c\"\x82\x01\n\x08PayReply\x12,\n\x08\x64\x65\x63ision\x18\x01 \x01(\x0b\x32\x1a.farthing.edge.v1.Decision\x12\x10\n\x08transfer\x18\x02 \x01(\x0c\x12\x10\n\x08replayed\x18\x03 \x01(\x08\x12\x11\n\tfall_back\x18\x04 \x01(\x08\x12\x11\n\tbooked_at\x18\x05 \x01(\x04\"A\n\rAssessRequest\x12\x30\n\x08payments\x18\x01 \x03(\x0b\x32\x1e.farthing.edge.v1.NamedPayment\"@\n\x0b\x41ssessReply\x12\x31\n\x0b\x61ssessments\x18\x01 \x03(\x0b\x32\x1c.farthing.edge.v1.Assessment\"m\n\nAssessment\x12&\n\x05score\x18\x01 \x01(\x0b\x32\x17.farthing.edge.v1.Score\x12\r\n\x05\x65rror\x18\x02 \x01(\t\x12(\n\x06\x61\x63tion\x18\x03 \x01(\x0e\x32\x18.farthing.edge.v1.Advice\"C\n\x0eObserveRequest\x12\x31\n\x08payments\x18\x01 \x03(\x0b\x32\x1f.farthing.edge.v1.BookedPayment\"W\n\rBookedPayment\x12\x13\n\x0btransfer_id\x18\x01 \x01(\t\x12\x31\n\x07\x63ontext\x18\x02 \x01(\x0b\x32 .farthing.edge.v1.PaymentContext\"%\n\x0cObserveReply\x12\x15\n\rlearned_count\x18\x01 \x01(\x04\"H\n\rReportRequest\x12\x13\n\x0btransfer_id\x18\x01 \x01(\t\x12\x0b\n\x03key\x18\x02 \x01(\t\x12\x15\n\rdebit_account\x18\x03 \x01(\t\"4\n\x0bReportReply\x12\x13\n\x0btransfer_id\x18\x01 \x01(\t\x12\x10\n\x08replayed\x18\x02 \x01(\x08\"V\n\x0ePaymentContext\x12\x11\n\tdevice_id\x18\x01 \x01(\t\x12\x0f\n\x07network\x18\x02 \x01(\t\x12\x0f\n\x07\x63ountry\x18\x03 \x01(\t\x12\x0f\n\x07\x63hannel\x18\x04 \x01(\t\"\x86\x01\n\x1b\x41uthoriseWithContextRequest\x12\x33\n\x07request\x18\x01 \x01(\x0b\x32\".farthing.edge.v1.AuthoriseRequest\x12\x32\n\x08\x63ontexts\x18\x02 \x03(\x0b\x32 .farthing.edge.v1.PaymentContext\"@\n\x0cScoreRequest\x12\x30\n\x08payments\x18\x01 \x03(\x0b\x32\x1e.farthing.edge.v1.ScorePayment\"\xba\x01\n\x0cScorePayment\x12\x18\n\x10\x64\x65\x62it_account_id\x18\x01 \x01(\t\x12\x19\n\x11\x63redit_account_id\x18\x02 \x01(\t\x12\x0e\n\x06\x61mount\x18\x03 \x01(\t\x12\x0e\n\x06ledger\x18\x04 \x01(\r\x12\x0c\n\x04\x63ode\x18\x05 \x01(\r\x12\x14\n\x0cuser_data_64\x18\x06 \x01(\x04\x12\x31\n\x07\x63ontext\x18\x07 \x01(\x0b\x32 .farthing.edge.v1.PaymentContext\"5\n\nScoreReply\x12\'\n\x06scores\x18\x01 \x03(\x0b\x32\x17.farthing.edge.v1.Score\"\x85\x01\n\x05Score\x12\x13\n\x0bprobability\x18\x01 \x01(\x01\x12(\n\x06\x61\x64vice\x18\x02 \x01(\x0e\x32\x18.farthing.edge.v1.Advice\x12.\n\x07reasons\x18\x03 \x03(\x0b\x32\x1d.farthing.edge.v1.ScoreReason\x12\r\n\x05model\x18\x04 \x01(\t\"/\n\x0bScoreReason\x12\x0f\n\x07\x66\x65\x61ture\x18\x01 \x01(\t\x12\x0f\n\x07percent\x18\x02 \x01(\x11*V\n\x06\x41\x64vice\x12\x16\n\x12\x41\x44VICE_UNSPECIFIED\x10\x00\x12\x10\n\x0c\x41\x44VICE_ALLOW\x10\x01\x12\x11\n\rADVICE_REVIEW\x10\x02\x12\x0f\n\x0b\x41\x44VICE_DENY\x10\x03\x32\xb6\x01\n\x04Risk\x12\x45\n\x05Score\x12\x1e.farthing.edge.v1.ScoreRequest\x1a\x1c.farthing.edge.v1.ScoreReply\x12g\n\x14\x41uthoriseWithContext\x12-.farthing.edge.v1.AuthoriseWithContextRequest\x1a .farthing.edge.v1.AuthoriseReply2\xac\x02\n\x08Payments\x12?\n\x03Pay\x12\x1c.farthing.edge.v1.PayRequest\x1a\x1a.farthing.edge.v1.PayReply\x12H\n\x06\x41ssess\x12\x1f.farthing.edge.v1.AssessRequest\x1a\x1d.farthing.edge.v1.AssessReply\x12K\n\x07Observe\x12 .farthing.edge.v1.ObserveRequest\x1a\x1e.farthing.edge.v1.ObserveReply\x12H\n\x06Report\x12\x1f.farthing.edge.v1.ReportRequest\x1a\x1d.farthing.edge.v1.ReportReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'farthing.edge.v1.risk_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_ADVICE']._serialized_start=798
-  _globals['_ADVICE']._serialized_end=884
-  _globals['_PAYMENTCONTEXT']._serialized_start=78
-  _globals['_PAYMENTCONTEXT']._serialized_end=164
-  _globals['_AUTHORISEWITHCONTEXTREQUEST']._serialized_start=167
-  _globals['_AUTHORISEWITHCONTEXTREQUEST']._serialized_end=301
-  _globals['_SCOREREQUEST']._serialized_start=303
-  _globals['_SCOREREQUEST']._serialized_end=367
-  _globals['_SCOREPAYMENT']._serialized_start=370
-  _globals['_SCOREPAYMENT']._serialized_end=556
-  _globals['_SCOREREPLY']._serialized_start=558
-  _globals['_SCOREREPLY']._serialized_end=611
-  _globals['_SCORE']._serialized_start=614
-  _globals['_SCORE']._serialized_end=747
-  _globals['_SCOREREASON']._serialized_start=749
-  _globals['_SCOREREASON']._serialized_end=796
-  _globals['_RISK']._serialized_start=887
-  _globals['_RISK']._serialized_end=1069
+  _globals['_ADVICE']._serialized_start=1736
+  _globals['_ADVICE']._serialized_end=1822
+  _globals['_NAMEDPAYMENT']._serialized_start=79
+  _globals['_NAMEDPAYMENT']._serialized_end=221
+  _globals['_PAYREQUEST']._serialized_start=223
+  _globals['_PAYREQUEST']._serialized_end=312
+  _globals['_PAYREPLY']._serialized_start=315
+  _globals['_PAYREPLY']._serialized_end=445
+  _globals['_ASSESSREQUEST']._serialized_start=447
+  _globals['_ASSESSREQUEST']._serialized_end=512
+  _globals['_ASSESSREPLY']._serialized_start=514
+  _globals['_ASSESSREPLY']._serialized_end=578
+  _globals['_ASSESSMENT']._serialized_start=580
+  _globals['_ASSESSMENT']._serialized_end=689
+  _globals['_OBSERVEREQUEST']._serialized_start=691
+  _globals['_OBSERVEREQUEST']._serialized_end=758
+  _globals['_BOOKEDPAYMENT']._serialized_start=760
+  _globals['_BOOKEDPAYMENT']._serialized_end=847
+  _globals['_OBSERVEREPLY']._serialized_start=849
+  _globals['_OBSERVEREPLY']._serialized_end=886
+  _globals['_REPORTREQUEST']._serialized_start=888
+  _globals['_REPORTREQUEST']._serialized_end=960
+  _globals['_REPORTREPLY']._serialized_start=962
+  _globals['_REPORTREPLY']._serialized_end=1014
+  _globals['_PAYMENTCONTEXT']._serialized_start=1016
+  _globals['_PAYMENTCONTEXT']._serialized_end=1102
+  _globals['_AUTHORISEWITHCONTEXTREQUEST']._serialized_start=1105
+  _globals['_AUTHORISEWITHCONTEXTREQUEST']._serialized_end=1239
+  _globals['_SCOREREQUEST']._serialized_start=1241
+  _globals['_SCOREREQUEST']._serialized_end=1305
+  _globals['_SCOREPAYMENT']._serialized_start=1308
+  _globals['_SCOREPAYMENT']._serialized_end=1494
+  _globals['_SCOREREPLY']._serialized_start=1496
+  _globals['_SCOREREPLY']._serialized_end=1549
+  _globals['_SCORE']._serialized_start=1552
+  _globals['_SCORE']._serialized_end=1685
+  _globals['_SCOREREASON']._serialized_start=1687
+  _globals['_SCOREREASON']._serialized_end=1734
+  _globals['_RISK']._serialized_start=1825
+  _globals['_RISK']._serialized_end=2007
+  _globals['_PAYMENTS']._serialized_start=2010
+  _globals['_PAYMENTS']._serialized_end=2310
 # @@protoc_insertion_point(module_scope)

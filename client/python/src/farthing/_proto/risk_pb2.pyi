@@ -1,4 +1,4 @@
-from farthing.edge.v1 import edge_pb2 as _edge_pb2
+from farthing._proto import edge_pb2 as _edge_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -18,6 +18,104 @@ ADVICE_UNSPECIFIED: Advice
 ADVICE_ALLOW: Advice
 ADVICE_REVIEW: Advice
 ADVICE_DENY: Advice
+
+class NamedPayment(_message.Message):
+    __slots__ = ("debit_account", "credit_account", "amount", "code", "context")
+    DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    debit_account: str
+    credit_account: str
+    amount: str
+    code: int
+    context: PaymentContext
+    def __init__(self, debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., context: _Optional[_Union[PaymentContext, _Mapping]] = ...) -> None: ...
+
+class PayRequest(_message.Message):
+    __slots__ = ("key", "payment", "right")
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    PAYMENT_FIELD_NUMBER: _ClassVar[int]
+    RIGHT_FIELD_NUMBER: _ClassVar[int]
+    key: str
+    payment: NamedPayment
+    right: bytes
+    def __init__(self, key: _Optional[str] = ..., payment: _Optional[_Union[NamedPayment, _Mapping]] = ..., right: _Optional[bytes] = ...) -> None: ...
+
+class PayReply(_message.Message):
+    __slots__ = ("decision", "transfer", "replayed", "fall_back", "booked_at")
+    DECISION_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    REPLAYED_FIELD_NUMBER: _ClassVar[int]
+    FALL_BACK_FIELD_NUMBER: _ClassVar[int]
+    BOOKED_AT_FIELD_NUMBER: _ClassVar[int]
+    decision: _edge_pb2.Decision
+    transfer: bytes
+    replayed: bool
+    fall_back: bool
+    booked_at: int
+    def __init__(self, decision: _Optional[_Union[_edge_pb2.Decision, _Mapping]] = ..., transfer: _Optional[bytes] = ..., replayed: bool = ..., fall_back: bool = ..., booked_at: _Optional[int] = ...) -> None: ...
+
+class AssessRequest(_message.Message):
+    __slots__ = ("payments",)
+    PAYMENTS_FIELD_NUMBER: _ClassVar[int]
+    payments: _containers.RepeatedCompositeFieldContainer[NamedPayment]
+    def __init__(self, payments: _Optional[_Iterable[_Union[NamedPayment, _Mapping]]] = ...) -> None: ...
+
+class AssessReply(_message.Message):
+    __slots__ = ("assessments",)
+    ASSESSMENTS_FIELD_NUMBER: _ClassVar[int]
+    assessments: _containers.RepeatedCompositeFieldContainer[Assessment]
+    def __init__(self, assessments: _Optional[_Iterable[_Union[Assessment, _Mapping]]] = ...) -> None: ...
+
+class Assessment(_message.Message):
+    __slots__ = ("score", "error", "action")
+    SCORE_FIELD_NUMBER: _ClassVar[int]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    ACTION_FIELD_NUMBER: _ClassVar[int]
+    score: Score
+    error: str
+    action: Advice
+    def __init__(self, score: _Optional[_Union[Score, _Mapping]] = ..., error: _Optional[str] = ..., action: _Optional[_Union[Advice, str]] = ...) -> None: ...
+
+class ObserveRequest(_message.Message):
+    __slots__ = ("payments",)
+    PAYMENTS_FIELD_NUMBER: _ClassVar[int]
+    payments: _containers.RepeatedCompositeFieldContainer[BookedPayment]
+    def __init__(self, payments: _Optional[_Iterable[_Union[BookedPayment, _Mapping]]] = ...) -> None: ...
+
+class BookedPayment(_message.Message):
+    __slots__ = ("transfer_id", "context")
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    transfer_id: str
+    context: PaymentContext
+    def __init__(self, transfer_id: _Optional[str] = ..., context: _Optional[_Union[PaymentContext, _Mapping]] = ...) -> None: ...
+
+class ObserveReply(_message.Message):
+    __slots__ = ("learned_count",)
+    LEARNED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    learned_count: int
+    def __init__(self, learned_count: _Optional[int] = ...) -> None: ...
+
+class ReportRequest(_message.Message):
+    __slots__ = ("transfer_id", "key", "debit_account")
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    transfer_id: str
+    key: str
+    debit_account: str
+    def __init__(self, transfer_id: _Optional[str] = ..., key: _Optional[str] = ..., debit_account: _Optional[str] = ...) -> None: ...
+
+class ReportReply(_message.Message):
+    __slots__ = ("transfer_id", "replayed")
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    REPLAYED_FIELD_NUMBER: _ClassVar[int]
+    transfer_id: str
+    replayed: bool
+    def __init__(self, transfer_id: _Optional[str] = ..., replayed: bool = ...) -> None: ...
 
 class PaymentContext(_message.Message):
     __slots__ = ("device_id", "network", "country", "channel")

@@ -85,7 +85,7 @@ class StreamResults(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[StreamResult, _Mapping]]] = ..., log_index: _Optional[int] = ...) -> None: ...
 
 class StreamView(_message.Message):
-    __slots__ = ("id", "payer_id", "payee_id", "ledger", "currency", "scale", "state", "rate", "funded", "paid", "due", "remaining", "refunded", "arrears", "runs_dry_at", "as_of")
+    __slots__ = ("id", "payer_id", "payee_id", "ledger", "currency", "scale", "state", "rate", "funded", "paid", "due", "remaining", "refunded", "arrears", "runs_dry_at", "as_of", "payer_name", "payee_name")
     ID_FIELD_NUMBER: _ClassVar[int]
     PAYER_ID_FIELD_NUMBER: _ClassVar[int]
     PAYEE_ID_FIELD_NUMBER: _ClassVar[int]
@@ -102,6 +102,8 @@ class StreamView(_message.Message):
     ARREARS_FIELD_NUMBER: _ClassVar[int]
     RUNS_DRY_AT_FIELD_NUMBER: _ClassVar[int]
     AS_OF_FIELD_NUMBER: _ClassVar[int]
+    PAYER_NAME_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_NAME_FIELD_NUMBER: _ClassVar[int]
     id: str
     payer_id: str
     payee_id: str
@@ -118,12 +120,16 @@ class StreamView(_message.Message):
     arrears: str
     runs_dry_at: int
     as_of: int
-    def __init__(self, id: _Optional[str] = ..., payer_id: _Optional[str] = ..., payee_id: _Optional[str] = ..., ledger: _Optional[int] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., state: _Optional[str] = ..., rate: _Optional[str] = ..., funded: _Optional[str] = ..., paid: _Optional[str] = ..., due: _Optional[str] = ..., remaining: _Optional[str] = ..., refunded: _Optional[str] = ..., arrears: _Optional[str] = ..., runs_dry_at: _Optional[int] = ..., as_of: _Optional[int] = ...) -> None: ...
+    payer_name: str
+    payee_name: str
+    def __init__(self, id: _Optional[str] = ..., payer_id: _Optional[str] = ..., payee_id: _Optional[str] = ..., ledger: _Optional[int] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., state: _Optional[str] = ..., rate: _Optional[str] = ..., funded: _Optional[str] = ..., paid: _Optional[str] = ..., due: _Optional[str] = ..., remaining: _Optional[str] = ..., refunded: _Optional[str] = ..., arrears: _Optional[str] = ..., runs_dry_at: _Optional[int] = ..., as_of: _Optional[int] = ..., payer_name: _Optional[str] = ..., payee_name: _Optional[str] = ...) -> None: ...
 
 class StreamPage(_message.Message):
-    __slots__ = ("streams", "applied_index")
+    __slots__ = ("streams", "applied_index", "next_page_token")
     STREAMS_FIELD_NUMBER: _ClassVar[int]
     APPLIED_INDEX_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     streams: _containers.RepeatedCompositeFieldContainer[StreamView]
     applied_index: int
-    def __init__(self, streams: _Optional[_Iterable[_Union[StreamView, _Mapping]]] = ..., applied_index: _Optional[int] = ...) -> None: ...
+    next_page_token: str
+    def __init__(self, streams: _Optional[_Iterable[_Union[StreamView, _Mapping]]] = ..., applied_index: _Optional[int] = ..., next_page_token: _Optional[str] = ...) -> None: ...

@@ -1,0 +1,182 @@
+"""Credit grants, spending limits and low-balance alerts. See docs/coding/wallets.md. Times are in ns."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import KW_ONLY, dataclass, field
+from decimal import Decimal
+from operator import attrgetter
+from typing import Literal
+
+from . import _billing_wire as wire
+from ._batcher import Method
+from ._billing import BillingCalls
+from ._proto import wallets_pb2 as pb
+from ._proto.billing_pb2 import TransactionResults
+from .billing import AccountRef, Money, SpendingLimit, TransactionResult
+from .ids import Id
+
+Period = Literal["hour", "day", "week", "month", "lifetime"]
+
+_CHANGE = Method("Wallets/ChangeWallets", TransactionResults, attrgetter("results"), weight_max=1000)
+
+
+@dataclass(frozen=True)
+class GrantCredit:
+    """Moves credit into a wallet. The result's transfer id is the id of the grant."""
+
+    key: str
+    account: AccountRef
+    amount: Money
+    _: KW_ONLY
+    from_account: AccountRef
+    """It pays for the credit, and gets back what is not used."""
+    expires_at: int | None = None
+    expires_in_s: int | None = None
+    priority: int | None = None
+    """0 to 100, and 50 by default. Lower numbers are spent first."""
+    payee: AccountRef | None = None
+    """The only account that the credit may pay."""
+    description: str = ""
+    metadata: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class RevokeCredit:
+    """Returns what is neither spent nor held to the account that funded the grant."""
+
+    key: str
+    grant_id: Id | str
+    _: KW_ONLY
+    account: AccountRef | None = None
+    """If set, the grant must belong to this wallet."""
+    description: str = ""
+    metadata: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class SetLimit:
+    """Sets a spending limit of an account, or of one of its spenders. An amount of None removes it."""
+
+    key: str
+    account: AccountRef
+    amount: Money | None
+    period: Period
+    _: KW_ONLY
+    spender: str = ""
+    anchor: int = 0
+    """The start of any one window; 0 follows the calendar."""
+    utc_offset_minutes: int | None = None
+
+
+@dataclass(frozen=True)
+class SetAlert:
+    """Emits ``wallet.low_balance`` when funds fall below the threshold. ``"0"`` removes the alert."""
+
+    key: str
+    account: AccountRef
+    below: Money
+    rearm_at: Money | None = None
+    """Funds must reach this before the next event. By default, a fifth above the threshold."""
+
+
+WalletChange = GrantCredit | RevokeCredit | SetLimit | SetAlert
+
+
+@dataclass(frozen=True)
+class CreditGrant:
+    """An unexpired grant."""
+
+    id: int
+    amount: Decimal
+    remaining: Decimal
+    """Neither spent nor held."""
+    held: Decimal
+    expires_at: int | None
+    priority: int
+    payee_id: int | None
+
+
+@dataclass(frozen=True)
+class LowBalanceAlert:
+    """A wallet's alert. While it is low, it emits no further event."""
+
+    below: Decimal
+    rearm_at: Decimal
+    is_low: bool
+
+
+@dataclass(frozen=True)
+class WalletView:
+    """An account's free cash and credit, with its grants in spending order."""
+
+    account_id: int
+    name: str
+    currency: str
+    cash: Decimal
+    """Negative in debt."""
+    credit: Decimal
+    grants: list[CreditGrant]
+    limits: list[SpendingLimit]
+    alert: LowBalanceAlert | None
+
+
+class WalletCalls(BillingCalls):
+    async def change_wallets(
+        self, changes: Iterable[WalletChange], *, deadline_s: float | None = None
+    ) -> list[TransactionResult]:
+        """Applies up to 1,000 independent changes in order, each at most once."""
+        request = pb.ChangeWalletsRequest(changes=[_change_to(change) for change in changes])
+        keys = [change.key for change in request.changes]
+        return await self._write(_CHANGE, request, keys, len(keys), wire.transaction_result, deadline_s)
+
+    async def change_wallet(self, change: WalletChange, *, deadline_s: float | None = None) -> TransactionResult:
+        """Applies one change. Raises Declined or Refused unless it succeeds."""
+        return (await self.change_wallets([change], deadline_s=deadline_s))[0].check()
+
+    async def get_wallet(self, account: AccountRef, *, deadline_s: float | None = None) -> WalletView | None:
+        """The wallet with the limits of all its spenders; None if the caller sees no such account."""
+        request, until = pb.GetWalletRequest(account=wire.reference(account)), self._until(deadline_s)
+        limits: list[SpendingLimit] = []
+        while (reply := await self._read("Wallets/GetWallet", request, pb.GetWalletReply, until)).HasField("wallet"):
+            wallet = reply.wallet
+            limits += [wire.view(SpendingLimit, limit) for limit in wallet.limits]
+            if not wallet.next_spender:
+                grants = [wire.view(CreditGrant, grant) for grant in wallet.grants]
+                alert = wire.view(LowBalanceAlert, wallet.alert) if wallet.HasField("alert") else None
+                return wire.view(WalletView, wallet, grants=grants, limits=limits, alert=alert)
+            request.from_spender = wallet.next_spender
+        return None
+
+
+def _change_to(change: WalletChange) -> pb.WalletChange:
+    match change:
+        case GrantCredit():
+            grant = pb.NewCreditGrant(
+                from_account=wire.reference(change.from_account),
+                amount=wire.money_to(change.amount),
+                expires_at=change.expires_at,
+                expires_in_s=change.expires_in_s,
+                priority=change.priority,
+                payee=wire.selector(change.payee),
+            )
+            message = pb.WalletChange(grant=grant, description=change.description, metadata=change.metadata)
+        case RevokeCredit():
+            grant_id = wire.reference(change.grant_id)
+            message = pb.WalletChange(revoke=grant_id, description=change.description, metadata=change.metadata)
+        case SetLimit():
+            limit = pb.SpendingLimitChange(
+                period=change.period,
+                spender=change.spender,
+                amount=wire.money_to(change.amount),
+                anchor=change.anchor,
+                utc_offset_minutes=change.utc_offset_minutes,
+            )
+            message = pb.WalletChange(limit=limit)
+        case SetAlert():
+            alert = pb.LowBalanceAlert(below=wire.money_to(change.below), rearm_at=wire.money_to(change.rearm_at))
+            message = pb.WalletChange(alert=alert)
+        case _:
+            raise TypeError(f"expected GrantCredit, RevokeCredit, SetLimit or SetAlert, not {type(change).__name__}")
+    message.key, message.account = change.key, wire.selector(change.account)
+    return message
