@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"farthing.internal/farthing.git/client/go/wire"
-	"google.golang.org/protobuf/proto"
 )
 
 const maxBillingItems = 1000
@@ -91,9 +90,6 @@ type AccountResult struct {
 
 // OpenAccounts creates up to 1,000 accounts independently. It is safe to repeat. Check every result.
 func (c *Client) OpenAccounts(ctx context.Context, accounts ...NewAccount) ([]AccountResult, error) {
-	if err := checkLimit("accounts", len(accounts), maxBillingItems); err != nil || len(accounts) == 0 {
-		return nil, err
-	}
 	request := &wire.OpenAccountsRequest{Accounts: convert(accounts, func(a NewAccount) *wire.NewAccount {
 		var flags []wire.AccountFlag
 		for bit := range 16 {
@@ -108,40 +104,23 @@ func (c *Client) OpenAccounts(ctx context.Context, accounts ...NewAccount) ([]Ac
 		}
 	})}
 	references := convert(accounts, func(a NewAccount) string { return cmp.Or(a.Name, a.ID.String()) })
-	return c.writeAccounts(ctx, "Billing/OpenAccounts", request, references)
+	return write(ctx, c, "Billing/OpenAccounts", request, (*decoder).accountResults, references...)
 }
 
 // UpdateAccounts applies up to 1,000 updates independently, each at most once. Check every result.
 func (c *Client) UpdateAccounts(ctx context.Context, updates ...AccountUpdate) ([]AccountResult, error) {
-	if err := checkLimit("updates", len(updates), maxBillingItems); err != nil || len(updates) == 0 {
-		return nil, err
-	}
 	request := &wire.UpdateAccountsRequest{Updates: convert(updates, func(u AccountUpdate) *wire.AccountUpdate {
 		return &wire.AccountUpdate{
 			Key: u.Key, Account: u.Account, Name: u.Name, Description: u.Description, Metadata: u.Metadata,
 			RemoveMetadata: u.RemoveMetadata, OverdraftLimit: u.OverdraftLimit.optional(), ExpectedVersion: u.ExpectedVersion,
 		}
 	})}
-	return c.writeAccounts(ctx, "Billing/UpdateAccounts", request, convert(request.Updates, (*wire.AccountUpdate).GetKey))
+	keys := convert(request.Updates, (*wire.AccountUpdate).GetKey)
+	return write(ctx, c, "Billing/UpdateAccounts", request, (*decoder).accountResults, keys...)
 }
 
-func (c *Client) writeAccounts(ctx context.Context, method string, request proto.Message, references []string) ([]AccountResult, error) {
-	var reply wire.AccountResults
-	doubt, err := c.unary(ctx, method, request, &reply)
-	if err != nil && !doubt {
-		return nil, err
-	}
-	var d decoder
-	results := convert(reply.Results, func(r *wire.AccountResult) AccountResult {
+func (d *decoder) accountResults(reply *wire.AccountResults) []AccountResult {
+	return convert(reply.Results, func(r *wire.AccountResult) AccountResult {
 		return AccountResult{d.result(r.Status, r.Replayed, r.Refusal, reply.LogIndex), d.id(r.Id), d.accountView(r.Account)}
 	})
-	if results, err = exactly(len(references), results, cmp.Or(err, d.err)); err != nil {
-		return nil, unknownOutcome(err, references)
-	}
-	for _, r := range results {
-		if doubt && r.Status == "refused" {
-			return nil, unknownOutcome(r.Err(), references)
-		}
-	}
-	return results, nil
 }

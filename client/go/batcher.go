@@ -32,6 +32,7 @@ type part struct {
 type ticket[R any] struct {
 	part
 	deadline time.Time
+	trace    traceParent
 	// Either the sender claims a ticket or the caller that gives up, so the caller knows whether it was sent.
 	claimed atomic.Bool
 	element *list.Element // Nil after leaving the queue.
@@ -92,7 +93,7 @@ func (b *batcher[R]) call(ctx context.Context, p part) (results []R, doubt bool,
 }
 
 func (b *batcher[R]) enqueue(ctx context.Context, p part) *ticket[R] {
-	t := &ticket[R]{part: p, done: make(chan struct{})}
+	t := &ticket[R]{part: p, trace: traceOf(ctx), done: make(chan struct{})}
 	t.deadline, _ = ctx.Deadline()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -170,11 +171,13 @@ func (b *batcher[R]) deliver(tickets []*ticket[R], size int) {
 	}
 	defer node.users.Done()
 
+	var trace traceParent
 	now := time.Now()
 	sent, data, count, deadline := tickets[:0], make([]byte, 0, size), 0, now
 	for _, t := range tickets {
 		if t.deadline.After(now) && !t.claimed.Swap(true) {
 			sent, data, count = append(sent, t), append(data, t.data...), count+t.results
+			trace = trace.merge(t.trace)
 			if t.deadline.After(deadline) {
 				deadline = t.deadline
 			}
@@ -185,7 +188,7 @@ func (b *batcher[R]) deliver(tickets []*ticket[R], size int) {
 	}
 	ctx, cancel := context.WithDeadline(router.lifetime, deadline)
 	defer cancel()
-	results, f := b.send(ctx, node, data)
+	results, f := b.send(trace.attach(ctx), node, data)
 	if f == nil && len(results) != count {
 		f = malformed()
 	}

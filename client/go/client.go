@@ -23,8 +23,9 @@ import (
 type Options struct {
 	// Endpoints has the host:port of at least one node or load balancer.
 	Endpoints []string
-	// Identity is a directory from `farthing cert client NAME`. Its files may be replaced at any time.
-	// Without it the client uses plaintext, which only --insecure nodes accept.
+	// Identity is a directory from `farthing cert client NAME`. Its files may be renewed at any time,
+	// but a certificate of another principal is ignored. Without it or PEM, the client uses plaintext,
+	// which only --insecure nodes accept.
 	Identity string
 	// ClusterID is the expected cluster. The default is that of the first node to respond.
 	ClusterID ID
@@ -32,13 +33,18 @@ type Options struct {
 	Timeout time.Duration
 	// QueueBytes bounds the batched writes that are queued or in flight. The default is 64 MiB.
 	QueueBytes int64
+	// PEM is an identity in memory, in place of Identity.
+	PEM *PEM
+	// APIKey makes the client act as the key's principal, with its roles and idempotency keys.
+	// The connection still needs an identity. Edges accept no API keys.
+	// Nil means no key. An empty key, as from an unset variable, is refused.
+	APIKey *Secret
 }
 
 // Client is safe for concurrent use. Share one, so that it can batch calls.
 type Client struct {
+	retrier
 	router      *router
-	close       context.CancelFunc
-	timeout     time.Duration
 	consistency *wire.Consistency
 	queueBytes  int64
 	queued      *atomic.Int64
@@ -55,13 +61,22 @@ func NewClient(options Options) (*Client, error) {
 	if options.Timeout < 0 || options.QueueBytes < 0 {
 		return nil, invalid("Options.Timeout and Options.QueueBytes must not be negative")
 	}
-	credentials, err := loadIdentity(options.Identity)
+	credentials, err := loadIdentity(options)
 	if err != nil {
 		return nil, err
 	}
 	r := &router{credentials: credentials, clusterID: options.ClusterID.orEmpty()}
+	if options.APIKey != nil {
+		if err := checkAPIKey(*options.APIKey); err != nil {
+			return nil, err
+		}
+		r.apiKey = new(*options.APIKey)
+	}
 	for _, endpoint := range options.Endpoints {
 		address, err := parseAddress(endpoint)
+		if err == nil {
+			err = r.checkAddress(address)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -69,11 +84,11 @@ func NewClient(options Options) (*Client, error) {
 	}
 	c := &Client{
 		router:     r,
-		timeout:    cmp.Or(options.Timeout, 10*time.Second),
+		retrier:    newRetrier(options.Timeout),
 		queueBytes: cmp.Or(options.QueueBytes, 64<<20),
 		queued:     new(atomic.Int64),
 	}
-	r.lifetime, c.close = context.WithCancel(context.Background())
+	r.lifetime = c.lifetime
 	c.accounts = c.packedBatcher(wire.SectionKind_SECTION_KIND_ACCOUNTS)
 	c.transfers = c.packedBatcher(wire.SectionKind_SECTION_KIND_TRANSFERS)
 	c.transactions = &batcher[TransactionResult]{client: c, send: c.sendTransactions}
@@ -103,11 +118,11 @@ func (c *Client) withConsistency(consistency *wire.Consistency) *Client {
 	return &view
 }
 
-func (c *Client) withDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
-	if _, ok := ctx.Deadline(); ok {
-		return ctx, func() {}
-	}
-	return context.WithTimeout(ctx, c.timeout)
+// Identify returns the client's principal, such as "client/shop". It is empty without TLS or an API key.
+func (c *Client) Identify(ctx context.Context) (string, error) {
+	var reply wire.IdentifyReply
+	_, err := c.unary(ctx, "Billing/Identify", &wire.IdentifyRequest{}, &reply)
+	return reply.Principal, err
 }
 
 // unary makes a call that is not batched.

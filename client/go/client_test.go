@@ -89,6 +89,7 @@ func TestBadInputIsNotSent(t *testing.T) {
 		{Key: "\xff"},
 		{Description: string(make([]byte, maxRequestBytes))},
 		{Legs: []Leg{{Kind: LegRefund}}},
+		{Legs: []Leg{{Fallbacks: new(make([]string, maxItems))}}},
 		{Legs: []Leg{{Kind: LegCapture, All: true, Amount: MustDecimal("1")}}},
 	} {
 		_, err := c.Transact(t.Context(), bad)

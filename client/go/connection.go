@@ -19,6 +19,7 @@ const maxResponseBytes = 64 << 20
 
 // Tests lengthen these, so that a stalled machine causes no extra attempts.
 var (
+	// For each of the TCP and TLS handshakes, so that a slow link connects and a silent one fails early.
 	connectTimeout = 3 * time.Second
 	probeTimeout   = time.Second
 	attemptTimeout = 5 * time.Second
@@ -30,7 +31,8 @@ var (
 type connection struct {
 	address   string
 	channel   *grpc.ClientConn
-	plaintext bool
+	identity  *identity     // Nil with plaintext.
+	handshake time.Duration // How long connect took. A probe gets that much longer.
 	lifetime  context.Context
 	close     context.CancelFunc
 }
@@ -44,34 +46,57 @@ func parseAddress(text string) (string, error) {
 	return address, nil
 }
 
-func (r *router) dial(address, serverName string) (*connection, error) {
+// checkAddress keeps an API key off unencrypted networks.
+func (r *router) checkAddress(address string) error {
+	if _, secure := r.credentials.(*identity); secure || r.apiKey == nil {
+		return nil
+	}
+	host, _, _ := net.SplitHostPort(address)
+	return checkPlaintextHost(host)
+}
+
+func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+	return (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", address)
+}
+
+func (r *router) dial(lifetime context.Context, address, serverName string) (*connection, error) {
+	if err := r.checkAddress(address); err != nil {
+		return nil, err
+	}
+	identity, secure := r.credentials.(*identity)
+	timeout := connectTimeout
+	if secure {
+		timeout *= 2
+	}
 	channel, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(r.credentials),
 		grpc.WithAuthority(serverName),
 		grpc.WithNoProxy(),
+		grpc.WithContextDialer(dialTCP),
 		grpc.WithDisableRetry(),
 		// Payments cannot fall back until the connection to a silent edge has closed.
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 2 * attemptTimeout, Timeout: attemptTimeout}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseBytes)),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: maxBackoff, Multiplier: 2, Jitter: 0.2, MaxDelay: time.Second},
-			MinConnectTimeout: connectTimeout,
+			MinConnectTimeout: timeout,
 		}))
 	if err != nil {
 		return nil, invalid("endpoint %q: %v", address, err)
 	}
-	_, secure := r.credentials.(*identity)
-	c := &connection{address: address, channel: channel, plaintext: !secure}
-	c.lifetime, c.close = context.WithCancel(r.lifetime)
+	c := &connection{address: address, channel: channel, identity: identity}
+	c.lifetime, c.close = context.WithCancel(lifetime)
 	context.AfterFunc(c.lifetime, func() { _ = channel.Close() })
 	return c, nil
 }
 
 // connect waits until the handshake has succeeded or failed.
 func (c *connection) connect(ctx context.Context) {
+	start := time.Now()
 	c.channel.Connect()
 	c.channel.WaitForStateChange(ctx, connectivity.Idle)
 	c.channel.WaitForStateChange(ctx, connectivity.Connecting)
+	c.handshake = time.Since(start)
 }
 
 // invoke makes one attempt. It opens the stream in a step of its own, because a failure of that
@@ -100,7 +125,9 @@ func (c *connection) invoke(ctx context.Context, method string, request, reply p
 		return classify(c.address, err)
 	}
 	message := c.address + ": " + status.Convert(err).Message()
-	if c.plaintext && !strings.Contains(message, "dial tcp") {
+	if c.identity != nil {
+		message += c.identity.hint()
+	} else if !strings.Contains(message, "dial tcp") {
 		message += " (the server may require a certificate: set Options.Identity)"
 	}
 	return unreachable(message)

@@ -73,7 +73,7 @@ func (d *decoder) result(status string, replayed bool, refused *wire.Refusal, lo
 	d.require(status != "", "status")
 	result := Result{Status: status, Replayed: replayed, LogIndex: logIndex}
 	if refused != nil {
-		err := &refusal(refused.Reason, refused.Message, 0).Error
+		err := &Refusal{Reason: refused.Reason, Message: refused.Message}
 		for _, v := range refused.Violations {
 			// The index in a shared request means nothing to the caller.
 			field := v.Field
@@ -82,7 +82,7 @@ func (d *decoder) result(status string, replayed bool, refused *wire.Refusal, lo
 			}
 			err.Violations = append(err.Violations, Violation{field, v.Description})
 		}
-		result.refusal = err
+		result.Refusal = err
 	}
 	return result
 }
@@ -115,7 +115,7 @@ func (d *decoder) accountView(v *wire.AccountView) *AccountView {
 	return &AccountView{
 		Account: d.account(v.Account, v.Scale), Name: v.Name, Description: v.Description, Metadata: v.Metadata,
 		Balance: d.decimal(v.Balance), Available: d.decimal(v.Available), OverdraftLimit: d.decimal(v.GetOverdraftLimit()),
-		Version: v.Version, Currency: v.Currency, Scale: uint8(v.Scale),
+		Version: v.Version, Currency: v.Currency, Scale: uint8(v.Scale), State: v.State, Credit: d.decimal(v.Credit),
 	}
 }
 
@@ -127,10 +127,14 @@ func (d *decoder) transferView(v *wire.TransferView) *TransferView {
 		Transfer: d.transfer(v.Transfer, v.Scale), Kind: LegKind(v.Kind), Refunded: d.decimal(v.Refunded),
 		DebitName: v.DebitAccountName, CreditName: v.CreditAccountName, Original: d.id(v.OriginalId),
 		Key: v.Key, Description: v.Description, Metadata: v.Metadata, Currency: v.Currency, Scale: uint8(v.Scale),
+		HasKey: v.GetHasKey() || v.Key != "",
 	}
 	view.Amount = view.Units.Decimal(view.Scale)
 	if h := v.Hold; h != nil {
-		view.Hold = &Hold{holdStates.of(int32(h.State)), d.id(h.ResolvedBy), d.decimal(h.PostedAmount), h.ExpiresAt}
+		view.Hold = &Hold{holdStates.of(int32(h.State)), d.id(h.ResolvedBy), d.decimal(h.PostedAmount), h.ExpiresAt, h.PayeeControls}
+	}
+	if v.Draw != nil {
+		view.Draw = new(d.draw(v.Draw))
 	}
 	return view
 }

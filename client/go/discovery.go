@@ -9,7 +9,10 @@ import (
 	"farthing.internal/farthing.git/client/go/wire"
 )
 
-const maxMembers = 64
+const (
+	maxMembers  = 64
+	apiKeyLevel = 2
+)
 
 // probe is a node's status, or the failure to get it.
 type probe struct {
@@ -35,7 +38,7 @@ func (p probe) betterThan(other probe) bool {
 
 // probe also learns the cluster's id and members.
 func (r *router) probe(ctx context.Context, c *connection) probe {
-	ctx, cancel := context.WithTimeout(r.withClusterID(ctx), probeTimeout)
+	ctx, cancel := context.WithTimeout(r.withMetadata(ctx), probeTimeout+c.handshake)
 	defer cancel()
 	status := new(wire.StatusReply)
 	if f := c.invoke(ctx, "/farthing.v1.Admin/Status", &wire.StatusRequest{}, status); f != nil {
@@ -48,6 +51,10 @@ func (r *router) probe(ctx context.Context, c *connection) probe {
 	id, err := ParseID(status.ClusterId)
 	if err != nil || id == (ID{}) {
 		return probe{failure: unreachable(c.address + ": the node has not joined a cluster")}
+	}
+	// Such a node would ignore the key and apply the certificate's roles.
+	if r.apiKey != nil && status.FeatureLevelMax < apiKeyLevel {
+		return probe{failure: refusal("UNSUPPORTED", c.address+": the node is too old for API keys", 0)}
 	}
 
 	r.mu.Lock()
@@ -68,7 +75,7 @@ func (r *router) probe(ctx context.Context, c *connection) probe {
 // visit probes over a new connection, which lets a load balancer choose another node.
 func (r *router) visit(ctx context.Context, address string, results chan<- probe) {
 	var result probe
-	if c, err := r.dial(address, "node.farthing.internal"); err != nil {
+	if c, err := r.dial(r.lifetime, address, "node.farthing.internal"); err != nil {
 		result.failure = unreachable(err.Error())
 	} else {
 		c.connect(ctx)

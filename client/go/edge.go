@@ -7,26 +7,19 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
 	"farthing.internal/farthing.git/client/go/wire/edge"
-	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/metadata"
 )
 
-const (
-	allowanceNamespace = 7
-	// How long a payment waits to see whether an unreachable edge is back.
-	reconnectWait = 50 * time.Millisecond
-)
+const allowanceNamespace = 7
 
 var answers = namesOf(edge.Answer_name, "ANSWER_")
 
 // Edge pays at one edge, and falls back to the ledger. It is safe for concurrent use.
 type Edge struct {
 	client     *Client
-	connection *connection
+	connection *edgeLink
 	token      []byte
 }
 
@@ -78,17 +71,24 @@ type Receipt struct {
 // Edge returns a client of the edge at host:port. The token is that of an allowance,
 // or nil if this client's roles permit the debits. The first payment connects.
 func (c *Client) Edge(address string, token []byte) (*Edge, error) {
+	if c.router.apiKey != nil {
+		// The edge would see the certificate's principal, and the fallback the key's.
+		return nil, &refusal("UNSUPPORTED", "edges do not accept API keys; use a client without one", 0).Error
+	}
 	address, err := parseAddress(address)
 	if err != nil {
 		return nil, err
 	}
-	connection, err := c.router.dial(address, "edge.farthing.internal")
+	connection, err := newEdgeLink(c.router, address)
 	if err != nil {
 		return nil, err
 	}
 	// A stale read could miss a cap or a settled payment.
 	return &Edge{c.withConsistency(nil), connection, slices.Clone(token)}, nil
 }
+
+// String returns the edge's address, and keeps its token out of logs.
+func (e *Edge) String() string { return e.connection.address }
 
 // Close closes the connection to the edge, as closing the client does.
 func (e *Edge) Close() error {
@@ -196,22 +196,15 @@ func edgeIsAway(err error) bool {
 }
 
 func (e *Edge) authorise(ctx context.Context, t Transfer, askedBefore bool) (decision *edge.Decision, doubt bool, err error) {
-	if channel := e.connection.channel; channel.GetState() == connectivity.TransientFailure {
-		wait, cancel := context.WithTimeout(ctx, reconnectWait)
-		channel.ResetConnectBackoff()
-		channel.WaitForStateChange(wait, connectivity.TransientFailure)
-		cancel()
-	}
-	// The caller's gRPC metadata, such as credentials, is meant for other services.
-	ctx = metadata.NewOutgoingContext(ctx, nil)
 	request, lost := &edge.AuthoriseRequest{Transfers: t.pack(nil), Right: e.token}, false
 	doubt, err = e.client.retry(ctx, func(ctx context.Context) *failure {
+		var headers []string
 		if askedBefore || lost {
 			// The edge then repeats a refusal if the earlier request arrives late.
-			ctx = metadata.AppendToOutgoingContext(ctx, "farthing-in-doubt", "1")
+			headers = []string{"farthing-in-doubt", "1"}
 		}
 		var reply edge.AuthoriseReply
-		if f := e.connection.invoke(ctx, "/farthing.edge.v1.Edge/Authorise", request, &reply); f != nil {
+		if f := e.connection.invoke(ctx, "Edge/Authorise", request, &reply, headers...); f != nil {
 			if lost = lost || f.doubt; !lost && edgeIsAway(&f.Error) {
 				// The fallback needs the remaining time.
 				f.retryable = false

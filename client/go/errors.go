@@ -10,30 +10,41 @@ import (
 var (
 	// ErrUnknownOutcome is the only error after which a write may have been applied.
 	// Resend it unchanged, with the same ids or keys.
-	ErrUnknownOutcome = errors.New("outcome unknown; resend with the same ids or keys")
+	ErrUnknownOutcome error = errorKind("outcome unknown; resend with the same ids or keys")
 	// ErrDeclined means that the ledger declined an item. Error.Reason is its status.
-	ErrDeclined = errors.New("declined")
+	ErrDeclined error = errorKind("declined")
 	// ErrInvalid means that the input is malformed or too large.
-	ErrInvalid = errors.New("invalid request")
-	// ErrIdentity means that a certificate file is missing or unusable.
-	ErrIdentity = errors.New("unusable identity")
+	ErrInvalid error = errorKind("invalid request")
+	// ErrIdentity means that a certificate or its key is missing or unusable.
+	ErrIdentity error = errorKind("unusable identity")
 	// ErrClusterMismatch means that the endpoints belong to another cluster.
-	ErrClusterMismatch = errors.New("wrong cluster")
+	ErrClusterMismatch error = errorKind("wrong cluster")
 	// ErrNotReachable means that no node or leader was available until the deadline.
-	ErrNotReachable = errors.New("not reachable")
+	ErrNotReachable error = errorKind("not reachable")
 	// ErrOverloaded means that the client's queue is full, or the server's was until the deadline.
-	ErrOverloaded = errors.New("overloaded")
+	ErrOverloaded error = errorKind("overloaded")
 	// ErrDeadline means that the call timed out or was cancelled, with no more specific cause.
-	ErrDeadline = errors.New("timed out or cancelled")
+	ErrDeadline error = errorKind("timed out or cancelled")
 	// ErrRefused means that the server refused the call for Error.Reason.
-	ErrRefused = errors.New("refused")
+	ErrRefused error = errorKind("refused")
 	// ErrClosed means that the client was closed.
-	ErrClosed = errors.New("closed")
+	ErrClosed error = errorKind("closed")
 )
+
+// ErrKeyConflict is the [ErrDeclined] of an idempotency key that was used with other content.
+// That first use may have paid, so look it up instead of retrying with a new key.
+var ErrKeyConflict = errors.New("the key was used with other content, which may have been applied; look up its first result")
+
+const keyConflict = "key_conflict"
+
+// errorKind is text, so that JSON shows the kind of an [Error].
+type errorKind string
+
+func (k errorKind) Error() string { return string(k) }
 
 // Error has the details of a failure. Get it with [errors.As].
 type Error struct {
-	Kind       error  // One of the Err variables.
+	Kind       error  // One of the Err variables, but never ErrKeyConflict.
 	Reason     string // A stable code such as PERMISSION_DENIED or exceeds_credits; may be empty.
 	Message    string
 	Violations []Violation
@@ -55,14 +66,32 @@ func (e *Error) Error() string {
 	return text
 }
 
-// Is reports whether target is the error's kind.
-func (e *Error) Is(target error) bool { return target == e.Kind }
+// Is reports whether target is the error's kind, or [ErrKeyConflict] for such a decline.
+func (e *Error) Is(target error) bool {
+	return target == e.Kind || target == ErrKeyConflict && e.Kind == ErrDeclined && e.Reason == keyConflict
+}
 
 // Unwrap returns the context's error if that ended the call.
 func (e *Error) Unwrap() error { return e.contextErr }
 
+func declined(status string) *Error {
+	err := &Error{Kind: ErrDeclined, Reason: status}
+	if status == keyConflict {
+		err.Message = ErrKeyConflict.Error()
+	}
+	return err
+}
+
 func invalid(format string, values ...any) error {
 	return &Error{Kind: ErrInvalid, Message: fmt.Sprintf(format, values...)}
+}
+
+// inDoubt is the error of a failed write, which may have been applied if there is doubt.
+func inDoubt(err error, doubt bool, references ...string) error {
+	if doubt {
+		return unknownOutcome(err, references)
+	}
+	return err
 }
 
 // unknownOutcome does not wrap its cause, whose kind would claim that nothing was applied.

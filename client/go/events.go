@@ -36,7 +36,7 @@ type EventQuery struct {
 }
 
 // Events yields events in commit order and waits for new ones, also across failovers.
-// It ends with an error when the context ends or a poll fails for good or times out.
+// It ends with an error as soon as the context ends, the client closes, or a poll fails for good or times out.
 // To resume, set After to the last Sequence.
 func (c *Client) Events(ctx context.Context, q EventQuery) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
@@ -50,10 +50,8 @@ func (c *Client) Events(ctx context.Context, q EventQuery) iter.Seq2[Event, erro
 				yield(Event{}, d.err)
 				return
 			}
-			for _, event := range events {
-				if !yield(event, nil) {
-					return
-				}
+			if !yieldAll(ctx, c.lifetime, events, yield) {
+				return
 			}
 			// After a failover the node may be behind the previous one.
 			request.AfterSequence = max(request.AfterSequence, page.LastSequence)

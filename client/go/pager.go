@@ -10,6 +10,7 @@ import (
 
 // Pager is a query that has not run yet. Its methods do not change it.
 type Pager[T any] struct {
+	lifetime context.Context
 	size     uint32
 	reversed bool
 	fetch    func(context.Context, *wire.PageRequest) ([]T, string, error)
@@ -33,7 +34,8 @@ func (p Pager[T]) Page(ctx context.Context, token string) (rows []T, next string
 	return p.fetch(ctx, &wire.PageRequest{Size: p.size, Token: token, Reversed: p.reversed})
 }
 
-// All yields the rows of all pages, which it fetches as needed. It ends after an error.
+// All yields the rows of all pages, which it fetches as needed. It ends after an error,
+// which is the next value once the context has ended or the client is closed.
 func (p Pager[T]) All(ctx context.Context) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for token := ""; ; {
@@ -43,16 +45,29 @@ func (p Pager[T]) All(ctx context.Context) iter.Seq2[T, error] {
 				yield(none, err)
 				return
 			}
-			for _, row := range rows {
-				if !yield(row, nil) {
-					return
-				}
-			}
-			if token = next; token == "" {
+			if token = next; !yieldAll(ctx, p.lifetime, rows, yield) || token == "" {
 				return
 			}
 		}
 	}
+}
+
+// yieldAll yields buffered rows, and reports whether the iterator continues.
+func yieldAll[T any](ctx, lifetime context.Context, rows []T, yield func(T, error) bool) bool {
+	var none T
+	for _, row := range rows {
+		switch {
+		case ctx.Err() != nil:
+			yield(none, &Error{Kind: ErrDeadline, contextErr: ctx.Err()})
+			return false
+		case lifetime.Err() != nil:
+			yield(none, &closed(false).Error)
+			return false
+		case !yield(row, nil):
+			return false
+		}
+	}
+	return true
 }
 
 type pageReply[M any] interface {
@@ -62,7 +77,7 @@ type pageReply[M any] interface {
 }
 
 func newPager[T, M any, P pageReply[M]](c *Client, method string, request func(*wire.PageRequest) proto.Message, read func(*decoder, P) []T) Pager[T] {
-	return Pager[T]{fetch: func(ctx context.Context, page *wire.PageRequest) ([]T, string, error) {
+	return Pager[T]{lifetime: c.lifetime, fetch: func(ctx context.Context, page *wire.PageRequest) ([]T, string, error) {
 		reply := P(new(M))
 		if _, err := c.unary(ctx, method, request(page), reply); err != nil {
 			return nil, "", err

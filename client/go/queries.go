@@ -79,11 +79,11 @@ func (c *Client) ListHolds(account string) Pager[*TransferView] {
 func (c *Client) ListBalances(account string, filter Filter) Pager[BalanceChange] {
 	return newPager(c, "Billing/ListBalances", func(page *wire.PageRequest) proto.Message {
 		return &wire.ListBalancesRequest{Filter: filter.transfers(account, EitherSide), Page: page, Consistency: c.consistency}
-	}, func(d *decoder, page *wire.BalancePage) []BalanceChange {
-		return convert(page.Rows, func(r *wire.BalanceChange) BalanceChange {
-			return BalanceChange{d.balances(r.Balances, r.Balance), r.Timestamp, d.transferView(r.Transfer), r.Expired}
-		})
-	})
+	}, func(d *decoder, page *wire.BalancePage) []BalanceChange { return convert(page.Rows, d.balanceChange) })
+}
+
+func (d *decoder) balanceChange(r *wire.BalanceChange) BalanceChange {
+	return BalanceChange{d.balances(r.Balances, r.Balance), r.Timestamp, d.transferView(r.Transfer), r.Expired}
 }
 
 // QueryAccounts lists accounts without names and metadata, oldest first.

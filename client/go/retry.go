@@ -1,6 +1,7 @@
 package farthing
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"time"
@@ -109,10 +110,29 @@ func classify(address string, err error) *failure {
 	return f
 }
 
+// retrier applies a client's default timeout and ends its calls when it closes.
+type retrier struct {
+	timeout  time.Duration
+	lifetime context.Context
+	close    context.CancelFunc
+}
+
+func newRetrier(timeout time.Duration) retrier {
+	lifetime, cancel := context.WithCancel(context.Background())
+	return retrier{cmp.Or(timeout, 10*time.Second), lifetime, cancel}
+}
+
+func (r *retrier) withDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
+	if _, ok := ctx.Deadline(); ok {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, r.timeout)
+}
+
 // retry repeats attempt until it succeeds, fails for good or runs out of time.
 // It reports whether any failed attempt may have been applied.
-func (c *Client) retry(ctx context.Context, attempt func(context.Context) *failure) (doubt bool, err error) {
-	ctx, cancel := c.withDeadline(ctx)
+func (r *retrier) retry(ctx context.Context, attempt func(context.Context) *failure) (doubt bool, err error) {
+	ctx, cancel := r.withDeadline(ctx)
 	defer cancel()
 	last := Error{Kind: ErrDeadline}
 	end := func(contextErr error) (bool, error) {
@@ -140,7 +160,7 @@ func (c *Client) retry(ctx context.Context, attempt func(context.Context) *failu
 		select {
 		case <-wake:
 		case <-ctx.Done():
-		case <-c.router.lifetime.Done():
+		case <-r.lifetime.Done():
 			return doubt, &closed(doubt).Error
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -20,6 +19,7 @@ const (
 type router struct {
 	lifetime    context.Context
 	credentials credentials.TransportCredentials
+	apiKey      *Secret
 	endpoints   []string
 
 	mu         sync.Mutex
@@ -111,30 +111,37 @@ func (r *router) refresh(previous *route, pause time.Duration) {
 	r.searching = nil
 }
 
-// replaceLocked lets requests on the old connection finish, because closing it would put them in doubt.
+// retire lets requests on the connection finish, because closing it would put them in doubt.
+func (r *route) retire() {
+	go func() {
+		r.users.Wait()
+		r.close()
+	}()
+}
+
 func (r *router) replaceLocked(next *route) {
-	if old := r.current; old != nil {
-		go func() {
-			old.users.Wait()
-			old.close()
-		}()
+	if r.current != nil {
+		r.current.retire()
 	}
 	r.current = next
 }
 
-func (r *router) withClusterID(ctx context.Context) context.Context {
+func (r *router) withMetadata(ctx context.Context) context.Context {
+	var pairs []string
+	if r.apiKey != nil {
+		pairs = append(pairs, "farthing-api-key", string(*r.apiKey))
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.clusterID == "" {
-		return ctx
+	if r.clusterID != "" {
+		pairs = append(pairs, "farthing-cluster-id", r.clusterID)
 	}
-	// This replaces the caller's gRPC metadata, which is meant for other services.
-	return metadata.NewOutgoingContext(ctx, metadata.Pairs("farthing-cluster-id", r.clusterID))
+	return outgoing(ctx, pairs...)
 }
 
 // send makes one attempt at an acquired node.
 func (r *router) send(ctx context.Context, node *route, method string, request, reply proto.Message) *failure {
-	f := node.invoke(r.withClusterID(ctx), "/farthing.v1."+method, request, reply)
+	f := node.invoke(r.withMetadata(ctx), "/farthing.v1."+method, request, reply)
 	if f == nil {
 		return nil
 	}

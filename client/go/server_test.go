@@ -6,6 +6,7 @@ import (
 	"net"
 	"path"
 	"reflect"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -29,9 +31,11 @@ var errLost = status.Error(codes.Unavailable, "connection reset")
 
 // exchange is a request that waits for the test to send a message or an error.
 type exchange struct {
-	method string
-	data   []byte
-	reply  chan any
+	method  string
+	data    []byte
+	reply   chan any
+	headers metadata.MD
+	peer    string
 }
 
 // server is a leader and an edge whose responses the test supplies.
@@ -39,12 +43,13 @@ type server struct {
 	t        *testing.T
 	address  string
 	requests chan exchange
+	level    atomic.Uint32
 }
 
 func start(t *testing.T, options Options) (*server, *Client) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	is(t, err, nil)
-	s := &server{t, listener.Addr().String(), make(chan exchange, 64)}
+	s := &server{t: t, address: listener.Addr().String(), requests: make(chan exchange, 64)}
 	service := grpc.NewServer(grpc.UnknownServiceHandler(s.handle))
 	go service.Serve(listener)
 	t.Cleanup(service.Stop)
@@ -61,9 +66,11 @@ func (s *server) handle(_ any, stream grpc.ServerStream) error {
 		return err
 	}
 	method, _ := grpc.MethodFromServerStream(stream)
-	e := exchange{path.Base(method), request.ProtoReflect().GetUnknown(), make(chan any, 1)}
+	headers, _ := metadata.FromIncomingContext(stream.Context())
+	caller, _ := peer.FromContext(stream.Context())
+	e := exchange{path.Base(method), request.ProtoReflect().GetUnknown(), make(chan any, 1), headers, caller.Addr.String()}
 	if e.method == "Status" {
-		return stream.SendMsg(&wire.StatusReply{ClusterId: ID{1}.String(), Role: wire.Role_ROLE_LEADER, LeaderId: 1})
+		return stream.SendMsg(&wire.StatusReply{ClusterId: ID{1}.String(), Role: wire.Role_ROLE_LEADER, LeaderId: 1, FeatureLevelMax: s.level.Load()})
 	}
 	if metadata.ValueFromIncomingContext(stream.Context(), "authorization") != nil {
 		s.t.Error("the caller's metadata reached", e.method)
@@ -147,6 +154,15 @@ func equal[T any](t *testing.T, got, want T) {
 	t.Helper()
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("got %+v, want %+v", got, want)
+	}
+}
+
+func sent(t *testing.T, e exchange, want proto.Message) {
+	t.Helper()
+	got := want.ProtoReflect().New().Interface()
+	is(t, proto.Unmarshal(e.data, got), nil)
+	if !proto.Equal(got, want) {
+		t.Fatalf("sent %v, want %v", got, want)
 	}
 }
 

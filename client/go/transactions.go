@@ -23,6 +23,16 @@ var legKinds = namesOf(wire.LegKind_name, "LEG_KIND_")
 // String returns a name such as "hold".
 func (k LegKind) String() string { return legKinds.of(int32(k)) }
 
+// Shortfall says what a leg does if funds or spending limits do not cover it.
+type Shortfall int32
+
+// The shortfall policies. Their numbers are those of the wire format.
+const (
+	ShortfallDecline Shortfall = iota // Books nothing.
+	ShortfallCollect                  // Moves as much as it can, possibly zero.
+	ShortfallDebt                     // Takes the account below zero. Only for a settlement or refund.
+)
+
 // Leg is one transfer of a transaction.
 type Leg struct {
 	Kind           LegKind
@@ -36,6 +46,19 @@ type Leg struct {
 	UserData128    ID
 	UserData64     uint64
 	UserData32     uint32
+
+	// Fallbacks are accounts that pay, in order, what Debit cannot: &[]string{"team:7"}. Each counts as a leg.
+	// The pointer keeps Leg comparable.
+	Fallbacks       *[]string
+	OnShortfall     Shortfall
+	Spender         string // The label whose spending limits apply to the transaction.
+	CashOnly        bool   // A transfer or hold spends no granted credit.
+	Settle          bool   // A capture may exceed its hold, or follow its expiry. It counts as two legs.
+	PayeeControls   bool   // Only Credit can capture or void the hold.
+	IncludeBalances bool   // The result has Balances and Movements.
+	// RiskDecline stores "risk_denied", "risk_review" or "risk_not_scored" as the result of the transaction's key,
+	// and books nothing. A key that was used before keeps its first result.
+	RiskDecline string
 }
 
 // Transaction applies 1 to 64 legs atomically.
@@ -47,40 +70,10 @@ type Transaction struct {
 	Metadata    map[string]string
 }
 
-// Result is the common part of billing results.
-type Result struct {
-	// Status is "ok", "refused" or why the item was declined, such as "exceeds_credits" or "key_conflict".
-	Status   string
-	Replayed bool // The result is that of an earlier request, which may be a lost attempt of this call.
-	LogIndex uint64
-
-	refusal error
-}
-
-// Err returns nil for "ok", an [ErrInvalid] or [ErrRefused] for "refused", and otherwise an [ErrDeclined].
-func (r Result) Err() error {
-	if r.Status == "ok" || r.refusal != nil {
-		return r.refusal
-	}
-	return &Error{Kind: ErrDeclined, Reason: r.Status}
-}
-
-// TransactionResult is the result of one transaction.
-type TransactionResult struct {
-	Result
-	TransferIDs []ID    // With "ok": one per leg.
-	FailedLeg   *uint32 // The index of the declined leg, if any.
-	Timestamp   uint64
-}
-
 // Transact applies one transaction at most once. The error is nil only if its status is "ok".
 // After [ErrDeclined], the result has the details.
 func (c *Client) Transact(ctx context.Context, transaction Transaction) (TransactionResult, error) {
-	results, err := c.CreateTransactions(ctx, transaction)
-	if err != nil {
-		return TransactionResult{}, err
-	}
-	return results[0], results[0].Err()
+	return single(c.CreateTransactions(ctx, transaction))
 }
 
 // CreateTransactions applies independent transactions in order. Check every result.
@@ -89,7 +82,14 @@ func (c *Client) CreateTransactions(ctx context.Context, transactions ...Transac
 	items := len(transactions)
 	for i, t := range transactions {
 		items += len(t.Legs)
-		for j, leg := range t.Legs {
+		for j := range t.Legs {
+			leg := &t.Legs[j]
+			if leg.Fallbacks != nil {
+				items += len(*leg.Fallbacks)
+			}
+			if leg.Settle {
+				items++
+			}
 			// On the wire a missing amount means everything, which must not happen by accident.
 			if partial := leg.Kind == LegCapture || leg.Kind == LegRefund; partial && leg.All == leg.Amount.IsSet() {
 				return nil, invalid("transaction %d, leg %d: a %s needs either Amount or All", i, j, leg.Kind)
@@ -106,11 +106,8 @@ func (c *Client) CreateTransactions(ctx context.Context, transactions ...Transac
 		return nil, err
 	}
 	results, doubt, err := c.transactions.call(ctx, part{data: data, results: len(transactions), items: items})
-	for _, r := range results {
-		// A refusal comes before the key is checked, so the lost attempt may have been applied.
-		if doubt && r.Status == "refused" {
-			err = r.Err()
-		}
+	if doubt && err == nil {
+		err = firstRefusal(results)
 	}
 	if err != nil {
 		return nil, writeError(err, doubt, transactions, func(t Transaction) string { return t.Key })
@@ -133,11 +130,23 @@ func (t Transaction) toWire() *wire.Transaction {
 }
 
 func (l Leg) toWire() *wire.Leg {
-	return &wire.Leg{
+	leg := &wire.Leg{
 		Kind: wire.LegKind(l.Kind), DebitAccount: l.Debit, CreditAccount: l.Credit, Amount: l.Amount.optional(),
 		OriginalId: l.Original.orEmpty(), Code: uint32(l.Code), TimeoutS: l.TimeoutSeconds, Ledger: l.Ledger,
 		UserData_128: l.UserData128.orEmpty(), UserData_64: l.UserData64, UserData_32: l.UserData32,
+		OnShortfall: wire.OnShortfall(l.OnShortfall), Spender: l.Spender, CashOnly: l.CashOnly, Settle: l.Settle,
+		IncludeBalances: l.IncludeBalances,
 	}
+	if l.Fallbacks != nil {
+		leg.FallbackAccounts = *l.Fallbacks
+	}
+	if l.RiskDecline != "" {
+		leg.Amount, leg.RiskDecline = nil, &wire.RiskDecline{Status: l.RiskDecline, Amount: l.Amount.String()}
+	}
+	if l.PayeeControls {
+		leg.CreditAccount, leg.ControllingPayee = "", l.Credit
+	}
+	return leg
 }
 
 func (c *Client) sendTransactions(ctx context.Context, node *route, data []byte) ([]TransactionResult, *failure) {
@@ -154,11 +163,6 @@ func (c *Client) sendTransactions(ctx context.Context, node *route, data []byte)
 
 func transactionResults(reply *wire.TransactionResults) ([]TransactionResult, error) {
 	var d decoder
-	results := convert(reply.Results, func(r *wire.TransactionResult) TransactionResult {
-		return TransactionResult{
-			Result:      d.result(r.Status, r.Replayed, r.Refusal, reply.LogIndex),
-			TransferIDs: convert(r.TransferIds, d.id), FailedLeg: r.FailedLeg, Timestamp: r.Timestamp,
-		}
-	})
+	results := d.transactionResults(reply)
 	return results, d.err
 }

@@ -18,6 +18,8 @@ type AccountView struct {
 	Version           uint64
 	Currency          string
 	Scale             uint8
+	State             string  // "open", "frozen" or "closed"; empty in events.
+	Credit            Decimal // The granted credit in Available. Not set without grants.
 }
 
 // TransferView is a transfer with its transaction's details and decimal amounts.
@@ -33,14 +35,17 @@ type TransferView struct {
 	Hold                  *Hold // For a hold.
 	Currency              string
 	Scale                 uint8
+	Draw                  *Draw // Nil if it moved only cash, and in full.
+	HasKey                bool  // Also if Key is not shown.
 }
 
 // Hold is the current state of a hold.
 type Hold struct {
-	State        string // "open", "posted", "voided" or "expired".
-	ResolvedBy   ID
-	PostedAmount Decimal
-	ExpiresAt    uint64 // 0 = never.
+	State         string // "open", "posted", "voided" or "expired".
+	ResolvedBy    ID
+	PostedAmount  Decimal
+	ExpiresAt     uint64 // 0 = never.
+	PayeeControls bool   // Only the payee can capture or void it.
 }
 
 // Balances has the totals of one or more accounts.

@@ -76,6 +76,55 @@ func (LegKind) EnumDescriptor() ([]byte, []int) {
 	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{0}
 }
 
+type OnShortfall int32
+
+const (
+	OnShortfall_ON_SHORTFALL_DECLINE OnShortfall = 0
+	OnShortfall_ON_SHORTFALL_COLLECT OnShortfall = 1
+	OnShortfall_ON_SHORTFALL_DEBT    OnShortfall = 2
+)
+
+// Enum value maps for OnShortfall.
+var (
+	OnShortfall_name = map[int32]string{
+		0: "ON_SHORTFALL_DECLINE",
+		1: "ON_SHORTFALL_COLLECT",
+		2: "ON_SHORTFALL_DEBT",
+	}
+	OnShortfall_value = map[string]int32{
+		"ON_SHORTFALL_DECLINE": 0,
+		"ON_SHORTFALL_COLLECT": 1,
+		"ON_SHORTFALL_DEBT":    2,
+	}
+)
+
+func (x OnShortfall) Enum() *OnShortfall {
+	p := new(OnShortfall)
+	*p = x
+	return p
+}
+
+func (x OnShortfall) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (OnShortfall) Descriptor() protoreflect.EnumDescriptor {
+	return file_farthing_v1_billing_proto_enumTypes[1].Descriptor()
+}
+
+func (OnShortfall) Type() protoreflect.EnumType {
+	return &file_farthing_v1_billing_proto_enumTypes[1]
+}
+
+func (x OnShortfall) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use OnShortfall.Descriptor instead.
+func (OnShortfall) EnumDescriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{1}
+}
+
 type HoldState int32
 
 const (
@@ -115,11 +164,11 @@ func (x HoldState) String() string {
 }
 
 func (HoldState) Descriptor() protoreflect.EnumDescriptor {
-	return file_farthing_v1_billing_proto_enumTypes[1].Descriptor()
+	return file_farthing_v1_billing_proto_enumTypes[2].Descriptor()
 }
 
 func (HoldState) Type() protoreflect.EnumType {
-	return &file_farthing_v1_billing_proto_enumTypes[1]
+	return &file_farthing_v1_billing_proto_enumTypes[2]
 }
 
 func (x HoldState) Number() protoreflect.EnumNumber {
@@ -128,7 +177,7 @@ func (x HoldState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use HoldState.Descriptor instead.
 func (HoldState) EnumDescriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{1}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{2}
 }
 
 type Grouping int32
@@ -167,11 +216,11 @@ func (x Grouping) String() string {
 }
 
 func (Grouping) Descriptor() protoreflect.EnumDescriptor {
-	return file_farthing_v1_billing_proto_enumTypes[2].Descriptor()
+	return file_farthing_v1_billing_proto_enumTypes[3].Descriptor()
 }
 
 func (Grouping) Type() protoreflect.EnumType {
-	return &file_farthing_v1_billing_proto_enumTypes[2]
+	return &file_farthing_v1_billing_proto_enumTypes[3]
 }
 
 func (x Grouping) Number() protoreflect.EnumNumber {
@@ -180,7 +229,7 @@ func (x Grouping) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Grouping.Descriptor instead.
 func (Grouping) EnumDescriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{2}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{3}
 }
 
 type NewAccount struct {
@@ -635,6 +684,8 @@ type AccountView struct {
 	Version        uint64                 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
 	Currency       string                 `protobuf:"bytes,9,opt,name=currency,proto3" json:"currency,omitempty"`
 	Scale          uint32                 `protobuf:"varint,10,opt,name=scale,proto3" json:"scale,omitempty"`
+	State          string                 `protobuf:"bytes,20,opt,name=state,proto3" json:"state,omitempty"`
+	Credit         string                 `protobuf:"bytes,30,opt,name=credit,proto3" json:"credit,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -739,26 +790,100 @@ func (x *AccountView) GetScale() uint32 {
 	return 0
 }
 
-type Leg struct {
+func (x *AccountView) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *AccountView) GetCredit() string {
+	if x != nil {
+		return x.Credit
+	}
+	return ""
+}
+
+type RiskDecline struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          LegKind                `protobuf:"varint,1,opt,name=kind,proto3,enum=farthing.v1.LegKind" json:"kind,omitempty"`
-	DebitAccount  string                 `protobuf:"bytes,2,opt,name=debit_account,json=debitAccount,proto3" json:"debit_account,omitempty"`
-	CreditAccount string                 `protobuf:"bytes,3,opt,name=credit_account,json=creditAccount,proto3" json:"credit_account,omitempty"`
-	Amount        *string                `protobuf:"bytes,4,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
-	OriginalId    string                 `protobuf:"bytes,5,opt,name=original_id,json=originalId,proto3" json:"original_id,omitempty"`
-	Code          uint32                 `protobuf:"varint,6,opt,name=code,proto3" json:"code,omitempty"`
-	TimeoutS      uint32                 `protobuf:"varint,7,opt,name=timeout_s,json=timeoutS,proto3" json:"timeout_s,omitempty"`
-	Ledger        uint32                 `protobuf:"varint,8,opt,name=ledger,proto3" json:"ledger,omitempty"`
-	UserData_128  string                 `protobuf:"bytes,9,opt,name=user_data_128,json=userData128,proto3" json:"user_data_128,omitempty"`
-	UserData_64   uint64                 `protobuf:"varint,10,opt,name=user_data_64,json=userData64,proto3" json:"user_data_64,omitempty"`
-	UserData_32   uint32                 `protobuf:"varint,11,opt,name=user_data_32,json=userData32,proto3" json:"user_data_32,omitempty"`
+	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
+	Amount        string                 `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
+func (x *RiskDecline) Reset() {
+	*x = RiskDecline{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RiskDecline) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RiskDecline) ProtoMessage() {}
+
+func (x *RiskDecline) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RiskDecline.ProtoReflect.Descriptor instead.
+func (*RiskDecline) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *RiskDecline) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *RiskDecline) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+type Leg struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Kind             LegKind                `protobuf:"varint,1,opt,name=kind,proto3,enum=farthing.v1.LegKind" json:"kind,omitempty"`
+	RiskDecline      *RiskDecline           `protobuf:"bytes,40,opt,name=risk_decline,json=riskDecline,proto3" json:"risk_decline,omitempty"`
+	DebitAccount     string                 `protobuf:"bytes,2,opt,name=debit_account,json=debitAccount,proto3" json:"debit_account,omitempty"`
+	CreditAccount    string                 `protobuf:"bytes,3,opt,name=credit_account,json=creditAccount,proto3" json:"credit_account,omitempty"`
+	Amount           *string                `protobuf:"bytes,4,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
+	OriginalId       string                 `protobuf:"bytes,5,opt,name=original_id,json=originalId,proto3" json:"original_id,omitempty"`
+	Code             uint32                 `protobuf:"varint,6,opt,name=code,proto3" json:"code,omitempty"`
+	TimeoutS         uint32                 `protobuf:"varint,7,opt,name=timeout_s,json=timeoutS,proto3" json:"timeout_s,omitempty"`
+	Ledger           uint32                 `protobuf:"varint,8,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	UserData_128     string                 `protobuf:"bytes,9,opt,name=user_data_128,json=userData128,proto3" json:"user_data_128,omitempty"`
+	UserData_64      uint64                 `protobuf:"varint,10,opt,name=user_data_64,json=userData64,proto3" json:"user_data_64,omitempty"`
+	UserData_32      uint32                 `protobuf:"varint,11,opt,name=user_data_32,json=userData32,proto3" json:"user_data_32,omitempty"`
+	ControllingPayee string                 `protobuf:"bytes,20,opt,name=controlling_payee,json=controllingPayee,proto3" json:"controlling_payee,omitempty"`
+	FallbackAccounts []string               `protobuf:"bytes,30,rep,name=fallback_accounts,json=fallbackAccounts,proto3" json:"fallback_accounts,omitempty"`
+	OnShortfall      OnShortfall            `protobuf:"varint,31,opt,name=on_shortfall,json=onShortfall,proto3,enum=farthing.v1.OnShortfall" json:"on_shortfall,omitempty"`
+	CashOnly         bool                   `protobuf:"varint,32,opt,name=cash_only,json=cashOnly,proto3" json:"cash_only,omitempty"`
+	Settle           bool                   `protobuf:"varint,33,opt,name=settle,proto3" json:"settle,omitempty"`
+	Spender          string                 `protobuf:"bytes,34,opt,name=spender,proto3" json:"spender,omitempty"`
+	IncludeBalances  bool                   `protobuf:"varint,35,opt,name=include_balances,json=includeBalances,proto3" json:"include_balances,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
 func (x *Leg) Reset() {
 	*x = Leg{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[7]
+	mi := &file_farthing_v1_billing_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +895,7 @@ func (x *Leg) String() string {
 func (*Leg) ProtoMessage() {}
 
 func (x *Leg) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[7]
+	mi := &file_farthing_v1_billing_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +908,7 @@ func (x *Leg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leg.ProtoReflect.Descriptor instead.
 func (*Leg) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{7}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Leg) GetKind() LegKind {
@@ -791,6 +916,13 @@ func (x *Leg) GetKind() LegKind {
 		return x.Kind
 	}
 	return LegKind_LEG_KIND_TRANSFER
+}
+
+func (x *Leg) GetRiskDecline() *RiskDecline {
+	if x != nil {
+		return x.RiskDecline
+	}
+	return nil
 }
 
 func (x *Leg) GetDebitAccount() string {
@@ -863,6 +995,55 @@ func (x *Leg) GetUserData_32() uint32 {
 	return 0
 }
 
+func (x *Leg) GetControllingPayee() string {
+	if x != nil {
+		return x.ControllingPayee
+	}
+	return ""
+}
+
+func (x *Leg) GetFallbackAccounts() []string {
+	if x != nil {
+		return x.FallbackAccounts
+	}
+	return nil
+}
+
+func (x *Leg) GetOnShortfall() OnShortfall {
+	if x != nil {
+		return x.OnShortfall
+	}
+	return OnShortfall_ON_SHORTFALL_DECLINE
+}
+
+func (x *Leg) GetCashOnly() bool {
+	if x != nil {
+		return x.CashOnly
+	}
+	return false
+}
+
+func (x *Leg) GetSettle() bool {
+	if x != nil {
+		return x.Settle
+	}
+	return false
+}
+
+func (x *Leg) GetSpender() string {
+	if x != nil {
+		return x.Spender
+	}
+	return ""
+}
+
+func (x *Leg) GetIncludeBalances() bool {
+	if x != nil {
+		return x.IncludeBalances
+	}
+	return false
+}
+
 type Transaction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -875,7 +1056,7 @@ type Transaction struct {
 
 func (x *Transaction) Reset() {
 	*x = Transaction{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[8]
+	mi := &file_farthing_v1_billing_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -887,7 +1068,7 @@ func (x *Transaction) String() string {
 func (*Transaction) ProtoMessage() {}
 
 func (x *Transaction) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[8]
+	mi := &file_farthing_v1_billing_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -900,7 +1081,7 @@ func (x *Transaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transaction.ProtoReflect.Descriptor instead.
 func (*Transaction) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{8}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Transaction) GetKey() string {
@@ -941,7 +1122,7 @@ type CreateTransactionsRequest struct {
 
 func (x *CreateTransactionsRequest) Reset() {
 	*x = CreateTransactionsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[9]
+	mi := &file_farthing_v1_billing_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1134,7 @@ func (x *CreateTransactionsRequest) String() string {
 func (*CreateTransactionsRequest) ProtoMessage() {}
 
 func (x *CreateTransactionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[9]
+	mi := &file_farthing_v1_billing_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1147,7 @@ func (x *CreateTransactionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransactionsRequest.ProtoReflect.Descriptor instead.
 func (*CreateTransactionsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{9}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CreateTransactionsRequest) GetTransactions() []*Transaction {
@@ -992,13 +1173,16 @@ type TransactionResult struct {
 	Timestamp     uint64                 `protobuf:"varint,5,opt,name=timestamp,proto3" json:"timestamp,omitempty"`
 	TransferIds   []string               `protobuf:"bytes,6,rep,name=transfer_ids,json=transferIds,proto3" json:"transfer_ids,omitempty"`
 	Transfers     []*Transfer            `protobuf:"bytes,7,rep,name=transfers,proto3" json:"transfers,omitempty"`
+	Balances      []*AccountBalance      `protobuf:"bytes,30,rep,name=balances,proto3" json:"balances,omitempty"`
+	Movements     []*Movement            `protobuf:"bytes,31,rep,name=movements,proto3" json:"movements,omitempty"`
+	ExceededLimit *SpendingLimit         `protobuf:"bytes,32,opt,name=exceeded_limit,json=exceededLimit,proto3" json:"exceeded_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TransactionResult) Reset() {
 	*x = TransactionResult{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[10]
+	mi := &file_farthing_v1_billing_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1194,7 @@ func (x *TransactionResult) String() string {
 func (*TransactionResult) ProtoMessage() {}
 
 func (x *TransactionResult) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[10]
+	mi := &file_farthing_v1_billing_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +1207,7 @@ func (x *TransactionResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResult.ProtoReflect.Descriptor instead.
 func (*TransactionResult) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{10}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TransactionResult) GetStatus() string {
@@ -1075,6 +1259,299 @@ func (x *TransactionResult) GetTransfers() []*Transfer {
 	return nil
 }
 
+func (x *TransactionResult) GetBalances() []*AccountBalance {
+	if x != nil {
+		return x.Balances
+	}
+	return nil
+}
+
+func (x *TransactionResult) GetMovements() []*Movement {
+	if x != nil {
+		return x.Movements
+	}
+	return nil
+}
+
+func (x *TransactionResult) GetExceededLimit() *SpendingLimit {
+	if x != nil {
+		return x.ExceededLimit
+	}
+	return nil
+}
+
+type AccountBalance struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AccountId     string                 `protobuf:"bytes,1,opt,name=account_id,json=accountId,proto3" json:"account_id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Balance       string                 `protobuf:"bytes,3,opt,name=balance,proto3" json:"balance,omitempty"`
+	Held          string                 `protobuf:"bytes,4,opt,name=held,proto3" json:"held,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccountBalance) Reset() {
+	*x = AccountBalance{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccountBalance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccountBalance) ProtoMessage() {}
+
+func (x *AccountBalance) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccountBalance.ProtoReflect.Descriptor instead.
+func (*AccountBalance) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *AccountBalance) GetAccountId() string {
+	if x != nil {
+		return x.AccountId
+	}
+	return ""
+}
+
+func (x *AccountBalance) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AccountBalance) GetBalance() string {
+	if x != nil {
+		return x.Balance
+	}
+	return ""
+}
+
+func (x *AccountBalance) GetHeld() string {
+	if x != nil {
+		return x.Held
+	}
+	return ""
+}
+
+type Draw struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CreditAmount  string                 `protobuf:"bytes,1,opt,name=credit_amount,json=creditAmount,proto3" json:"credit_amount,omitempty"`
+	Shortfall     string                 `protobuf:"bytes,2,opt,name=shortfall,proto3" json:"shortfall,omitempty"`
+	Debt          string                 `protobuf:"bytes,3,opt,name=debt,proto3" json:"debt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Draw) Reset() {
+	*x = Draw{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Draw) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Draw) ProtoMessage() {}
+
+func (x *Draw) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Draw.ProtoReflect.Descriptor instead.
+func (*Draw) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Draw) GetCreditAmount() string {
+	if x != nil {
+		return x.CreditAmount
+	}
+	return ""
+}
+
+func (x *Draw) GetShortfall() string {
+	if x != nil {
+		return x.Shortfall
+	}
+	return ""
+}
+
+func (x *Draw) GetDebt() string {
+	if x != nil {
+		return x.Debt
+	}
+	return ""
+}
+
+type Movement struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	Amount        string                 `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	Draw          *Draw                  `protobuf:"bytes,3,opt,name=draw,proto3" json:"draw,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Movement) Reset() {
+	*x = Movement{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Movement) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Movement) ProtoMessage() {}
+
+func (x *Movement) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Movement.ProtoReflect.Descriptor instead.
+func (*Movement) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Movement) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+func (x *Movement) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *Movement) GetDraw() *Draw {
+	if x != nil {
+		return x.Draw
+	}
+	return nil
+}
+
+type SpendingLimit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Spender       string                 `protobuf:"bytes,1,opt,name=spender,proto3" json:"spender,omitempty"`
+	Period        string                 `protobuf:"bytes,2,opt,name=period,proto3" json:"period,omitempty"`
+	Amount        string                 `protobuf:"bytes,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	Spent         string                 `protobuf:"bytes,4,opt,name=spent,proto3" json:"spent,omitempty"`
+	Remaining     string                 `protobuf:"bytes,5,opt,name=remaining,proto3" json:"remaining,omitempty"`
+	ResetsAt      uint64                 `protobuf:"varint,6,opt,name=resets_at,json=resetsAt,proto3" json:"resets_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpendingLimit) Reset() {
+	*x = SpendingLimit{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpendingLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpendingLimit) ProtoMessage() {}
+
+func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpendingLimit.ProtoReflect.Descriptor instead.
+func (*SpendingLimit) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *SpendingLimit) GetSpender() string {
+	if x != nil {
+		return x.Spender
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetPeriod() string {
+	if x != nil {
+		return x.Period
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetSpent() string {
+	if x != nil {
+		return x.Spent
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetRemaining() string {
+	if x != nil {
+		return x.Remaining
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetResetsAt() uint64 {
+	if x != nil {
+		return x.ResetsAt
+	}
+	return 0
+}
+
 type TransactionResults struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Results       []*TransactionResult   `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
@@ -1085,7 +1562,7 @@ type TransactionResults struct {
 
 func (x *TransactionResults) Reset() {
 	*x = TransactionResults{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[11]
+	mi := &file_farthing_v1_billing_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1574,7 @@ func (x *TransactionResults) String() string {
 func (*TransactionResults) ProtoMessage() {}
 
 func (x *TransactionResults) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[11]
+	mi := &file_farthing_v1_billing_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1587,7 @@ func (x *TransactionResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResults.ProtoReflect.Descriptor instead.
 func (*TransactionResults) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{11}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TransactionResults) GetResults() []*TransactionResult {
@@ -1133,13 +1610,14 @@ type Hold struct {
 	ResolvedBy    string                 `protobuf:"bytes,2,opt,name=resolved_by,json=resolvedBy,proto3" json:"resolved_by,omitempty"`
 	PostedAmount  string                 `protobuf:"bytes,3,opt,name=posted_amount,json=postedAmount,proto3" json:"posted_amount,omitempty"`
 	ExpiresAt     uint64                 `protobuf:"varint,4,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	PayeeControls bool                   `protobuf:"varint,20,opt,name=payee_controls,json=payeeControls,proto3" json:"payee_controls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	mi := &file_farthing_v1_billing_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1629,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	mi := &file_farthing_v1_billing_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1642,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{12}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Hold) GetState() HoldState {
@@ -1195,6 +1673,13 @@ func (x *Hold) GetExpiresAt() uint64 {
 	return 0
 }
 
+func (x *Hold) GetPayeeControls() bool {
+	if x != nil {
+		return x.PayeeControls
+	}
+	return false
+}
+
 type TransferView struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Transfer          *Transfer              `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
@@ -1209,13 +1694,15 @@ type TransferView struct {
 	Refunded          string                 `protobuf:"bytes,10,opt,name=refunded,proto3" json:"refunded,omitempty"`
 	Currency          string                 `protobuf:"bytes,11,opt,name=currency,proto3" json:"currency,omitempty"`
 	Scale             uint32                 `protobuf:"varint,12,opt,name=scale,proto3" json:"scale,omitempty"`
+	Draw              *Draw                  `protobuf:"bytes,30,opt,name=draw,proto3" json:"draw,omitempty"`
+	HasKey            *bool                  `protobuf:"varint,31,opt,name=has_key,json=hasKey,proto3,oneof" json:"has_key,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *TransferView) Reset() {
 	*x = TransferView{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	mi := &file_farthing_v1_billing_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1714,7 @@ func (x *TransferView) String() string {
 func (*TransferView) ProtoMessage() {}
 
 func (x *TransferView) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	mi := &file_farthing_v1_billing_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1727,7 @@ func (x *TransferView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferView.ProtoReflect.Descriptor instead.
 func (*TransferView) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{13}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TransferView) GetTransfer() *Transfer {
@@ -1327,6 +1814,20 @@ func (x *TransferView) GetScale() uint32 {
 	return 0
 }
 
+func (x *TransferView) GetDraw() *Draw {
+	if x != nil {
+		return x.Draw
+	}
+	return nil
+}
+
+func (x *TransferView) GetHasKey() bool {
+	if x != nil && x.HasKey != nil {
+		return *x.HasKey
+	}
+	return false
+}
+
 type GetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	References    []string               `protobuf:"bytes,1,rep,name=references,proto3" json:"references,omitempty"`
@@ -1337,7 +1838,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	mi := &file_farthing_v1_billing_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1850,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	mi := &file_farthing_v1_billing_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1863,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{14}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetRequest) GetReferences() []string {
@@ -1390,7 +1891,7 @@ type AccountPage struct {
 
 func (x *AccountPage) Reset() {
 	*x = AccountPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	mi := &file_farthing_v1_billing_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1903,7 @@ func (x *AccountPage) String() string {
 func (*AccountPage) ProtoMessage() {}
 
 func (x *AccountPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	mi := &file_farthing_v1_billing_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1916,7 @@ func (x *AccountPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountPage.ProtoReflect.Descriptor instead.
 func (*AccountPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{15}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AccountPage) GetAccounts() []*AccountView {
@@ -1450,7 +1951,7 @@ type TransferPage struct {
 
 func (x *TransferPage) Reset() {
 	*x = TransferPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[16]
+	mi := &file_farthing_v1_billing_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1963,7 @@ func (x *TransferPage) String() string {
 func (*TransferPage) ProtoMessage() {}
 
 func (x *TransferPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[16]
+	mi := &file_farthing_v1_billing_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1976,7 @@ func (x *TransferPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferPage.ProtoReflect.Descriptor instead.
 func (*TransferPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{16}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TransferPage) GetTransfers() []*TransferView {
@@ -1512,7 +2013,7 @@ type ListAccountsRequest struct {
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[17]
+	mi := &file_farthing_v1_billing_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +2025,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[17]
+	mi := &file_farthing_v1_billing_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +2038,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{17}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListAccountsRequest) GetFilter() *AccountFilter {
@@ -1588,7 +2089,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[18]
+	mi := &file_farthing_v1_billing_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1600,7 +2101,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[18]
+	mi := &file_farthing_v1_billing_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1613,7 +2114,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{18}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListTransfersRequest) GetFilter() *TransferFilter {
@@ -1662,7 +2163,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[19]
+	mi := &file_farthing_v1_billing_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +2175,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[19]
+	mi := &file_farthing_v1_billing_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +2188,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{19}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -1722,7 +2223,7 @@ type ListBalancesRequest struct {
 
 func (x *ListBalancesRequest) Reset() {
 	*x = ListBalancesRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[20]
+	mi := &file_farthing_v1_billing_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1734,7 +2235,7 @@ func (x *ListBalancesRequest) String() string {
 func (*ListBalancesRequest) ProtoMessage() {}
 
 func (x *ListBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[20]
+	mi := &file_farthing_v1_billing_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1747,7 +2248,7 @@ func (x *ListBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBalancesRequest.ProtoReflect.Descriptor instead.
 func (*ListBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{20}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListBalancesRequest) GetFilter() *TransferFilter {
@@ -1784,7 +2285,7 @@ type BalanceChange struct {
 
 func (x *BalanceChange) Reset() {
 	*x = BalanceChange{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[21]
+	mi := &file_farthing_v1_billing_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +2297,7 @@ func (x *BalanceChange) String() string {
 func (*BalanceChange) ProtoMessage() {}
 
 func (x *BalanceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[21]
+	mi := &file_farthing_v1_billing_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +2310,7 @@ func (x *BalanceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalanceChange.ProtoReflect.Descriptor instead.
 func (*BalanceChange) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{21}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *BalanceChange) GetTimestamp() uint64 {
@@ -1858,7 +2359,7 @@ type BalancePage struct {
 
 func (x *BalancePage) Reset() {
 	*x = BalancePage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[22]
+	mi := &file_farthing_v1_billing_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1870,7 +2371,7 @@ func (x *BalancePage) String() string {
 func (*BalancePage) ProtoMessage() {}
 
 func (x *BalancePage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[22]
+	mi := &file_farthing_v1_billing_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1883,7 +2384,7 @@ func (x *BalancePage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalancePage.ProtoReflect.Descriptor instead.
 func (*BalancePage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{22}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BalancePage) GetRows() []*BalanceChange {
@@ -1923,7 +2424,7 @@ type ListTotalsRequest struct {
 
 func (x *ListTotalsRequest) Reset() {
 	*x = ListTotalsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[23]
+	mi := &file_farthing_v1_billing_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +2436,7 @@ func (x *ListTotalsRequest) String() string {
 func (*ListTotalsRequest) ProtoMessage() {}
 
 func (x *ListTotalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[23]
+	mi := &file_farthing_v1_billing_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +2449,7 @@ func (x *ListTotalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTotalsRequest.ProtoReflect.Descriptor instead.
 func (*ListTotalsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{23}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListTotalsRequest) GetLedger() uint32 {
@@ -2022,7 +2523,7 @@ type TotalsRow struct {
 
 func (x *TotalsRow) Reset() {
 	*x = TotalsRow{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[24]
+	mi := &file_farthing_v1_billing_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2535,7 @@ func (x *TotalsRow) String() string {
 func (*TotalsRow) ProtoMessage() {}
 
 func (x *TotalsRow) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[24]
+	mi := &file_farthing_v1_billing_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2548,7 @@ func (x *TotalsRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TotalsRow.ProtoReflect.Descriptor instead.
 func (*TotalsRow) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{24}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TotalsRow) GetLedger() uint32 {
@@ -2110,7 +2611,7 @@ type TotalsPage struct {
 
 func (x *TotalsPage) Reset() {
 	*x = TotalsPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[25]
+	mi := &file_farthing_v1_billing_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2623,7 @@ func (x *TotalsPage) String() string {
 func (*TotalsPage) ProtoMessage() {}
 
 func (x *TotalsPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[25]
+	mi := &file_farthing_v1_billing_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2636,7 @@ func (x *TotalsPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TotalsPage.ProtoReflect.Descriptor instead.
 func (*TotalsPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{25}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TotalsPage) GetRows() []*TotalsRow {
@@ -2172,7 +2673,7 @@ type PollEventsRequest struct {
 
 func (x *PollEventsRequest) Reset() {
 	*x = PollEventsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[26]
+	mi := &file_farthing_v1_billing_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2184,7 +2685,7 @@ func (x *PollEventsRequest) String() string {
 func (*PollEventsRequest) ProtoMessage() {}
 
 func (x *PollEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[26]
+	mi := &file_farthing_v1_billing_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2197,7 +2698,7 @@ func (x *PollEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollEventsRequest.ProtoReflect.Descriptor instead.
 func (*PollEventsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{26}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PollEventsRequest) GetAfterSequence() uint64 {
@@ -2252,7 +2753,7 @@ type BillingEvent struct {
 
 func (x *BillingEvent) Reset() {
 	*x = BillingEvent{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[27]
+	mi := &file_farthing_v1_billing_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2264,7 +2765,7 @@ func (x *BillingEvent) String() string {
 func (*BillingEvent) ProtoMessage() {}
 
 func (x *BillingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[27]
+	mi := &file_farthing_v1_billing_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2277,7 +2778,7 @@ func (x *BillingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BillingEvent.ProtoReflect.Descriptor instead.
 func (*BillingEvent) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{27}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BillingEvent) GetSequence() uint64 {
@@ -2376,7 +2877,7 @@ type EventPage struct {
 
 func (x *EventPage) Reset() {
 	*x = EventPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[28]
+	mi := &file_farthing_v1_billing_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2889,7 @@ func (x *EventPage) String() string {
 func (*EventPage) ProtoMessage() {}
 
 func (x *EventPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[28]
+	mi := &file_farthing_v1_billing_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2902,7 @@ func (x *EventPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPage.ProtoReflect.Descriptor instead.
 func (*EventPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{28}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EventPage) GetEvents() []*BillingEvent {
@@ -2433,7 +2934,7 @@ type IdentifyRequest struct {
 
 func (x *IdentifyRequest) Reset() {
 	*x = IdentifyRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[29]
+	mi := &file_farthing_v1_billing_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2946,7 @@ func (x *IdentifyRequest) String() string {
 func (*IdentifyRequest) ProtoMessage() {}
 
 func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[29]
+	mi := &file_farthing_v1_billing_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2959,7 @@ func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyRequest.ProtoReflect.Descriptor instead.
 func (*IdentifyRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{29}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{34}
 }
 
 type IdentifyReply struct {
@@ -2470,7 +2971,7 @@ type IdentifyReply struct {
 
 func (x *IdentifyReply) Reset() {
 	*x = IdentifyReply{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[30]
+	mi := &file_farthing_v1_billing_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2983,7 @@ func (x *IdentifyReply) String() string {
 func (*IdentifyReply) ProtoMessage() {}
 
 func (x *IdentifyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[30]
+	mi := &file_farthing_v1_billing_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2996,7 @@ func (x *IdentifyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyReply.ProtoReflect.Descriptor instead.
 func (*IdentifyReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{30}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *IdentifyReply) GetPrincipal() string {
@@ -2558,7 +3059,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\aaccount\x18\x05 \x01(\v2\x18.farthing.v1.AccountViewR\aaccount\"c\n" +
 	"\x0eAccountResults\x124\n" +
 	"\aresults\x18\x01 \x03(\v2\x1a.farthing.v1.AccountResultR\aresults\x12\x1b\n" +
-	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\"\xba\x03\n" +
+	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\"\xe8\x03\n" +
 	"\vAccountView\x12.\n" +
 	"\aaccount\x18\x01 \x01(\v2\x14.farthing.v1.AccountR\aaccount\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12 \n" +
@@ -2570,13 +3071,19 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\aversion\x18\b \x01(\x04R\aversion\x12\x1a\n" +
 	"\bcurrency\x18\t \x01(\tR\bcurrency\x12\x14\n" +
 	"\x05scale\x18\n" +
-	" \x01(\rR\x05scale\x1a;\n" +
+	" \x01(\rR\x05scale\x12\x14\n" +
+	"\x05state\x18\x14 \x01(\tR\x05state\x12\x16\n" +
+	"\x06credit\x18\x1e \x01(\tR\x06credit\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x12\n" +
-	"\x10_overdraft_limit\"\xf5\x02\n" +
+	"\x10_overdraft_limit\"=\n" +
+	"\vRiskDecline\x12\x16\n" +
+	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"\xc3\x05\n" +
 	"\x03Leg\x12(\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12#\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12;\n" +
+	"\frisk_decline\x18( \x01(\v2\x18.farthing.v1.RiskDeclineR\vriskDecline\x12#\n" +
 	"\rdebit_account\x18\x02 \x01(\tR\fdebitAccount\x12%\n" +
 	"\x0ecredit_account\x18\x03 \x01(\tR\rcreditAccount\x12\x1b\n" +
 	"\x06amount\x18\x04 \x01(\tH\x00R\x06amount\x88\x01\x01\x12\x1f\n" +
@@ -2590,7 +3097,14 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	" \x01(\x04R\n" +
 	"userData64\x12 \n" +
 	"\fuser_data_32\x18\v \x01(\rR\n" +
-	"userData32B\t\n" +
+	"userData32\x12+\n" +
+	"\x11controlling_payee\x18\x14 \x01(\tR\x10controllingPayee\x12+\n" +
+	"\x11fallback_accounts\x18\x1e \x03(\tR\x10fallbackAccounts\x12;\n" +
+	"\fon_shortfall\x18\x1f \x01(\x0e2\x18.farthing.v1.OnShortfallR\vonShortfall\x12\x1b\n" +
+	"\tcash_only\x18  \x01(\bR\bcashOnly\x12\x16\n" +
+	"\x06settle\x18! \x01(\bR\x06settle\x12\x18\n" +
+	"\aspender\x18\" \x01(\tR\aspender\x12)\n" +
+	"\x10include_balances\x18# \x01(\bR\x0fincludeBalancesB\t\n" +
 	"\a_amount\"\xe8\x01\n" +
 	"\vTransaction\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12$\n" +
@@ -2602,7 +3116,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x86\x01\n" +
 	"\x19CreateTransactionsRequest\x12<\n" +
 	"\ftransactions\x18\x01 \x03(\v2\x18.farthing.v1.TransactionR\ftransactions\x12+\n" +
-	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\xa0\x02\n" +
+	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\xd1\x03\n" +
 	"\x11TransactionResult\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12.\n" +
@@ -2611,18 +3125,44 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"failed_leg\x18\x04 \x01(\rH\x00R\tfailedLeg\x88\x01\x01\x12\x1c\n" +
 	"\ttimestamp\x18\x05 \x01(\x04R\ttimestamp\x12!\n" +
 	"\ftransfer_ids\x18\x06 \x03(\tR\vtransferIds\x123\n" +
-	"\ttransfers\x18\a \x03(\v2\x15.farthing.v1.TransferR\ttransfersB\r\n" +
-	"\v_failed_leg\"k\n" +
+	"\ttransfers\x18\a \x03(\v2\x15.farthing.v1.TransferR\ttransfers\x127\n" +
+	"\bbalances\x18\x1e \x03(\v2\x1b.farthing.v1.AccountBalanceR\bbalances\x123\n" +
+	"\tmovements\x18\x1f \x03(\v2\x15.farthing.v1.MovementR\tmovements\x12A\n" +
+	"\x0eexceeded_limit\x18  \x01(\v2\x1a.farthing.v1.SpendingLimitR\rexceededLimitB\r\n" +
+	"\v_failed_leg\"q\n" +
+	"\x0eAccountBalance\x12\x1d\n" +
+	"\n" +
+	"account_id\x18\x01 \x01(\tR\taccountId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\abalance\x18\x03 \x01(\tR\abalance\x12\x12\n" +
+	"\x04held\x18\x04 \x01(\tR\x04held\"]\n" +
+	"\x04Draw\x12#\n" +
+	"\rcredit_amount\x18\x01 \x01(\tR\fcreditAmount\x12\x1c\n" +
+	"\tshortfall\x18\x02 \x01(\tR\tshortfall\x12\x12\n" +
+	"\x04debt\x18\x03 \x01(\tR\x04debt\"j\n" +
+	"\bMovement\x12\x1f\n" +
+	"\vtransfer_id\x18\x01 \x01(\tR\n" +
+	"transferId\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\x12%\n" +
+	"\x04draw\x18\x03 \x01(\v2\x11.farthing.v1.DrawR\x04draw\"\xaa\x01\n" +
+	"\rSpendingLimit\x12\x18\n" +
+	"\aspender\x18\x01 \x01(\tR\aspender\x12\x16\n" +
+	"\x06period\x18\x02 \x01(\tR\x06period\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\tR\x06amount\x12\x14\n" +
+	"\x05spent\x18\x04 \x01(\tR\x05spent\x12\x1c\n" +
+	"\tremaining\x18\x05 \x01(\tR\tremaining\x12\x1b\n" +
+	"\tresets_at\x18\x06 \x01(\x04R\bresetsAt\"k\n" +
 	"\x12TransactionResults\x128\n" +
 	"\aresults\x18\x01 \x03(\v2\x1e.farthing.v1.TransactionResultR\aresults\x12\x1b\n" +
-	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\"\x99\x01\n" +
+	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\"\xc0\x01\n" +
 	"\x04Hold\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.farthing.v1.HoldStateR\x05state\x12\x1f\n" +
 	"\vresolved_by\x18\x02 \x01(\tR\n" +
 	"resolvedBy\x12#\n" +
 	"\rposted_amount\x18\x03 \x01(\tR\fpostedAmount\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x04 \x01(\x04R\texpiresAt\"\x95\x04\n" +
+	"expires_at\x18\x04 \x01(\x04R\texpiresAt\x12%\n" +
+	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\xe6\x04\n" +
 	"\fTransferView\x121\n" +
 	"\btransfer\x18\x01 \x01(\v2\x15.farthing.v1.TransferR\btransfer\x12(\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12,\n" +
@@ -2637,10 +3177,14 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\brefunded\x18\n" +
 	" \x01(\tR\brefunded\x12\x1a\n" +
 	"\bcurrency\x18\v \x01(\tR\bcurrency\x12\x14\n" +
-	"\x05scale\x18\f \x01(\rR\x05scale\x1a;\n" +
+	"\x05scale\x18\f \x01(\rR\x05scale\x12%\n" +
+	"\x04draw\x18\x1e \x01(\v2\x11.farthing.v1.DrawR\x04draw\x12\x1c\n" +
+	"\ahas_key\x18\x1f \x01(\bH\x00R\x06hasKey\x88\x01\x01\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
+	"\n" +
+	"\b_has_key\"h\n" +
 	"\n" +
 	"GetRequest\x12\x1e\n" +
 	"\n" +
@@ -2742,7 +3286,11 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\rLEG_KIND_HOLD\x10\x01\x12\x14\n" +
 	"\x10LEG_KIND_CAPTURE\x10\x02\x12\x11\n" +
 	"\rLEG_KIND_VOID\x10\x03\x12\x13\n" +
-	"\x0fLEG_KIND_REFUND\x10\x04*\x82\x01\n" +
+	"\x0fLEG_KIND_REFUND\x10\x04*X\n" +
+	"\vOnShortfall\x12\x18\n" +
+	"\x14ON_SHORTFALL_DECLINE\x10\x00\x12\x18\n" +
+	"\x14ON_SHORTFALL_COLLECT\x10\x01\x12\x15\n" +
+	"\x11ON_SHORTFALL_DEBT\x10\x02*\x82\x01\n" +
 	"\tHoldState\x12\x1a\n" +
 	"\x16HOLD_STATE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fHOLD_STATE_OPEN\x10\x01\x12\x15\n" +
@@ -2783,143 +3331,156 @@ func file_farthing_v1_billing_proto_rawDescGZIP() []byte {
 	return file_farthing_v1_billing_proto_rawDescData
 }
 
-var file_farthing_v1_billing_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_farthing_v1_billing_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_farthing_v1_billing_proto_goTypes = []any{
 	(LegKind)(0),                      // 0: farthing.v1.LegKind
-	(HoldState)(0),                    // 1: farthing.v1.HoldState
-	(Grouping)(0),                     // 2: farthing.v1.Grouping
-	(*NewAccount)(nil),                // 3: farthing.v1.NewAccount
-	(*OpenAccountsRequest)(nil),       // 4: farthing.v1.OpenAccountsRequest
-	(*AccountUpdate)(nil),             // 5: farthing.v1.AccountUpdate
-	(*UpdateAccountsRequest)(nil),     // 6: farthing.v1.UpdateAccountsRequest
-	(*AccountResult)(nil),             // 7: farthing.v1.AccountResult
-	(*AccountResults)(nil),            // 8: farthing.v1.AccountResults
-	(*AccountView)(nil),               // 9: farthing.v1.AccountView
-	(*Leg)(nil),                       // 10: farthing.v1.Leg
-	(*Transaction)(nil),               // 11: farthing.v1.Transaction
-	(*CreateTransactionsRequest)(nil), // 12: farthing.v1.CreateTransactionsRequest
-	(*TransactionResult)(nil),         // 13: farthing.v1.TransactionResult
-	(*TransactionResults)(nil),        // 14: farthing.v1.TransactionResults
-	(*Hold)(nil),                      // 15: farthing.v1.Hold
-	(*TransferView)(nil),              // 16: farthing.v1.TransferView
-	(*GetRequest)(nil),                // 17: farthing.v1.GetRequest
-	(*AccountPage)(nil),               // 18: farthing.v1.AccountPage
-	(*TransferPage)(nil),              // 19: farthing.v1.TransferPage
-	(*ListAccountsRequest)(nil),       // 20: farthing.v1.ListAccountsRequest
-	(*ListTransfersRequest)(nil),      // 21: farthing.v1.ListTransfersRequest
-	(*ListHoldsRequest)(nil),          // 22: farthing.v1.ListHoldsRequest
-	(*ListBalancesRequest)(nil),       // 23: farthing.v1.ListBalancesRequest
-	(*BalanceChange)(nil),             // 24: farthing.v1.BalanceChange
-	(*BalancePage)(nil),               // 25: farthing.v1.BalancePage
-	(*ListTotalsRequest)(nil),         // 26: farthing.v1.ListTotalsRequest
-	(*TotalsRow)(nil),                 // 27: farthing.v1.TotalsRow
-	(*TotalsPage)(nil),                // 28: farthing.v1.TotalsPage
-	(*PollEventsRequest)(nil),         // 29: farthing.v1.PollEventsRequest
-	(*BillingEvent)(nil),              // 30: farthing.v1.BillingEvent
-	(*EventPage)(nil),                 // 31: farthing.v1.EventPage
-	(*IdentifyRequest)(nil),           // 32: farthing.v1.IdentifyRequest
-	(*IdentifyReply)(nil),             // 33: farthing.v1.IdentifyReply
-	nil,                               // 34: farthing.v1.NewAccount.MetadataEntry
-	nil,                               // 35: farthing.v1.AccountUpdate.MetadataEntry
-	nil,                               // 36: farthing.v1.AccountView.MetadataEntry
-	nil,                               // 37: farthing.v1.Transaction.MetadataEntry
-	nil,                               // 38: farthing.v1.TransferView.MetadataEntry
-	nil,                               // 39: farthing.v1.ListAccountsRequest.MetadataEntry
-	nil,                               // 40: farthing.v1.ListTransfersRequest.MetadataEntry
-	(AccountFlag)(0),                  // 41: farthing.v1.AccountFlag
-	(*Refusal)(nil),                   // 42: farthing.v1.Refusal
-	(*Account)(nil),                   // 43: farthing.v1.Account
-	(*Transfer)(nil),                  // 44: farthing.v1.Transfer
-	(*Consistency)(nil),               // 45: farthing.v1.Consistency
-	(*AccountFilter)(nil),             // 46: farthing.v1.AccountFilter
-	(*PageRequest)(nil),               // 47: farthing.v1.PageRequest
-	(*TransferFilter)(nil),            // 48: farthing.v1.TransferFilter
-	(*BalanceAmounts)(nil),            // 49: farthing.v1.BalanceAmounts
+	(OnShortfall)(0),                  // 1: farthing.v1.OnShortfall
+	(HoldState)(0),                    // 2: farthing.v1.HoldState
+	(Grouping)(0),                     // 3: farthing.v1.Grouping
+	(*NewAccount)(nil),                // 4: farthing.v1.NewAccount
+	(*OpenAccountsRequest)(nil),       // 5: farthing.v1.OpenAccountsRequest
+	(*AccountUpdate)(nil),             // 6: farthing.v1.AccountUpdate
+	(*UpdateAccountsRequest)(nil),     // 7: farthing.v1.UpdateAccountsRequest
+	(*AccountResult)(nil),             // 8: farthing.v1.AccountResult
+	(*AccountResults)(nil),            // 9: farthing.v1.AccountResults
+	(*AccountView)(nil),               // 10: farthing.v1.AccountView
+	(*RiskDecline)(nil),               // 11: farthing.v1.RiskDecline
+	(*Leg)(nil),                       // 12: farthing.v1.Leg
+	(*Transaction)(nil),               // 13: farthing.v1.Transaction
+	(*CreateTransactionsRequest)(nil), // 14: farthing.v1.CreateTransactionsRequest
+	(*TransactionResult)(nil),         // 15: farthing.v1.TransactionResult
+	(*AccountBalance)(nil),            // 16: farthing.v1.AccountBalance
+	(*Draw)(nil),                      // 17: farthing.v1.Draw
+	(*Movement)(nil),                  // 18: farthing.v1.Movement
+	(*SpendingLimit)(nil),             // 19: farthing.v1.SpendingLimit
+	(*TransactionResults)(nil),        // 20: farthing.v1.TransactionResults
+	(*Hold)(nil),                      // 21: farthing.v1.Hold
+	(*TransferView)(nil),              // 22: farthing.v1.TransferView
+	(*GetRequest)(nil),                // 23: farthing.v1.GetRequest
+	(*AccountPage)(nil),               // 24: farthing.v1.AccountPage
+	(*TransferPage)(nil),              // 25: farthing.v1.TransferPage
+	(*ListAccountsRequest)(nil),       // 26: farthing.v1.ListAccountsRequest
+	(*ListTransfersRequest)(nil),      // 27: farthing.v1.ListTransfersRequest
+	(*ListHoldsRequest)(nil),          // 28: farthing.v1.ListHoldsRequest
+	(*ListBalancesRequest)(nil),       // 29: farthing.v1.ListBalancesRequest
+	(*BalanceChange)(nil),             // 30: farthing.v1.BalanceChange
+	(*BalancePage)(nil),               // 31: farthing.v1.BalancePage
+	(*ListTotalsRequest)(nil),         // 32: farthing.v1.ListTotalsRequest
+	(*TotalsRow)(nil),                 // 33: farthing.v1.TotalsRow
+	(*TotalsPage)(nil),                // 34: farthing.v1.TotalsPage
+	(*PollEventsRequest)(nil),         // 35: farthing.v1.PollEventsRequest
+	(*BillingEvent)(nil),              // 36: farthing.v1.BillingEvent
+	(*EventPage)(nil),                 // 37: farthing.v1.EventPage
+	(*IdentifyRequest)(nil),           // 38: farthing.v1.IdentifyRequest
+	(*IdentifyReply)(nil),             // 39: farthing.v1.IdentifyReply
+	nil,                               // 40: farthing.v1.NewAccount.MetadataEntry
+	nil,                               // 41: farthing.v1.AccountUpdate.MetadataEntry
+	nil,                               // 42: farthing.v1.AccountView.MetadataEntry
+	nil,                               // 43: farthing.v1.Transaction.MetadataEntry
+	nil,                               // 44: farthing.v1.TransferView.MetadataEntry
+	nil,                               // 45: farthing.v1.ListAccountsRequest.MetadataEntry
+	nil,                               // 46: farthing.v1.ListTransfersRequest.MetadataEntry
+	(AccountFlag)(0),                  // 47: farthing.v1.AccountFlag
+	(*Refusal)(nil),                   // 48: farthing.v1.Refusal
+	(*Account)(nil),                   // 49: farthing.v1.Account
+	(*Transfer)(nil),                  // 50: farthing.v1.Transfer
+	(*Consistency)(nil),               // 51: farthing.v1.Consistency
+	(*AccountFilter)(nil),             // 52: farthing.v1.AccountFilter
+	(*PageRequest)(nil),               // 53: farthing.v1.PageRequest
+	(*TransferFilter)(nil),            // 54: farthing.v1.TransferFilter
+	(*BalanceAmounts)(nil),            // 55: farthing.v1.BalanceAmounts
 }
 var file_farthing_v1_billing_proto_depIdxs = []int32{
-	41, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
-	34, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
-	3,  // 2: farthing.v1.OpenAccountsRequest.accounts:type_name -> farthing.v1.NewAccount
-	35, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
-	5,  // 4: farthing.v1.UpdateAccountsRequest.updates:type_name -> farthing.v1.AccountUpdate
-	42, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
-	9,  // 6: farthing.v1.AccountResult.account:type_name -> farthing.v1.AccountView
-	7,  // 7: farthing.v1.AccountResults.results:type_name -> farthing.v1.AccountResult
-	43, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
-	36, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
+	47, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
+	40, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
+	4,  // 2: farthing.v1.OpenAccountsRequest.accounts:type_name -> farthing.v1.NewAccount
+	41, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
+	6,  // 4: farthing.v1.UpdateAccountsRequest.updates:type_name -> farthing.v1.AccountUpdate
+	48, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
+	10, // 6: farthing.v1.AccountResult.account:type_name -> farthing.v1.AccountView
+	8,  // 7: farthing.v1.AccountResults.results:type_name -> farthing.v1.AccountResult
+	49, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
+	42, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
 	0,  // 10: farthing.v1.Leg.kind:type_name -> farthing.v1.LegKind
-	10, // 11: farthing.v1.Transaction.legs:type_name -> farthing.v1.Leg
-	37, // 12: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
-	11, // 13: farthing.v1.CreateTransactionsRequest.transactions:type_name -> farthing.v1.Transaction
-	42, // 14: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
-	44, // 15: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
-	13, // 16: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
-	1,  // 17: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
-	44, // 18: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
-	0,  // 19: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
-	38, // 20: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
-	15, // 21: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
-	45, // 22: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
-	9,  // 23: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
-	16, // 24: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
-	46, // 25: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
-	39, // 26: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
-	47, // 27: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
-	45, // 28: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
-	48, // 29: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
-	40, // 30: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
-	47, // 31: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
-	45, // 32: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
-	47, // 33: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
-	45, // 34: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
-	48, // 35: farthing.v1.ListBalancesRequest.filter:type_name -> farthing.v1.TransferFilter
-	47, // 36: farthing.v1.ListBalancesRequest.page:type_name -> farthing.v1.PageRequest
-	45, // 37: farthing.v1.ListBalancesRequest.consistency:type_name -> farthing.v1.Consistency
-	16, // 38: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
-	49, // 39: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
-	24, // 40: farthing.v1.BalancePage.rows:type_name -> farthing.v1.BalanceChange
-	2,  // 41: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
-	47, // 42: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
-	45, // 43: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
-	49, // 44: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
-	27, // 45: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
-	16, // 46: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
-	16, // 47: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
-	9,  // 48: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
-	9,  // 49: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
-	30, // 50: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
-	4,  // 51: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
-	6,  // 52: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
-	12, // 53: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
-	17, // 54: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
-	17, // 55: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
-	17, // 56: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
-	20, // 57: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
-	21, // 58: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
-	22, // 59: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
-	23, // 60: farthing.v1.Billing.ListBalances:input_type -> farthing.v1.ListBalancesRequest
-	26, // 61: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
-	29, // 62: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
-	32, // 63: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
-	8,  // 64: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
-	8,  // 65: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
-	14, // 66: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
-	14, // 67: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
-	18, // 68: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
-	19, // 69: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
-	18, // 70: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
-	19, // 71: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
-	19, // 72: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
-	25, // 73: farthing.v1.Billing.ListBalances:output_type -> farthing.v1.BalancePage
-	28, // 74: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
-	31, // 75: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
-	33, // 76: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
-	64, // [64:77] is the sub-list for method output_type
-	51, // [51:64] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	11, // 11: farthing.v1.Leg.risk_decline:type_name -> farthing.v1.RiskDecline
+	1,  // 12: farthing.v1.Leg.on_shortfall:type_name -> farthing.v1.OnShortfall
+	12, // 13: farthing.v1.Transaction.legs:type_name -> farthing.v1.Leg
+	43, // 14: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
+	13, // 15: farthing.v1.CreateTransactionsRequest.transactions:type_name -> farthing.v1.Transaction
+	48, // 16: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
+	50, // 17: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
+	16, // 18: farthing.v1.TransactionResult.balances:type_name -> farthing.v1.AccountBalance
+	18, // 19: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
+	19, // 20: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
+	17, // 21: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
+	15, // 22: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
+	2,  // 23: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
+	50, // 24: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
+	0,  // 25: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
+	44, // 26: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
+	21, // 27: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
+	17, // 28: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
+	51, // 29: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
+	10, // 30: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
+	22, // 31: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
+	52, // 32: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
+	45, // 33: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
+	53, // 34: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 35: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
+	54, // 36: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
+	46, // 37: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
+	53, // 38: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 39: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
+	53, // 40: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 41: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
+	54, // 42: farthing.v1.ListBalancesRequest.filter:type_name -> farthing.v1.TransferFilter
+	53, // 43: farthing.v1.ListBalancesRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 44: farthing.v1.ListBalancesRequest.consistency:type_name -> farthing.v1.Consistency
+	22, // 45: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
+	55, // 46: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
+	30, // 47: farthing.v1.BalancePage.rows:type_name -> farthing.v1.BalanceChange
+	3,  // 48: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
+	53, // 49: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 50: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
+	55, // 51: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
+	33, // 52: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
+	22, // 53: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
+	22, // 54: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
+	10, // 55: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
+	10, // 56: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
+	36, // 57: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
+	5,  // 58: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
+	7,  // 59: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
+	14, // 60: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
+	23, // 61: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
+	23, // 62: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
+	23, // 63: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
+	26, // 64: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
+	27, // 65: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
+	28, // 66: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
+	29, // 67: farthing.v1.Billing.ListBalances:input_type -> farthing.v1.ListBalancesRequest
+	32, // 68: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
+	35, // 69: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
+	38, // 70: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
+	9,  // 71: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
+	9,  // 72: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
+	20, // 73: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
+	20, // 74: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
+	24, // 75: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
+	25, // 76: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
+	24, // 77: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
+	25, // 78: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
+	25, // 79: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
+	31, // 80: farthing.v1.Billing.ListBalances:output_type -> farthing.v1.BalancePage
+	34, // 81: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
+	37, // 82: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
+	39, // 83: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
+	71, // [71:84] is the sub-list for method output_type
+	58, // [58:71] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_billing_proto_init() }
@@ -2934,9 +3495,10 @@ func file_farthing_v1_billing_proto_init() {
 	file_farthing_v1_billing_proto_msgTypes[0].OneofWrappers = []any{}
 	file_farthing_v1_billing_proto_msgTypes[2].OneofWrappers = []any{}
 	file_farthing_v1_billing_proto_msgTypes[6].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[7].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[10].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[27].OneofWrappers = []any{
+	file_farthing_v1_billing_proto_msgTypes[8].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[11].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[18].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[32].OneofWrappers = []any{
 		(*BillingEvent_TransferCreated)(nil),
 		(*BillingEvent_HoldExpired)(nil),
 		(*BillingEvent_AccountCreated)(nil),
@@ -2947,8 +3509,8 @@ func file_farthing_v1_billing_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_billing_proto_rawDesc), len(file_farthing_v1_billing_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   38,
+			NumEnums:      4,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

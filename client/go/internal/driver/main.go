@@ -18,6 +18,7 @@ type object = map[string]any
 
 var errorKinds = map[error]string{
 	farthing.ErrUnknownOutcome:  "unknown_outcome",
+	farthing.ErrDeclined:        "declined",
 	farthing.ErrInvalid:         "invalid",
 	farthing.ErrIdentity:        "identity",
 	farthing.ErrClusterMismatch: "cluster_mismatch",
@@ -54,7 +55,7 @@ func main() {
 
 // prepare parses a request, and returns the function that runs it.
 func (d *driver) prepare(line json.RawMessage) func() object {
-	var r request
+	r := request{line: line}
 	err := json.Unmarshal(line, &r)
 	return func() object {
 		if err != nil {
@@ -64,19 +65,26 @@ func (d *driver) prepare(line json.RawMessage) func() object {
 		defer cancel()
 		value, err := d.run(ctx, &r)
 		if details, ok := errors.AsType[*farthing.Error](err); ok {
-			return object{"error": errorKinds[details.Kind], "reason": details.Reason, "message": err.Error()}
+			return object{
+				"error": errorKinds[details.Kind], "reason": details.Reason, "message": err.Error(),
+				"key_conflict": errors.Is(err, farthing.ErrKeyConflict),
+			}
 		} else if err != nil {
-			log.Fatal(err)
+			return object{"error": "driver", "message": err.Error()}
 		}
 		return object{"ok": value}
 	}
 }
 
 func (r *request) context() (context.Context, context.CancelFunc) {
-	if r.DeadlineMillis == nil {
-		return context.Background(), func() {}
+	ctx := context.Background()
+	if r.TraceParent != "" {
+		ctx = farthing.WithTraceParent(ctx, r.TraceParent)
 	}
-	return context.WithTimeout(context.Background(), time.Duration(*r.DeadlineMillis)*time.Millisecond)
+	if r.DeadlineMillis == nil {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, time.Duration(*r.DeadlineMillis)*time.Millisecond)
 }
 
 func (d *driver) concurrent(lines []json.RawMessage) []object {

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 
 	farthing "farthing.internal/farthing.git/client/go"
 )
@@ -29,6 +31,7 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 		d.edges, d.payments = map[[2]string]*farthing.Edge{}, map[farthing.ID]*farthing.Payment{}
 		d.client, err = farthing.NewClient(farthing.Options{
 			Endpoints: r.Endpoints, Identity: r.Identity, ClusterID: r.ClusterID, QueueBytes: r.QueueBytes,
+			PEM: r.PEM, APIKey: r.APIKey,
 		})
 		return true, err
 	case "create_ledgers":
@@ -86,15 +89,67 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 		totals, err := c.Totals(ctx, farthing.TotalsQuery{Ledger: r.Ledger, NamePrefix: r.NamePrefix, PageSize: r.Size})
 		return each(totals, func(t farthing.Total) object { return object{"account_count": t.AccountCount, "balance": t.Balance} }), err
 	case "events":
-		return d.events(ctx, r)
-	case "pay":
-		return d.pay(ctx, r)
+		return follow(ctx, r, c.Events, farthing.EventQuery{After: r.After, Account: r.Account}, event)
+	case "decoded_events":
+		query := farthing.DecodedEventQuery{After: r.After, Account: r.Account, Kinds: r.Kinds, NamePrefixes: r.NamePrefixes}
+		return follow(ctx, r, c.DecodedEvents, query, func(e farthing.DecodedEvent) any { return e.JSON })
+	case "identify":
+		return c.Identify(ctx)
+	case "lookup_ledgers":
+		found, err := c.LookupLedgers(ctx, r.Numbers...)
+		return each(found, ledger), err
+	case "balance_at":
+		return with(ctx, r, d.balanceAt)
+	case "sum_transfers":
+		return with(ctx, r, d.sumTransfers)
+	case "transact":
+		result, err := c.Transact(ctx, r.Item.transaction())
+		return transactionResult(result), err
+	case "serialise":
+		return d.serialise(ctx, r)
+	case "change_wallet":
+		return with(ctx, r, d.changeWallet)
+	case "get_wallet":
+		found, err := c.GetWallet(ctx, r.Account)
+		return wallet(found), err
+	case "change_stream":
+		return with(ctx, r, d.changeStream)
+	case "get_stream":
+		found, err := c.GetStreams(ctx, r.ID)
+		if err != nil {
+			return nil, err
+		}
+		return stream(found[0]), nil
+	case "list_streams":
+		return rows(ctx, r, c.ListStreams(farthing.StreamQuery{Account: r.Account, State: r.State}), stream)
+	case "change_account_state":
+		change := farthing.AccountStateChange{Key: r.Key, Account: r.Account, Action: named(accountActions, r.Action), SweepTo: r.SweepTo}
+		return decided(c.ChangeAccountState(ctx, change))
+	case "refund_transaction":
+		return decided(c.RefundTransaction(ctx, farthing.TransactionRefund{Key: r.Key, Original: r.OriginalID}))
+	case "list_statement":
+		return d.statement(ctx, r)
+	case "list_payouts":
+		return rows(ctx, r, c.ListPayouts(farthing.PayoutQuery{Account: r.Account, Status: r.Status}), payoutSummary)
+	case "pay", "pay_keyed", "assess", "observe", "report":
+		return with(ctx, r, d.atEdge)
+	case "payouts_create", "payouts_get", "payouts_cancel", "payouts_list":
+		return with(ctx, r, atGateway)
 	case "concurrent":
 		return d.concurrent(r.Calls), nil
 	case "load":
 		return d.load(r)
 	}
 	return nil, fmt.Errorf("unknown op %q", r.Op)
+}
+
+// with runs an operation that reads further fields of the request.
+func with[T any](ctx context.Context, r *request, run func(context.Context, *request, T) (any, error)) (any, error) {
+	var fields T
+	if err := json.Unmarshal(r.line, &fields); err != nil {
+		return nil, &farthing.Error{Kind: farthing.ErrInvalid, Message: err.Error()}
+	}
+	return run(ctx, r, fields)
 }
 
 func rows[T any](ctx context.Context, r *request, pager farthing.Pager[T], show func(T) any) (any, error) {
@@ -111,57 +166,51 @@ func rows[T any](ctx context.Context, r *request, pager farthing.Pager[T], show 
 	return all, nil
 }
 
-func (d *driver) events(ctx context.Context, r *request) (any, error) {
-	var all []object
-	for event, err := range d.client.Events(ctx, farthing.EventQuery{After: r.After, Account: r.Account}) {
-		if err != nil {
+// follow takes the first events of an iterator. With Cancel, it then cancels the iterator and takes the rest.
+func follow[Q, T any](ctx context.Context, r *request, events func(context.Context, Q) iter.Seq2[T, error], query Q, show func(T) any) (any, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var all []any
+	for event, err := range events(ctx, query) {
+		if errors.Is(err, context.Canceled) {
+			break
+		} else if err != nil {
 			return nil, err
 		}
-		shown := object{"sequence": event.Sequence, "kind": event.Kind}
-		if event.Transfer != nil {
-			shown["id"] = event.Transfer.ID
-		} else if event.Account != nil {
-			shown["id"] = event.Account.ID
-		}
-		if all = append(all, shown); uint64(len(all)) >= r.Count {
-			break
+		if all = append(all, show(event)); uint64(len(all)) >= r.Count {
+			if cancel(); !r.Cancel {
+				break
+			}
 		}
 	}
 	return all, nil
 }
 
-func (d *driver) payment(r *request) (*farthing.Edge, *farthing.Payment, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	key := [2]string{r.Edge, r.Token}
-	token, err := hex.DecodeString(r.Token)
-	if err == nil && d.edges[key] == nil {
-		d.edges[key], err = d.client.Edge(r.Edge, token)
+func event(e farthing.Event) any {
+	shown := object{"sequence": e.Sequence, "kind": e.Kind}
+	if e.Transfer != nil {
+		shown["id"] = e.Transfer.ID
+	} else if e.Account != nil {
+		shown["id"] = e.Account.ID
 	}
-	if d.payments[r.Item.ID] == nil {
-		build := farthing.NewPayment
-		if r.Resumed {
-			build = farthing.ResumePayment
-		}
-		d.payments[r.Item.ID] = build(r.Item.transfer())
-	}
-	return d.edges[key], d.payments[r.Item.ID], err
+	return shown
 }
 
-func (d *driver) pay(ctx context.Context, r *request) (any, error) {
-	edge, payment, err := d.payment(r)
-	if err != nil {
+func (d *driver) serialise(ctx context.Context, r *request) (any, error) {
+	result, resultErr := d.client.Transact(ctx, r.Transaction.transaction())
+	outcomes, outcomeErr := d.client.CreateTransfers(ctx, r.Transfer.transfer())
+	transfers, transferErr := d.client.GetTransfers(ctx, r.Transfer.ID)
+	accounts, accountErr := d.client.GetAccounts(ctx, r.Transfer.Debit.String())
+	if err := cmp.Or(resultErr, outcomeErr, transferErr, accountErr); err != nil {
 		return nil, err
 	}
-	receipt, err := edge.Pay(ctx, payment)
-	via := "refused"
-	switch {
-	case err != nil && !errors.Is(err, farthing.ErrDeclined):
-		return nil, err
-	case receipt.ByLedger:
-		via = "ledger"
-	case receipt.Paid:
-		via = "edge"
+	var texts []string
+	for _, value := range []any{result, outcomes[0], transfers[0], accounts[0]} {
+		text, err := json.Marshal(value)
+		if err != nil {
+			return nil, err
+		}
+		texts = append(texts, string(text))
 	}
-	return object{"via": via, "status": receipt.Status}, nil
+	return texts, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"log"
 	"slices"
@@ -30,6 +31,24 @@ type request struct {
 	Ledger, Size                        uint32
 	After, Count, Callers, Batch, First uint64
 	Reversed, Resumed                   bool
+
+	Kinds        []string
+	NamePrefixes []string `json:"name_prefixes"`
+
+	TraceParent, Key, Action, State, Status, Gateway, CA string
+
+	APIKey     *farthing.Secret `json:"api_key"`
+	SweepTo    string           `json:"sweep_to"`
+	OriginalID farthing.ID      `json:"original_id"`
+	PostedOnly bool             `json:"posted_only"`
+
+	ID                    farthing.ID
+	PEM                   *farthing.PEM
+	Numbers               []uint32
+	Transaction, Transfer item
+	Cancel                bool
+
+	line json.RawMessage
 }
 
 // item has the fields of every kind of item.
@@ -56,6 +75,14 @@ type leg struct {
 	Amount              *farthing.Decimal
 	Original            farthing.ID
 	TimeoutSeconds      uint32 `json:"timeout_s"`
+
+	Spender          string
+	Settle           bool
+	Fallbacks        *[]string `json:"fallback_accounts"`
+	OnShortfall      string    `json:"on_shortfall"`
+	CashOnly         bool      `json:"cash_only"`
+	IncludeBalances  bool      `json:"include_balances"`
+	ControllingPayee string    `json:"controlling_payee"`
 }
 
 var (
@@ -127,7 +154,11 @@ func (i item) update() farthing.AccountUpdate {
 
 func (i item) transaction() farthing.Transaction {
 	legs := each(i.Legs, func(l leg) farthing.Leg {
-		leg := farthing.Leg{Kind: named(legKinds, l.Kind), Debit: l.Debit, Credit: l.Credit, Original: l.Original, TimeoutSeconds: l.TimeoutSeconds}
+		leg := farthing.Leg{
+			Kind: named(legKinds, l.Kind), Debit: l.Debit, Credit: cmp.Or(l.ControllingPayee, l.Credit), Original: l.Original,
+			TimeoutSeconds: l.TimeoutSeconds, Spender: l.Spender, Settle: l.Settle, Fallbacks: l.Fallbacks, CashOnly: l.CashOnly,
+			OnShortfall: named(shortfalls, l.OnShortfall), IncludeBalances: l.IncludeBalances, PayeeControls: l.ControllingPayee != "",
+		}
 		if l.Amount != nil {
 			leg.Amount = *l.Amount
 		} else {
@@ -151,9 +182,34 @@ func accountResults(all []farthing.AccountResult, err error) (any, error) {
 }
 
 func transactionResults(all []farthing.TransactionResult, err error) (any, error) {
-	return each(all, func(r farthing.TransactionResult) object {
-		return object{"status": r.Status, "replayed": r.Replayed, "failed_leg": r.FailedLeg, "transfer_ids": r.TransferIDs}
-	}), err
+	return each(all, transactionResult), err
+}
+
+func transactionResult(r farthing.TransactionResult) object {
+	result := object{"status": r.Status, "replayed": r.Replayed, "failed_leg": r.FailedLeg, "transfer_ids": r.TransferIDs}
+	result["balances"] = each(r.Balances, func(b farthing.AccountBalance) object {
+		return object{"name": b.Name, "balance": b.Balance, "held": b.Held}
+	})
+	result["movements"] = each(r.Movements, func(m farthing.Movement) object { return object{"amount": m.Amount, "draw": draw(m.Draw)} })
+	if r.ExceededLimit != nil {
+		result["exceeded_limit"] = limit(*r.ExceededLimit)
+	}
+	return result
+}
+
+// decided reports the result of one write, whatever its status.
+func decided(r farthing.TransactionResult, err error) (any, error) {
+	if r.Status == "" {
+		return nil, err
+	}
+	return transactionResult(r), nil
+}
+
+func ledger(l *farthing.Ledger) any {
+	if l == nil {
+		return nil
+	}
+	return object{"currency": l.Currency, "scale": l.Scale}
 }
 
 func balances(a *farthing.Account) any {
@@ -177,7 +233,10 @@ func accountView(v *farthing.AccountView) any {
 	if v == nil {
 		return nil
 	}
-	return object{"id": v.ID, "name": v.Name, "balance": v.Balance, "available": v.Available, "metadata": v.Metadata}
+	return object{
+		"id": v.ID, "name": v.Name, "balance": v.Balance, "available": v.Available, "metadata": v.Metadata,
+		"credit": v.Credit, "state": v.State,
+	}
 }
 
 func transferView(v *farthing.TransferView) any {
@@ -187,6 +246,9 @@ func transferView(v *farthing.TransferView) any {
 	view := object{
 		"id": v.ID, "kind": v.Kind.String(), "amount": v.Amount, "key": v.Key,
 		"description": v.Description, "metadata": v.Metadata, "refunded": v.Refunded,
+	}
+	if v.Draw != nil {
+		view["draw"] = draw(*v.Draw)
 	}
 	if v.Hold != nil {
 		view["hold_state"] = v.Hold.State

@@ -27,14 +27,19 @@ func main() {
 }
 
 func generate(source, output string) error {
-	names := []string{"farthing/edge/v1/edge.proto"}
-	parameter := "module=" + wire + ",M" + names[0] + "=" + wire + "/edge"
-	// Each file comes after its imports.
-	for _, name := range []string{"common", "accounts", "transfers", "ledgers", "records", "queries", "packed", "admin", "billing"} {
-		name = "farthing/v1/" + name + ".proto"
-		names = append(names, name)
-		parameter += ",M" + name + "=" + wire
+	var names []string
+	parameter := "module=" + wire
+	add := func(directory, goPackage string, files ...string) {
+		for _, file := range files {
+			name := directory + file + ".proto"
+			names = append(names, name)
+			parameter += ",M" + name + "=" + goPackage
+		}
 	}
+	// Each file comes after its imports.
+	add("farthing/edge/v1/", wire+"/edge", "edge", "risk")
+	add("farthing/v1/", wire, "common", "accounts", "transfers", "ledgers", "records", "queries", "packed", "admin",
+		"billing", "decoded", "streams", "wallets", "lifecycle")
 	compiler := protocompile.Compiler{Resolver: &protocompile.SourceResolver{ImportPaths: []string{source}}}
 	files, err := compiler.Compile(context.Background(), names...)
 	if err != nil {

@@ -1,0 +1,88 @@
+package farthing
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"farthing.internal/farthing.git/client/go/wire"
+	"google.golang.org/protobuf/proto"
+)
+
+// UnitBalances has the totals of an account in minor units.
+type UnitBalances struct {
+	DebitsPending, DebitsPosted, CreditsPending, CreditsPosted Units
+
+	Scale uint8
+}
+
+// SumQuery selects and groups the posted transfers of one account.
+type SumQuery struct {
+	Account       ID
+	Side          Side
+	Filter        Filter
+	ByCode        bool
+	PeriodSeconds uint32 // Aligned to the Unix epoch: 86,400 = UTC days; 0 = a single period.
+}
+
+// Sum has the posted transfers of one period and code.
+type Sum struct {
+	PeriodStart                 uint64 // 0 for a single period.
+	Code                        uint16 // 0 without ByCode.
+	DebitCount, CreditCount     uint64
+	DebitsPosted, CreditsPosted Decimal
+}
+
+// BalanceAt returns an account's totals at a timestamp, or now for 0. They are nil if it did not exist then.
+func (c *Client) BalanceAt(ctx context.Context, account ID, timestamp uint64) (*UnitBalances, error) {
+	request := &wire.BalanceAtRequest{AccountId: account.String(), Timestamp: timestamp, Consistency: c.consistency}
+	var reply wire.BalanceAtReply
+	if _, err := c.unary(ctx, "Queries/BalanceAt", request, &reply); err != nil || reply.Balances == nil {
+		return nil, err
+	}
+	var d decoder
+	d.require(reply.Scale != nil, "scale")
+	b, scale := reply.Balances, reply.Scale.GetScale()
+	balances := &UnitBalances{
+		DebitsPending: d.units(b.DebitsPending, scale), DebitsPosted: d.units(b.DebitsPosted, scale),
+		CreditsPending: d.units(b.CreditsPending, scale), CreditsPosted: d.units(b.CreditsPosted, scale), Scale: uint8(scale),
+	}
+	if d.err != nil {
+		return nil, d.err
+	}
+	return balances, nil
+}
+
+// SumTransfers adds up an account's posted transfers, sorted by period and code. All sums are held in memory.
+func (c *Client) SumTransfers(ctx context.Context, q SumQuery) ([]Sum, error) {
+	pager := newPager(c, "Queries/SumTransfers", func(page *wire.PageRequest) proto.Message {
+		return &wire.SumTransfersRequest{
+			Filter: q.Filter.transfers(q.Account.orEmpty(), q.Side), ByCode: q.ByCode, PeriodS: q.PeriodSeconds,
+			Page: page, Consistency: c.consistency,
+		}
+	}, func(d *decoder, page *wire.SumTransfersReply) []Sum {
+		return convert(page.Rows, func(r *wire.SumRow) Sum {
+			return Sum{r.PeriodStart, uint16(r.Code), r.DebitCount, r.CreditCount, d.total(r.DebitsPosted), d.total(r.CreditsPosted)}
+		})
+	})
+	type key struct {
+		periodStart uint64
+		code        uint16
+	}
+	sums := map[key]Sum{}
+	for row, err := range pager.PageSize(1000).All(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		earlier := sums[key{row.PeriodStart, row.Code}]
+		row.DebitCount += earlier.DebitCount
+		row.CreditCount += earlier.CreditCount
+		row.DebitsPosted = row.DebitsPosted.Add(earlier.DebitsPosted)
+		row.CreditsPosted = row.CreditsPosted.Add(earlier.CreditsPosted)
+		sums[key{row.PeriodStart, row.Code}] = row
+	}
+	return slices.SortedFunc(maps.Values(sums), func(a, b Sum) int {
+		return cmp.Or(cmp.Compare(a.PeriodStart, b.PeriodStart), cmp.Compare(a.Code, b.Code))
+	}), nil
+}

@@ -1,0 +1,150 @@
+package farthing
+
+import (
+	"cmp"
+	"context"
+
+	"farthing.internal/farthing.git/client/go/wire"
+	"google.golang.org/protobuf/proto"
+)
+
+// Result is the common part of billing results.
+type Result struct {
+	// Status is "ok", "refused" or why the item was declined, such as "exceeds_credits" or "key_conflict".
+	Status   string
+	Replayed bool // The result is that of an earlier request, which may be a lost attempt of this call.
+	LogIndex uint64
+	Refusal  *Refusal // With "refused".
+}
+
+// Refusal says why an item was refused without using its key.
+type Refusal struct {
+	Reason     string // INVALID_FIELD or PERMISSION_DENIED.
+	Message    string
+	Violations []Violation
+}
+
+// Err returns nil for "ok", an [ErrInvalid] or [ErrRefused] for "refused", and otherwise an [ErrDeclined].
+// For "key_conflict", that is also an [ErrKeyConflict].
+func (r Result) Err() error {
+	switch {
+	case r.Refusal != nil:
+		err := &refusal(r.Refusal.Reason, r.Refusal.Message, 0).Error
+		err.Violations = r.Refusal.Violations
+		return err
+	case r.Status == "ok":
+		return nil
+	}
+	return declined(r.Status)
+}
+
+func (r Result) refused() bool { return r.Status == "refused" }
+
+// TransactionResult is the result of one transaction.
+type TransactionResult struct {
+	Result
+	TransferIDs []ID    // With "ok": one per leg, each followed by those of its fallbacks or its overrun.
+	FailedLeg   *uint32 // The index of the declined leg, if any.
+	Timestamp   uint64
+
+	Balances      []AccountBalance // With IncludeBalances: the readable accounts, as the transaction left them.
+	Movements     []Movement       // With IncludeBalances, Fallbacks, OnShortfall or Settle: one per transfer.
+	ExceededLimit *SpendingLimit   // The limit that caused "exceeds_credits", if one did.
+}
+
+// AccountBalance is an account's balance after a transaction.
+type AccountBalance struct {
+	ID      ID
+	Name    string
+	Balance Decimal // Includes granted credit.
+	Held    Decimal // The part of it that open holds reserve.
+}
+
+// Movement is what one transfer of a transaction moved.
+type Movement struct {
+	TransferID ID
+	Amount     Decimal
+	Draw       Draw
+}
+
+// Draw is what a transfer did beyond moving cash.
+type Draw struct {
+	CreditAmount Decimal // The part of its amount that is granted credit.
+	Shortfall    Decimal // How much less it moved than was asked for.
+	Debt         Decimal // The part of its amount that became debt.
+}
+
+// itemResult is a type that embeds [Result].
+type itemResult interface {
+	Err() error
+	refused() bool
+}
+
+// single turns the status of a call's only item into its error.
+func single[R itemResult](results []R, err error) (R, error) {
+	if err != nil {
+		var none R
+		return none, err
+	}
+	return results[0], results[0].Err()
+}
+
+// firstRefusal finds an item that leaves a call in doubt. A refusal comes before the key is checked,
+// so a lost attempt may have been applied.
+func firstRefusal[R itemResult](results []R) error {
+	for _, result := range results {
+		if result.refused() {
+			return result.Err()
+		}
+	}
+	return nil
+}
+
+type message[M any] interface {
+	*M
+	proto.Message
+}
+
+// write makes an idempotent call that is not batched, and has one result for each key or name.
+func write[R itemResult, M any, P message[M]](ctx context.Context, c *Client, method string, request proto.Message, read func(*decoder, P) []R, references ...string) ([]R, error) {
+	if err := checkLimit("items", len(references), maxBillingItems); err != nil || len(references) == 0 {
+		return nil, err
+	}
+	reply := P(new(M))
+	doubt, err := c.unary(ctx, method, request, reply)
+	if err != nil {
+		return nil, inDoubt(err, doubt, references...)
+	}
+	var d decoder
+	results := read(&d, reply)
+	if results, err = exactly(len(references), results, d.err); doubt {
+		err = cmp.Or(err, firstRefusal(results))
+	}
+	if err != nil {
+		return nil, unknownOutcome(err, references)
+	}
+	return results, nil
+}
+
+func (d *decoder) transactionResults(reply *wire.TransactionResults) []TransactionResult {
+	results := make([]TransactionResult, len(reply.Results))
+	for i, r := range reply.Results {
+		result := &results[i]
+		result.Result = d.result(r.Status, r.Replayed, r.Refusal, reply.LogIndex)
+		result.TransferIDs, result.FailedLeg, result.Timestamp = convert(r.TransferIds, d.id), r.FailedLeg, r.Timestamp
+		for _, b := range r.Balances {
+			result.Balances = append(result.Balances, AccountBalance{d.id(b.AccountId), b.Name, d.total(b.Balance), d.total(b.Held)})
+		}
+		for _, m := range r.Movements {
+			result.Movements = append(result.Movements, Movement{d.id(m.TransferId), d.total(m.Amount), d.draw(m.Draw)})
+		}
+		if r.ExceededLimit != nil {
+			result.ExceededLimit = new(d.spendingLimit(r.ExceededLimit))
+		}
+	}
+	return results
+}
+
+func (d *decoder) draw(draw *wire.Draw) Draw {
+	return Draw{d.total(draw.GetCreditAmount()), d.total(draw.GetShortfall()), d.total(draw.GetDebt())}
+}

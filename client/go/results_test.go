@@ -1,0 +1,86 @@
+package farthing
+
+import (
+	"encoding/json"
+	"errors"
+	"math"
+	"strings"
+	"testing"
+
+	"farthing.internal/farthing.git/client/go/wire"
+)
+
+// Programs compare these released types and use them as map keys.
+var _ map[struct {
+	Leg
+	Result
+	Hold
+	Transfer
+	Account
+	Outcome
+}]bool
+
+func TestAKeyConflictIsADistinctDecline(t *testing.T) {
+	err := Result{Status: "key_conflict"}.Err()
+	is(t, err, ErrKeyConflict)
+	is(t, err, ErrDeclined)
+	equal(t, err.(*Error).Kind, ErrDeclined)
+	equal(t, errors.Is(Result{Status: "exceeds_credits"}.Err(), ErrKeyConflict), false)
+}
+
+func roundTrip[T any](t *testing.T, value T) (copied T) {
+	t.Helper()
+	data, err := json.Marshal(value)
+	is(t, err, nil)
+	is(t, json.Unmarshal(data, &copied), nil)
+	equal(t, copied, value)
+	return copied
+}
+
+func TestJSONLosesNothing(t *testing.T) {
+	results, err := transactionResults(&wire.TransactionResults{Results: []*wire.TransactionResult{
+		{Status: "refused", Refusal: &wire.Refusal{Reason: "INVALID_FIELD", Violations: []*wire.FieldViolation{{Field: "key"}}}},
+		{Status: "ok", Timestamp: math.MaxUint64, TransferIds: []string{NewID().String()}, Movements: []*wire.Movement{{Amount: "0.10"}}},
+	}})
+	is(t, err, nil)
+	is(t, roundTrip(t, results)[0].Err(), ErrInvalid)
+	roundTrip(t, TransferView{Transfer: Transfer{ID: NewID(), Units: AllUnits()}, Amount: AllUnits().Decimal(2), Hold: &Hold{}})
+	roundTrip(t, Transaction{Legs: []Leg{{Kind: LegHold, Fallbacks: &[]string{"a"}}}})
+	data, err := json.Marshal(declined("exceeds_credits"))
+	is(t, err, nil)
+	equal(t, strings.Contains(string(data), `"Kind":"declined"`), true)
+}
+
+func TestLegOptionsReplaceFieldsThatOlderNodesWouldBook(t *testing.T) {
+	s, c := start(t, Options{})
+	go c.Transact(t.Context(), Transaction{Legs: []Leg{{Credit: "a", Amount: MustDecimal("2"), PayeeControls: true, RiskDecline: "risk_denied"}}})
+	leg := &wire.Leg{ControllingPayee: "a", RiskDecline: &wire.RiskDecline{Status: "risk_denied", Amount: "2"}}
+	sent(t, s.next("CreateTransactions"), &wire.CreateTransactionsRequest{Transactions: []*wire.Transaction{{Legs: []*wire.Leg{leg}}}})
+}
+
+func TestAmbiguousWalletChangesAreNotSent(t *testing.T) {
+	_, c := start(t, Options{})
+	for _, change := range []WalletChange{
+		{}, {Grant: &NewGrant{}, Revoke: ID{1}}, {Alert: &Alert{}},
+		{Limit: &LimitChange{Period: PerDay}}, {Limit: &LimitChange{Amount: MustDecimal("1"), Remove: true}},
+	} {
+		_, err := c.ChangeWallet(t.Context(), change)
+		is(t, err, ErrInvalid)
+	}
+}
+
+func TestUnbatchedWritesKeepTheirDoubt(t *testing.T) {
+	s, c := start(t, Options{})
+	change := func(want error, replies ...any) {
+		wait := background(t, func() (StreamResult, error) { return c.ChangeStream(t.Context(), StreamChange{Key: "k"}) })
+		for _, reply := range replies {
+			s.next("ChangeStreams").reply <- reply
+		}
+		wait(want)
+	}
+	denied := &wire.StreamResults{Results: []*wire.StreamResult{{Status: "refused", Refusal: &wire.Refusal{Reason: "PERMISSION_DENIED"}}}}
+	change(ErrRefused, denied)
+	change(ErrUnknownOutcome, errLost, denied)
+	change(ErrUnknownOutcome, &wire.StreamResults{})
+	change(ErrKeyConflict, errLost, &wire.StreamResults{Results: []*wire.StreamResult{{Status: "key_conflict"}}})
+}
