@@ -3,9 +3,8 @@
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as sdk from "../src/index.js";
-
-// biome-ignore lint/suspicious/noExplicitAny: requests pass through unchecked, so that the SDK's own checks are tested.
-type Json = any;
+import { camelCase, type Json, snakeCase } from "./json.js";
+import { runService } from "./services.js";
 
 let client: sdk.Client;
 const payments = new Map<string, sdk.Payment>();
@@ -25,34 +24,53 @@ const transfer = (item: Json): sdk.TransferInput => ({
   userData128: item.user_data_128,
 });
 
-const leg = (item: Json) => ({
-  kind: item.kind,
-  debitAccount: item.debit,
-  creditAccount: item.credit,
+const leg = ({ debit, credit, controlling_payee, original, ...item }: Json) => ({
+  ...camelCase(item),
+  debitAccount: debit,
+  creditAccount: controlling_payee ?? credit,
+  payeeControls: controlling_payee !== undefined,
   amount: item.amount ?? (["capture", "refund"].includes(item.kind) ? "all" : undefined),
-  originalId: item.original,
-  timeoutS: item.timeout_s,
+  originalId: original,
 });
 
+const transaction = (item: Json) => ({ ...item, legs: item.legs?.map(leg) });
 const details = ({ overdraft_limit, ...item }: Json) => ({ ...item, overdraftLimit: overdraft_limit });
-const result = (item: sdk.TransactionResult) => ({
-  ...item,
-  failed_leg: item.failedLeg,
-  transfer_ids: item.transferIds,
-});
 const view = (item?: sdk.TransferView) => item && { ...item, hold_state: item.hold?.state };
 const ids = async (pages: sdk.Pages<{ id: bigint }>) => (await pages.toArray()).map(({ id }) => sdk.formatId(id));
 
-async function events({ after, account, count }: Json, { deadlineMs }: sdk.CallOptions) {
-  const seen = [];
-  const signal = deadlineMs === undefined ? undefined : AbortSignal.timeout(deadlineMs);
-  const iterator = client.events({ after: big(after), account }, { signal });
-  while (seen.length < count) {
-    const { value: event } = await iterator.next();
-    const id = "transfer" in event ? event.transfer.id : "account" in event ? event.account.id : undefined;
-    seen.push({ sequence: Number(event.sequence), kind: event.kind, id });
+async function take<T>(
+  { count, cancel, deadline_ms, traceparent }: Json,
+  follow: (options: sdk.EventOptions) => AsyncIterable<T>,
+) {
+  const seen: T[] = [];
+  const controller = new AbortController();
+  const timer = deadline_ms && setTimeout(() => controller.abort(), deadline_ms);
+  try {
+    for await (const event of follow({ signal: controller.signal, traceparent })) {
+      if (seen.push(event) < count) continue;
+      if (!cancel) break;
+      controller.abort();
+    }
+  } catch (error) {
+    if (seen.length < count) throw error;
+  } finally {
+    clearTimeout(timer);
   }
   return seen;
+}
+
+function eventSummary(event: sdk.BillingEvent) {
+  const id = "transfer" in event ? event.transfer.id : "account" in event ? event.account.id : undefined;
+  return { sequence: Number(event.sequence), kind: event.kind, id };
+}
+
+async function serialise(request: Json, options: sdk.CallOptions) {
+  return [
+    await client.transact(transaction(request.transaction), options),
+    ...(await client.createTransfers([transfer(request.transfer)], options)),
+    ...(await client.getTransfers([request.transfer.id], options)),
+    ...(await client.getAccounts([request.transfer.debit], options)),
+  ].map((value) => JSON.stringify(value));
 }
 
 async function load({ mode, count, callers, batch, debit, credit, ledger, first }: Json, options: sdk.CallOptions) {
@@ -95,7 +113,12 @@ async function load({ mode, count, callers, batch, debit, credit, ledger, first 
 
 async function run(request: Json): Promise<unknown> {
   const { items = [], references = [], account, metadata, ledger, code, name_prefix: namePrefix } = request;
-  const options = { deadlineMs: request.deadline_ms, pageSize: request.size, reversed: request.reversed };
+  const options = {
+    deadlineMs: request.deadline_ms,
+    pageSize: request.size,
+    reversed: request.reversed,
+    traceparent: request.traceparent,
+  };
   switch (request.op) {
     case "parse_id":
       return sdk.formatId(sdk.parseId(request.text));
@@ -106,8 +129,8 @@ async function run(request: Json): Promise<unknown> {
     case "connect": {
       client?.close();
       payments.clear();
-      const { endpoints, identity, cluster_id: clusterId, queue_bytes: queueBytes } = request;
-      client = new sdk.Client({ endpoints, identity, clusterId, queueBytes });
+      const { endpoints, identity, pem, api_key: apiKey, cluster_id: clusterId, queue_bytes: queueBytes } = request;
+      client = new sdk.Client({ endpoints, identity, pem, apiKey, clusterId, queueBytes });
       return true;
     }
     case "create_ledgers":
@@ -120,15 +143,18 @@ async function run(request: Json): Promise<unknown> {
     case "create_transfers":
       return client.createTransfers(items.map(transfer), options);
     case "lookup_accounts":
-      return (await client.lookupAccounts(request.ids, options)).map(
-        (item) =>
-          item && {
-            debits_pending: item.debitsPending,
-            debits_posted: item.debitsPosted,
-            credits_pending: item.creditsPending,
-            credits_posted: item.creditsPosted,
-          },
-      );
+      return client.lookupAccounts(request.ids, options);
+    case "lookup_ledgers":
+      return client.lookupLedgers(request.numbers, options);
+    case "identify":
+      return client.identify(options);
+    case "balance_at":
+      return client.balanceAt(account, undefined, options);
+    case "sum_transfers":
+      return (await client.sumTransfers({ account }, options).toArray()).map((row) => ({
+        debit_count: Number(row.debitCount),
+        credit_count: Number(row.creditCount),
+      }));
     case "lookup_transfers":
       return (await client.lookupTransfers(request.ids, options)).map(
         (item) =>
@@ -151,12 +177,14 @@ async function run(request: Json): Promise<unknown> {
       return client.openAccounts(items.map(details), options);
     case "update_accounts":
       return client.updateAccounts(items.map(details), options);
-    case "create_transactions": {
-      const transactions = items.map((item: Json) => ({ ...item, legs: item.legs?.map(leg) }));
-      return (await client.createTransactions(transactions, options)).map(result);
-    }
+    case "create_transactions":
+      return client.createTransactions(items.map(transaction), options);
+    case "transact":
+      return client.transact(transaction(request.item), options);
+    case "serialise":
+      return serialise(request, options);
     case "get_transactions":
-      return (await client.getTransactions(references, options)).map(result);
+      return client.getTransactions(references, options);
     case "get_accounts":
       return client.getAccounts(references, options);
     case "get_transfers":
@@ -175,7 +203,13 @@ async function run(request: Json): Promise<unknown> {
         balance: row.balance,
       }));
     case "events":
-      return events(request, options);
+      return (await take(request, (until) => client.events({ after: big(request.after), account }, until))).map(
+        eventSummary,
+      );
+    case "decoded_events": {
+      const query = { after: big(request.after), account, kinds: request.kinds, namePrefixes: request.name_prefixes };
+      return (await take(request, (until) => client.decodedEvents(query, until))).map(({ data }) => data);
+    }
     case "pay": {
       const payment =
         payments.get(request.item.id) ?? new sdk.Payment(transfer(request.item), { inDoubt: request.resumed });
@@ -187,15 +221,23 @@ async function run(request: Json): Promise<unknown> {
     case "load":
       return load(request, options);
     default:
-      throw new Error(`unknown op ${request.op}`);
+      return runService(client, request, options);
   }
 }
 
 async function respond(request: Json): Promise<unknown> {
   try {
-    return { ok: await run(request) };
+    return { ok: snakeCase(await run(request)) ?? null };
   } catch (error) {
     if (!(error instanceof sdk.FarthingError)) throw error;
+    if (error.kind === "key_conflict") {
+      return {
+        error: "declined",
+        reason: error.kind,
+        message: error.message,
+        key_conflict: error instanceof sdk.KeyConflictError,
+      };
+    }
     // The driver's only signal is the deadline of `events`.
     return {
       error: error.kind === "cancelled" ? "deadline" : error.kind,

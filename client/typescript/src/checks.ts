@@ -24,6 +24,11 @@ export function text(value: unknown, field: string): string {
   throw invalid(`${field} must be a well-formed string`);
 }
 
+export function flag(value: unknown, field: string): boolean {
+  if (typeof value === "boolean") return value;
+  throw invalid(`${field} must be true or false`);
+}
+
 export function list<T>(value: readonly T[], field: string, max: number): readonly T[] {
   if (!Array.isArray(value) || value.includes(undefined)) throw invalid(`${field} must be an array without gaps`);
   if (value.length > max) throw invalid(`${field} has ${value.length} items; the limit is ${max}`);
@@ -57,7 +62,7 @@ export function knownFields(value: unknown, field: string, known: ReadonlySet<st
   }
 }
 
-const SCALARS: Record<string, Check> = { string: text, number: integer, bigint: bigInteger };
+const SCALARS: Record<string, Check> = { string: text, number: integer, bigint: bigInteger, boolean: flag };
 
 /** Builds a protobuf message. A field without its own check must have the type of its default value. */
 export function message<T extends object>(type: { create(): T }, own: { [K in keyof T]?: Check<T[K]> }): Check<T> {

@@ -1,26 +1,34 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { add } from "./amounts.js";
 import * as methods from "./billing/methods.js";
 import * as requests from "./billing/requests.js";
 import type * as types from "./billing/types.js";
-import { present } from "./checks.js";
+import { flag, present } from "./checks.js";
 import { Edge } from "./edge/pay.js";
 import { EdgeRoute } from "./edge/route.js";
-import { DeclinedError, FarthingError, hasKind } from "./errors.js";
+import { applied } from "./errors.js";
+import { follow } from "./events.js";
 import { type Id, reference } from "./ids.js";
 import { LedgerClient } from "./ledger/client.js";
 import type { TransferFilter } from "./ledger/types.js";
+import * as lifecycle from "./lifecycle/methods.js";
+import type { AccountStateChange, StatementPage, StatementQuery, TransactionRefund } from "./lifecycle/types.js";
 import type { CallOptions, EventOptions, PageOptions, ReadOptions } from "./options.js";
 import { accountFilter, consistencyOf, Pages, transferFilter } from "./pages.js";
+import type { PayoutQuery, PayoutView } from "./payouts/types.js";
+import * as streams from "./streams/methods.js";
+import type { StreamChange, StreamQuery, StreamResult, StreamView } from "./streams/types.js";
 import { endpoint, type Unary } from "./transport/transport.js";
+import * as wallets from "./wallets/methods.js";
+import type { Wallet, WalletChange } from "./wallets/types.js";
 import { CreateTransactionsRequest, type GetRequest } from "./wire/farthing/v1/billing.js";
 
+const POLL = { size: 1000, waitMs: 2000 };
 const SUMS = ["balance", "debitsPending", "debitsPosted", "creditsPending", "creditsPosted"] as const;
 
 /**
  * A client of one cluster. Share it across the process, because it batches concurrent calls.
  *
- * Calls retry until their deadline and fail with a {@link FarthingError}. A batch has one result per item, in order.
+ * Calls retry until their deadline and fail with a `FarthingError`. A batch has one result per item, in order.
  */
 export class Client extends LedgerClient {
   readonly #edges = new Map<string, EdgeRoute>();
@@ -40,18 +48,10 @@ export class Client extends LedgerClient {
     return updates.length ? this.transport.request(methods.updateAccounts, request, options, updates.length) : [];
   }
 
-  /** Applies one transaction, or throws. A decline is a {@link DeclinedError}. */
+  /** Applies one transaction, or throws. A decline is a `DeclinedError`, and a reused key a `KeyConflictError`. */
   async transact(transaction: types.Transaction, options: CallOptions = {}): Promise<types.AppliedTransaction> {
     const result = present((await this.createTransactions([transaction], options))[0]);
-    if (result.ok) return result as types.AppliedTransaction;
-    // This is no decline: a caller who tried again under a new key could pay twice.
-    if (result.status === "key_conflict") {
-      const message = "the key was used with other content, which may have been applied: call getTransactions";
-      throw new FarthingError("key_conflict", message);
-    }
-    if (!result.refusal) throw new DeclinedError(result);
-    const { reason, message } = result.refusal;
-    throw new FarthingError(reason === "INVALID_FIELD" ? "invalid" : "refused", message, reason);
+    return applied(result) as types.AppliedTransaction;
   }
 
   /** Applies independent transactions: check each `ok`. The limits are 8,189 transactions plus legs, and 2 MiB. */
@@ -135,26 +135,103 @@ export class Client extends LedgerClient {
   }
 
   /** Yields events in order, waiting for new ones and through outages. To resume, pass the last `sequence` as `after`. */
-  async *events(
+  events(
     { after, ...query }: types.EventQuery = {},
     options: EventOptions = {},
   ): AsyncGenerator<types.BillingEvent, never> {
-    const request = requests.eventQuery({ afterSequence: after, size: 1000, waitMs: 2000, ...query }, "the query");
-    for (;;) {
-      const page = await this.transport.request(methods.pollEvents, request, options).catch((error) => {
-        if (!hasKind(error, "not_reachable", "overloaded", "deadline")) throw error;
-        options.onRetry?.(error);
-        return sleep(250, undefined);
-      });
-      if (!page) continue;
-      yield* page.events;
-      // After a failover, the node may be behind the cursor.
-      if (page.lastSequence > request.afterSequence) request.afterSequence = page.lastSequence;
-    }
+    const request = () => requests.eventQuery({ afterSequence: after, ...POLL, ...query }, "the query");
+    return follow(this.transport, methods.pollEvents, request, options);
+  }
+
+  /** Yields one event per transaction, with names, metadata and resulting balances. Otherwise like {@link events}. */
+  decodedEvents(
+    { after, ...query }: types.DecodedEventQuery = {},
+    options: EventOptions = {},
+  ): AsyncGenerator<types.DecodedEvent, never> {
+    const request = () => requests.decodedEventQuery({ afterSequence: after, ...POLL, ...query }, "the query");
+    return follow(this.transport, methods.pollDecodedEvents, request, options);
+  }
+
+  /** Grants or revokes credit, or sets a limit or alert. It throws like {@link transact}. */
+  async changeWallet(change: WalletChange, options: CallOptions = {}): Promise<types.TransactionResult> {
+    return applied(present((await this.changeWallets([change], options))[0]));
+  }
+
+  /** Applies up to 1,000 independent changes: check each `ok`. */
+  async changeWallets(items: readonly WalletChange[], options: CallOptions = {}): Promise<types.TransactionResult[]> {
+    const changes = wallets.changes(items, "changes");
+    return changes.length ? this.transport.request(wallets.change, { changes }, options, changes.length) : [];
+  }
+
+  /** Returns an account's cash, grants, limits and alert. Each 200 spenders take a request with its own deadline. */
+  async getWallet(account: types.AccountReference, options: ReadOptions = {}): Promise<Wallet | undefined> {
+    const request = { account: reference(account, "account"), fromSpender: "", consistency: consistencyOf(options) };
+    let wallet: Wallet | undefined;
+    do {
+      const page = await this.transport.request(wallets.get, request, options);
+      if (!page) return undefined;
+      const { nextSpender, ...view } = page;
+      wallet?.limits.push(...view.limits);
+      wallet ??= view;
+      request.fromSpender = nextSpender;
+    } while (request.fromSpender);
+    return wallet;
+  }
+
+  /** Opens or changes a payment stream. It throws like {@link transact}. */
+  async changeStream(change: StreamChange, options: CallOptions = {}): Promise<StreamResult> {
+    return applied(present((await this.changeStreams([change], options))[0]));
+  }
+
+  /** Applies up to 1,000 independent changes: check each `ok`. */
+  async changeStreams(items: readonly StreamChange[], options: CallOptions = {}): Promise<StreamResult[]> {
+    const changes = streams.changes(items, "changes");
+    return changes.length ? this.transport.request(streams.change, { changes }, options, changes.length) : [];
+  }
+
+  getStreams(ids: readonly Id[], options: ReadOptions = {}): Promise<(StreamView | undefined)[]> {
+    return this.#get(streams.get, ids, options);
+  }
+
+  /** Lists streams, oldest first. */
+  listStreams(query: StreamQuery = {}, options: Omit<PageOptions, "reversed"> = {}): Pages<StreamView> {
+    const request = streams.query(query, "the query");
+    return new Pages(options, (at) => this.transport.request(streams.list, { ...request, ...at }, options));
+  }
+
+  /** Freezes, unfreezes, closes or reopens an account. It throws like {@link transact}. */
+  async changeAccountState(change: AccountStateChange, options: CallOptions = {}): Promise<types.TransactionResult> {
+    const request = lifecycle.stateChange(change, "the change");
+    return applied(present((await this.transport.request(lifecycle.changeAccountState, request, options))[0]));
+  }
+
+  /** Refunds what remains of every leg of a transaction. It throws like {@link transact}. */
+  async refundTransaction(refund: TransactionRefund, options: CallOptions = {}): Promise<types.TransactionResult> {
+    const request = lifecycle.refund(refund, "the refund");
+    return applied(present((await this.transport.request(lifecycle.refundTransaction, request, options))[0]));
+  }
+
+  /** Lists an account's changes in a period. Each `page` also has the period's `summary`. */
+  listStatement(query: StatementQuery, options: PageOptions = {}): Pages<types.BalanceChange, StatementPage> {
+    const { postedOnly = false, ...filter } = query;
+    const request = { filter: transferFilter(filter), postedOnly: flag(postedOnly, "postedOnly") };
+    return new Pages(options, (at) => this.transport.request(lifecycle.listStatement, { ...request, ...at }, options));
+  }
+
+  /** Lists payouts, oldest first. The parts of a divided payout appear too. Start payouts with `Payouts`. */
+  listPayouts(query: PayoutQuery = {}, options: PageOptions = {}): Pages<PayoutView> {
+    const request = lifecycle.payoutQuery(query, "the query");
+    return new Pages(options, (at) => this.transport.request(lifecycle.listPayouts, { ...request, ...at }, options));
+  }
+
+  /** Returns the caller's principal, such as `client/shop`. It is empty without TLS or an API key. */
+  identify(options: CallOptions = {}): Promise<string> {
+    return this.transport.request(methods.identify, {}, options);
   }
 
   /** Returns a handle for paying at an edge. The token is from `farthing edge allow`, as bytes or hexadecimal. */
   edge(address: string, token: string | Uint8Array = ""): Edge {
+    this.transport.dialer.credentials.checkServer(address, "edge");
     const route = this.#edges.get(address) ?? new EdgeRoute(endpoint(address, "address"), this.transport);
     this.#edges.set(address, route);
     return new Edge(this.transport, route, token);

@@ -41,13 +41,34 @@ export class UnknownOutcomeError extends FarthingError {
   }
 }
 
-/** Thrown by `transact` when the ledger declines the transaction. */
+/** Thrown by `transact` and the other calls for one change when the ledger declines it. */
 export class DeclinedError extends FarthingError {
   override name = "DeclinedError";
 
   constructor(readonly result: TransactionResult) {
     super("declined", `transaction declined: ${result.status}`, result.status);
   }
+}
+
+/** The key was used with other content. This is no decline: a caller who tried again under a new key could pay twice. */
+export class KeyConflictError extends FarthingError {
+  constructor() {
+    super("key_conflict", "the key was used with other content, which may have been applied: look up its first use");
+  }
+}
+
+/** Returns a successful result, and throws for any other. */
+export function applied<T extends TransactionResult>(result: T): T {
+  if (result.ok) return result;
+  if (result.status === "key_conflict") throw new KeyConflictError();
+  if (!result.refusal) throw new DeclinedError(result);
+  const { reason, message } = result.refusal;
+  throw new FarthingError(reason === "INVALID_FIELD" ? "invalid" : "refused", message, reason);
+}
+
+export function checkSignal(signal: AbortSignal | undefined): void {
+  if (signal !== undefined && !signal?.addEventListener) throw invalid("signal must be an AbortSignal");
+  if (signal?.aborted) throw new FarthingError("cancelled", "the call was cancelled");
 }
 
 export function invalid(message: string): FarthingError {

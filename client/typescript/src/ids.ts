@@ -35,7 +35,8 @@ export function formatId(id: Id): string {
 export function toId(value: unknown, field: string): bigint {
   if (typeof value !== "string") return bigInteger(value, field, U128_MAX);
   if (!/^([\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}|[\da-f]{32})$/i.test(value)) {
-    throw invalid(`${field} must be a UUID or 32 hexadecimal digits`);
+    const hint = /^\d+$/.test(value) ? ": read decimal digits with BigInt(text), and write ids with formatId" : "";
+    throw invalid(`${field} must be a UUID or 32 hexadecimal digits${hint}`);
   }
   return BigInt(`0x${value.replaceAll("-", "")}`);
 }

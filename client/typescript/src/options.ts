@@ -1,11 +1,22 @@
 import type { FarthingError } from "./errors.js";
 import type { Id } from "./ids.js";
 
+/** The contents of an identity's three files. */
+export interface PemIdentity {
+  ca: string | Uint8Array;
+  certificate: string | Uint8Array;
+  key: string | Uint8Array;
+}
+
 export interface ClientOptions {
   /** Nodes or load balancers, as `host:port`. A string may list several, separated by commas. */
   endpoints: string | readonly string[];
-  /** A directory from `farthing cert client`, read for each new connection. Without it, the client uses plaintext. */
+  /** A directory from `farthing cert client`, read for each new connection. Its principal must not change. */
   identity?: string | undefined;
+  /** An identity from memory, in place of `identity`. With neither, the client uses plaintext. */
+  pem?: PemIdentity | undefined;
+  /** Calls count as those of this key's principal. TLS still needs an identity, and edges accept no keys. */
+  apiKey?: string | undefined;
   /** Refuse any other cluster. The default is the first cluster that responds. */
   clusterId?: Id;
   /** The default deadline of a call: 10,000. */
@@ -19,6 +30,8 @@ export interface CallOptions {
   deadlineMs?: number;
   /** Ends the call with `cancelled`, or with `unknown_outcome` if it is a write that may have been applied. */
   signal?: AbortSignal;
+  /** A W3C trace context. A malformed one is dropped. Calls that create or look up by numeric id do not send it. */
+  traceparent?: string | undefined;
 }
 
 export interface ReadOptions extends CallOptions {

@@ -1,6 +1,7 @@
 /** What reads have in common: consistency, filters and pagination. */
 
 import { bigInteger, choice, integer, message, text } from "./checks.js";
+import { checkSignal } from "./errors.js";
 import { reference, uuid } from "./ids.js";
 import type { TransferFilter } from "./ledger/types.js";
 import type { PageOptions, ReadOptions } from "./options.js";
@@ -17,14 +18,14 @@ export interface Page<T> {
 type Position = { page: wire.PageRequest; consistency: Consistency | undefined };
 
 /** The rows of a query. Iteration fetches one page at a time. */
-export class Pages<T> implements AsyncIterable<T> {
+export class Pages<T, P extends Page<T> = Page<T>> implements AsyncIterable<T> {
   constructor(
     private readonly options: PageOptions,
-    private readonly fetch: (position: Position) => Promise<Page<T>>,
+    private readonly fetch: (position: Position) => Promise<P>,
   ) {}
 
   /** Fetches the first page, or the one after the page that returned `token`. */
-  async page(token = ""): Promise<Page<T>> {
+  async page(token = ""): Promise<P> {
     const { pageSize = 0, reversed = false } = this.options;
     const page = { size: integer(pageSize, "pageSize"), token: text(token, "token"), reversed };
     return this.fetch({ page, consistency: consistencyOf(this.options) });
@@ -34,7 +35,10 @@ export class Pages<T> implements AsyncIterable<T> {
     let token = "";
     do {
       const page = await this.page(token);
-      yield* page.items;
+      for (const item of page.items) {
+        checkSignal(this.options.signal);
+        yield item;
+      }
       token = page.nextToken;
     } while (token);
   }

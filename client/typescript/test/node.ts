@@ -12,7 +12,8 @@ import { Role, StatusReply } from "../src/wire/farthing/v1/admin.js";
 import { type DeepPartial, SubmitReply, SubmitRequest } from "../src/wire/farthing/v1/packed.js";
 import { ErrorInfo, Status } from "../src/wire/status.js";
 
-const PATIENCE_MS = 120_000;
+export const API_KEY = `fk_${"1".repeat(16)}_${"2".repeat(64)}`;
+export const PATIENCE_MS = 120_000;
 timeouts.attemptMs = timeouts.probeMs = timeouts.lookupMs = PATIENCE_MS;
 
 type Row = { status?: number; comparison?: number; ageMs?: number };
@@ -42,6 +43,8 @@ export async function start(
 ) {
   const server = new grpc.Server();
   const submitted: bigint[][] = [];
+  /** The metadata of each unary call. */
+  const headers: Record<string, unknown>[] = [];
 
   /** Responds to a unary method with each reply in turn, repeating the last. Returns the requests. */
   function serve<T>(
@@ -50,7 +53,8 @@ export async function start(
     ...replies: NoInfer<DeepPartial<T> | Error>[]
   ): Buffer[] {
     const requests: Buffer[] = [];
-    const handle: grpc.handleUnaryCall<Buffer, Uint8Array> = ({ request }, respond) => {
+    const handle: grpc.handleUnaryCall<Buffer, Uint8Array> = ({ request, metadata }, respond) => {
+      headers.push(metadata.getMap());
       const reply = replies[Math.min(requests.push(request), replies.length) - 1];
       if (reply instanceof Error) respond(reply);
       else respond(null, type.encode(type.create(reply as DeepPartial<T>)).finish());
@@ -82,5 +86,5 @@ export async function start(
     client.close();
     server.forceShutdown();
   });
-  return { client, address, submitted, serve };
+  return { client, address, submitted, headers, serve };
 }

@@ -95,3 +95,12 @@ test("endpoints are checked before connecting", () => {
   for (const endpoints of ["", [], "localhost", "localhost:65536"])
     assert.throws(() => new Client({ endpoints }), INVALID);
 });
+
+test("a risk decline replaces the amount, and a controlling payee the credit account", () => {
+  const hold = { kind: "hold", creditAccount: "b", amount: "1", payeeControls: true, riskDecline: "risk_denied" };
+  const leg = requests.transactions([{ legs: [hold] }], "items")[0]?.legs[0];
+  assert.deepEqual(
+    [leg?.amount, leg?.riskDecline, leg?.creditAccount, leg?.controllingPayee],
+    [undefined, { status: "risk_denied", amount: "1" }, "", "b"],
+  );
+});

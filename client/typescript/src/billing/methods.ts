@@ -1,47 +1,67 @@
 /** The remote calls of the Billing service, and the decoding of their responses. */
 
 import { counted, present } from "../checks.js";
+import { serialisable } from "../json.js";
 import { flagsOf } from "../ledger/methods.js";
 import { nameOf } from "../ledger/outcomes.js";
 import { ACCOUNT_FLAGS, TRANSFER_FLAGS } from "../ledger/packed.js";
 import { lost } from "../transport/failure.js";
 import { type Codec, type Unary, unary } from "../transport/transport.js";
 import * as wire from "../wire/farthing/v1/billing.js";
+import { DecodedEventPage, PollDecodedEventsRequest } from "../wire/farthing/v1/decoded.js";
 import type * as types from "./types.js";
 
 function accountView({ account, metadata, ...view }: wire.AccountView): types.AccountView {
   const stored = present(account);
-  return { ...stored, ...view, flags: flagsOf(ACCOUNT_FLAGS, stored.flags), metadata: Object.fromEntries(metadata) };
+  return serialisable({
+    ...stored,
+    ...view,
+    flags: flagsOf(ACCOUNT_FLAGS, stored.flags),
+    metadata: Object.fromEntries(metadata),
+  });
 }
 
 function transferView({ transfer, metadata, kind, hold, ...view }: wire.TransferView): types.TransferView {
   const { all: _all, asMuchAsPossible: _most, pendingId: _original, ...stored } = present(transfer);
-  return {
+  return serialisable({
     ...stored,
     ...view,
     kind: nameOf(wire.LegKind, kind),
     amount: present(stored.amount),
     flags: flagsOf(TRANSFER_FLAGS, stored.flags),
     metadata: Object.fromEntries(metadata),
-    hold: hold && { ...hold, state: nameOf(wire.HoldState, hold.state) },
-  };
+    hold: hold && serialisable({ ...hold, state: nameOf(wire.HoldState, hold.state) }),
+  });
 }
 
 function accountResult(result: wire.AccountResult, logIndex: bigint): types.AccountResult {
   const status = result.status as types.AccountResult["status"];
-  return {
+  return serialisable({
     ...result,
     ok: status === "ok",
     status,
     logIndex,
     account: result.account?.account && accountView(result.account),
-  };
+  });
 }
 
-function transactionResult(result: wire.TransactionResult, logIndex: bigint): types.TransactionResult {
-  const { replayed, refusal, failedLeg, transferIds, timestamp } = result;
+export function transactionResult(result: wire.TransactionResult, logIndex: bigint): types.TransactionResult {
+  const { replayed, refusal, failedLeg, transferIds, timestamp, balances, movements } = result;
   const status = result.status as types.TransactionResult["status"];
-  return { ok: status === "ok", status, replayed, refusal, failedLeg, transferIds, timestamp, logIndex };
+  const converted: types.TransactionResult = {
+    ok: status === "ok",
+    status,
+    replayed,
+    refusal,
+    failedLeg,
+    transferIds,
+    timestamp,
+    logIndex,
+  };
+  if (balances.length > 0) converted.balances = balances;
+  if (movements.length > 0) converted.movements = movements;
+  if (result.exceededLimit) converted.exceededLimit = serialisable(result.exceededLimit);
+  return serialisable(converted);
 }
 
 function event({ sequence, timestamp, ...body }: wire.BillingEvent): types.BillingEvent {
@@ -55,7 +75,7 @@ function event({ sequence, timestamp, ...body }: wire.BillingEvent): types.Billi
 
 type Results<Item> = { results: Item[]; logIndex: bigint };
 
-function write<Request, Item extends wire.AccountResult | wire.TransactionResult, Result>(
+export function write<Request, Item extends Pick<wire.TransactionResult, "status" | "refusal">, Result>(
   name: string,
   request: Codec<Request>,
   reply: Codec<Results<Item>>,
@@ -64,8 +84,8 @@ function write<Request, Item extends wire.AccountResult | wire.TransactionResult
 ): Unary<Request, Results<Item>, Result[]> {
   return {
     request,
-    async send(connection, bytes, count, timeoutMs) {
-      const decoded = reply.decode(await connection.unary(`/farthing.v1.Billing/${name}`, bytes, timeoutMs));
+    async send(connection, bytes, count, timeoutMs, headers) {
+      const decoded = reply.decode(await connection.unary(`/farthing.v1.${name}`, bytes, timeoutMs, headers));
       counted(decoded.results, count);
       return decoded;
     },
@@ -81,7 +101,7 @@ function write<Request, Item extends wire.AccountResult | wire.TransactionResult
 }
 
 export const openAccounts = write(
-  "OpenAccounts",
+  "Billing/OpenAccounts",
   wire.OpenAccountsRequest,
   wire.AccountResults,
   accountResult,
@@ -89,7 +109,7 @@ export const openAccounts = write(
 );
 
 export const updateAccounts = write(
-  "UpdateAccounts",
+  "Billing/UpdateAccounts",
   wire.UpdateAccountsRequest,
   wire.AccountResults,
   accountResult,
@@ -97,12 +117,14 @@ export const updateAccounts = write(
 );
 
 export const createTransactions = write(
-  "CreateTransactions",
+  "Billing/CreateTransactions",
   wire.CreateTransactionsRequest,
   wire.TransactionResults,
   transactionResult,
   ({ transactions }) => transactions.map(({ key }) => key),
 );
+
+export const identify = unary("Billing/Identify", wire.IdentifyRequest, wire.IdentifyReply, (reply) => reply.principal);
 
 export const getTransactions = unary(
   "Billing/GetTransactions",
@@ -131,25 +153,35 @@ function transferPage(page: wire.TransferPage) {
 export const listTransfers = unary("Billing/ListTransfers", wire.ListTransfersRequest, wire.TransferPage, transferPage);
 export const listHolds = unary("Billing/ListHolds", wire.ListHoldsRequest, wire.TransferPage, transferPage);
 
+export function balanceChange({ balances, transfer, ...row }: wire.BalanceChange): types.BalanceChange {
+  return serialisable({ ...row, ...present(balances), transfer: transfer?.transfer && transferView(transfer) });
+}
+
 export const listBalances = unary("Billing/ListBalances", wire.ListBalancesRequest, wire.BalancePage, (page) => ({
-  items: page.rows.map(({ balances, transfer, ...row }) => ({
-    ...row,
-    ...present(balances),
-    transfer: transfer?.transfer && transferView(transfer),
-  })),
+  items: page.rows.map(balanceChange),
   nextToken: page.nextPageToken,
 }));
 
 export const listTotals = unary("Billing/ListTotals", wire.ListTotalsRequest, wire.TotalsPage, (page) => ({
-  items: page.rows.map(({ totals, ...row }) => ({ ...row, ...present(totals) })),
+  items: page.rows.map(({ totals, ...row }) => serialisable({ ...row, ...present(totals) })),
   nextToken: page.nextPageToken,
 }));
 
 export const pollEvents = {
   ...unary("Billing/PollEvents", wire.PollEventsRequest, wire.EventPage, (page) => ({
-    events: page.events.map(event),
+    events: page.events.map(event).map(serialisable),
     lastSequence: page.lastSequence,
   })),
   // Polls mostly wait, so more of them can be in flight.
   inFlightMax: 64,
+};
+
+export const pollDecodedEvents = {
+  ...unary("DecodedEvents/PollDecodedEvents", PollDecodedEventsRequest, DecodedEventPage, (page) => ({
+    events: page.events.map(
+      ({ json, ...event }): types.DecodedEvent => serialisable({ ...event, data: JSON.parse(json) }),
+    ),
+    lastSequence: page.lastSequence,
+  })),
+  inFlightMax: pollEvents.inFlightMax,
 };

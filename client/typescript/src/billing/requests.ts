@@ -1,14 +1,15 @@
 /** Checks billing arguments and converts them to protobuf messages. */
 
 import { decimal } from "../amounts.js";
-import { bigInteger, choice, listOf, message, object, text } from "../checks.js";
+import { bigInteger, choice, flag, listOf, message, object, text } from "../checks.js";
 import { invalid } from "../errors.js";
 import { reference, uuid } from "../ids.js";
 import { ACCOUNT_FLAGS } from "../ledger/packed.js";
 import { ITEMS_MAX } from "../transport/batcher.js";
 import * as wire from "../wire/farthing/v1/billing.js";
+import { PollDecodedEventsRequest } from "../wire/farthing/v1/decoded.js";
 
-const BATCH_MAX = 1000;
+export const BATCH_MAX = 1000;
 
 export function metadata(value: unknown, field: string): Map<string, string> {
   const pairs = Object.entries(object(value, field));
@@ -21,15 +22,30 @@ const legFields = message(wire.Leg, {
   creditAccount: reference,
   amount: (value, field) => (value === "all" ? value : decimal(value, field)),
   originalId: uuid,
+  fallbackAccounts: listOf(reference, ITEMS_MAX),
+  riskDecline: (status, field) => ({ status: text(status, field), amount: "" }),
+  onShortfall: choice(["decline", "collect", "debt"]),
   userData128: uuid,
 });
 
 function leg(value: unknown, field: string): wire.Leg {
+  if (typeof value === "object" && value !== null && "payeeControls" in value) {
+    const { payeeControls = false, ...rest } = value;
+    const hold = leg(rest, field);
+    return flag(payeeControls, "payeeControls")
+      ? { ...hold, creditAccount: "", controllingPayee: hold.creditAccount }
+      : hold;
+  }
   const built = legFields(value, field);
   if (built.kind === wire.LegKind.CAPTURE || built.kind === wire.LegKind.REFUND) {
     // The server takes a missing amount for everything, which an undefined variable must not trigger.
     if (built.amount === undefined) throw invalid('a capture or refund needs an amount, or "all"');
     if (built.amount === "all") built.amount = undefined;
+  }
+  if (built.riskDecline) {
+    // An older node, which would book the leg, refuses it without an amount.
+    built.riskDecline.amount = decimal(built.amount, "amount");
+    built.amount = undefined;
   }
   return built;
 }
@@ -65,3 +81,8 @@ export const accountQuery = message(wire.ListAccountsRequest, { metadata });
 export const transferQuery = message(wire.ListTransfersRequest, { metadata, refundOf: uuid });
 export const totalsQuery = message(wire.ListTotalsRequest, { groupBy: choice(["ledger", "code", "name", "account"]) });
 export const eventQuery = message(wire.PollEventsRequest, { account: reference });
+export const decodedEventQuery = message(PollDecodedEventsRequest, {
+  account: reference,
+  kinds: listOf(text, 64),
+  namePrefixes: listOf(text, 64),
+});

@@ -13,6 +13,7 @@ import type {
   Unknown,
   UserData,
 } from "../ledger/types.js";
+import type { AccountBalance, Draw, SpendingLimit } from "../wallets/types.js";
 
 /** An account's name or id. */
 export type AccountReference = string | bigint;
@@ -56,8 +57,31 @@ export interface Movement {
   amount: Decimal;
 }
 
-/** A capture releases the rest of its hold. Setting `ledger` makes the leg fail on any other ledger. */
-export type Leg = UserData & { code?: number; ledger?: number } & (
+export interface LegOptions extends UserData {
+  code?: number;
+  /** The leg fails on any other ledger. */
+  ledger?: number;
+  /** The label whose spending limits apply to the whole transaction. */
+  spender?: string;
+  /** What happens if funds or limits do not cover the leg. Only a settlement or refund can record `debt`. */
+  onShortfall?: "decline" | "collect" | "debt";
+  /** For a transfer: accounts that pay, in order, what the debit account cannot. */
+  fallbackAccounts?: readonly AccountReference[];
+  /** For a transfer or hold: it spends no granted credit. */
+  cashOnly?: boolean;
+  /** For a hold: only the credit account's side can capture or void it. */
+  payeeControls?: boolean;
+  /** For a capture: the amount may exceed the hold, and the hold may have expired. */
+  settle?: boolean;
+  /** Return the transaction's `balances` and `movements`. */
+  includeBalances?: boolean;
+  /** For a transfer or hold: books nothing, and stores this decline under the key. A used key returns its first result. */
+  riskDecline?: "risk_denied" | "risk_review" | "risk_not_scored";
+}
+
+/** A capture releases the rest of its hold. */
+export type Leg = LegOptions &
+  (
     | ({ kind?: "transfer" } & Movement)
     | ({ kind: "hold"; timeoutS?: number } & Movement)
     | { kind: "capture" | "refund"; originalId: Id; amount: Decimal | "all" }
@@ -97,13 +121,42 @@ export interface AccountResult
   account: AccountView | undefined;
 }
 
-export interface TransactionResult
-  extends Result<TransferStatus | "key_not_found" | "original_not_found" | "not_refundable" | "exceeds_refundable"> {
+/** The statuses of transactions, and of changes to wallets, streams and account states. */
+export type TransactionStatus =
+  | TransferStatus
+  | "key_not_found"
+  | "original_not_found"
+  | "not_refundable"
+  | "exceeds_refundable"
+  | "account_not_found"
+  | "account_has_no_limit"
+  | "account_not_empty"
+  | "account_has_holds"
+  | "account_closed"
+  | "account_not_frozen"
+  | "account_not_closed"
+  | "stream_not_found"
+  | "stream_closed"
+  | "grant_not_found"
+  | "too_many_grants"
+  | "expiry_in_past"
+  | "limit_not_found"
+  | "risk_denied"
+  | "risk_review"
+  | "risk_not_scored";
+
+export interface TransactionResult extends Result<TransactionStatus> {
   /** The index of the declined leg. */
   failedLeg: number | undefined;
-  /** One per leg, if `ok`. */
+  /** If `ok`: one per leg, each followed by those of its fallback accounts or its overrun. */
   transferIds: string[];
   timestamp: bigint;
+  /** With `includeBalances`: the readable accounts, as the transaction left them. */
+  balances?: AccountBalance[];
+  /** One per transfer, with `includeBalances`, `fallbackAccounts`, `onShortfall` or `settle`. */
+  movements?: { transferId: string; amount: Decimal; draw: Draw | undefined }[];
+  /** The limit that caused `exceeds_credits`, if one did. */
+  exceededLimit?: SpendingLimit;
 }
 
 export interface AppliedTransaction extends TransactionResult {
@@ -129,6 +182,10 @@ export interface AccountView extends View, Balances<Decimal> {
   available: Decimal;
   overdraftLimit?: Decimal;
   version: bigint;
+  /** `open`, `frozen` or `closed`. Empty in events. */
+  state?: string;
+  /** The granted credit that is part of `available`. Empty without grants. */
+  credit?: Decimal;
 }
 
 export interface Hold {
@@ -138,6 +195,7 @@ export interface Hold {
   postedAmount: Decimal;
   /** Zero means never. */
   expiresAt: bigint;
+  payeeControls?: boolean;
 }
 
 export interface TransferView extends View {
@@ -156,6 +214,10 @@ export interface TransferView extends View {
   originalId: string;
   /** The total of its refunds so far. */
   refunded: Decimal;
+  /** Unset if it moved only cash, and in full. */
+  draw?: Draw;
+  /** Whether it has a key, shown or not. */
+  hasKey?: boolean;
 }
 
 export interface AccountQuery extends AccountFilter {
@@ -211,3 +273,21 @@ export type BillingEvent = { sequence: bigint; timestamp: bigint } & (
   | { kind: "account_created" | "account_updated"; account: AccountView }
   | { kind: "unknown" }
 );
+
+export interface DecodedEventQuery extends EventQuery {
+  /** Kinds, such as `hold.expired`, or families, such as `hold`. */
+  kinds?: readonly string[];
+  namePrefixes?: readonly string[];
+}
+
+/** A whole transaction, or a change of an account, stream, payout or deposit. */
+export interface DecodedEvent {
+  sequence: bigint;
+  timestamp: bigint;
+  /** Such as `transaction.created`. Later versions add kinds. */
+  kind: string;
+  /** Such as `transaction/UUID`. */
+  subject: string;
+  /** The whole event, as `decoded-event.schema.json` describes it. */
+  data: Record<string, unknown>;
+}

@@ -2,9 +2,10 @@
 
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { present, U128_MAX } from "../checks.js";
+import { object, present, text, U128_MAX } from "../checks.js";
 import { hasKind, invalid, messageOf, UnknownOutcomeError } from "../errors.js";
 import { formatId, newId } from "../ids.js";
+import { serialisable } from "../json.js";
 import { createTransfers, lookupTransfers } from "../ledger/methods.js";
 import { nameOf } from "../ledger/outcomes.js";
 import { getU128, packTransfers, setU128, viewOf } from "../ledger/packed.js";
@@ -15,8 +16,10 @@ import { timeouts } from "../transport/timeouts.js";
 import { type Transport, unary } from "../transport/transport.js";
 import { Answer } from "../wire/farthing/edge/v1/edge.js";
 import { LookupRecordsReply, LookupRecordsRequest } from "../wire/farthing/v1/records.js";
+import * as methods from "./methods.js";
 import { Attempts, Payment } from "./payment.js";
 import type { Decision, EdgeRoute } from "./route.js";
+import type * as types from "./types.js";
 
 const FALLS_BACK = [
   Answer.NO_ALLOWANCE,
@@ -43,6 +46,15 @@ export type Paid = Readonly<
   | { ok: false; via: "refused"; status: Lowercase<keyof typeof Answer> | Unknown }
 > & { readonly verdict?: Uint8Array };
 
+export type Receipt = Paid &
+  Readonly<{
+    transferId: string;
+    /** An earlier request used the key. */
+    replayed: boolean;
+    /** The key was used with other content, which may have been paid. Do not retry under a new key. */
+    keyConflict: boolean;
+  }>;
+
 const SETTLED: Paid = Object.freeze({ ok: true, via: "ledger", status: "exists" });
 
 export class Edge {
@@ -61,13 +73,9 @@ export class Edge {
    * Pays at most once. If the edge lacks funds or is unreachable, the ledger gets the payment under the same id.
    * An account with spending caps does not fall back while the edge is unreachable.
    */
-  async pay(
-    payment: Payment,
-    { deadlineMs = this.transport.budget.deadlineMs, signal }: CallOptions = {},
-  ): Promise<Paid> {
+  async pay(payment: Payment, options: CallOptions = {}): Promise<Paid> {
     if (!(payment instanceof Payment)) throw invalid("pay takes a Payment: use new Payment(transfer)");
-    const until = performance.now() + checkDeadline(deadlineMs);
-    const remaining = (maxMs = deadlineMs) => ({ deadlineMs: Math.min(maxMs, until - performance.now()), signal });
+    const remaining = this.#countdown(options);
     const wasInDoubt = payment.inDoubt;
     const attempts = Attempts.of(payment);
     const number = ++attempts.started;
@@ -93,6 +101,80 @@ export class Edge {
     } finally {
       attempts.running--;
     }
+  }
+
+  /**
+   * Pays at most once per key and debit account: check `ok`. After an unknown outcome or a crash, repeat the call at the
+   * same edge. Only the edge knows what it decided, so there is no fallback while it is unreachable.
+   */
+  async payKeyed(payment: types.KeyedPayment, options: CallOptions = {}): Promise<Receipt> {
+    const { key, ...named } = object(payment, "the payment");
+    const request = { key: text(key, "key"), payment: methods.payment(named, "the payment"), right: this.#token };
+    const remaining = this.#countdown(options);
+    const unknownKey = (cause: unknown) => new UnknownOutcomeError([request.key], messageOf(cause));
+    const reply = await this.transport.request(methods.pay, request, options, 1, this.route).catch((error) => {
+      throw hasKind(error, "not_reachable", "overloaded", "deadline") ? unknownKey(error) : error;
+    });
+    const { answer, sequence, verdict, transfer } = reply;
+    let paid: Paid = { ok: false, via: "refused", status: nameOf(Answer, answer) };
+    if (answer === Answer.ACCEPTED) paid = { ok: true, via: "edge", status: "accepted", sequence };
+    else if (reply.bookedAt) paid = SETTLED;
+    else if (reply.fallBack) {
+      paid = await this.#fallBack(transfer, remaining).catch((error) => {
+        // The fallback of an earlier call may have been applied.
+        throw reply.replayed || hasKind(error, "unknown_outcome") ? unknownKey(error) : error;
+      });
+    }
+    return serialisable({
+      ...paid,
+      ...(verdict.length > 0 && { verdict }),
+      transferId: formatId(transfer.id),
+      replayed: reply.replayed || reply.bookedAt > 0n,
+      keyConflict: paid.status === "id_taken" || paid.status.startsWith("exists_with_different"),
+    });
+  }
+
+  /** Scores up to 1,000 payments. It pays and learns nothing. */
+  async assess(items: readonly types.NamedPayment[], options: CallOptions = {}): Promise<types.Assessment[]> {
+    const payments = methods.payments(items, "payments");
+    return this.transport.request(methods.assess, { payments }, options, payments.length, this.route);
+  }
+
+  /** Teaches the edge up to 1,000 payments booked without it, and returns how many it learned. Never resend this call. */
+  async observe(items: readonly types.BookedPayment[], options: CallOptions = {}): Promise<number> {
+    const payments = methods.bookedPayments(items, "payments");
+    return this.transport
+      .request(methods.observe, { payments }, options, payments.length, this.route)
+      .catch((error) => {
+        if (hasKind(error, "unknown_outcome"))
+          error.message = error.message.replace(/resend [^:]*/, "a resend could count twice");
+        throw error;
+      });
+  }
+
+  /** Reports a payment as fraud, once. Returns nothing if the ledger lacks it, or the caller may not report it. */
+  async report(report: types.FraudReport, options: CallOptions = {}): Promise<types.Reported | undefined> {
+    return this.transport.request(methods.report, methods.fraudReport(report, "the report"), options, 1, this.route);
+  }
+
+  /** Gives each step of a call what remains of its deadline. */
+  #countdown({ deadlineMs = this.transport.budget.deadlineMs, signal, traceparent }: CallOptions) {
+    const until = performance.now() + checkDeadline(deadlineMs);
+    return (maxMs = deadlineMs) => ({ deadlineMs: Math.min(maxMs, until - performance.now()), signal, traceparent });
+  }
+
+  async #fallBack(transfer: Transfer, remaining: () => CallOptions, attempts = new Attempts()): Promise<Paid> {
+    const request = this.transport.call(createTransfers, packTransfers([transfer]), remaining());
+    const { ok, status } = present((await attempts.track(LEDGER, request))[0]);
+    attempts.unresolved.delete(LEDGER);
+    if (status === "exists_with_different_flags" || status === "id_already_failed") {
+      try {
+        if (await this.#isSettled(transfer, remaining())) return SETTLED;
+      } catch (error) {
+        throw unknown(transfer, error);
+      }
+    }
+    return { ok, via: "ledger", status };
   }
 
   async #pay(
@@ -122,7 +204,8 @@ export class Edge {
     }
     const { answer, sequence = 0n, verdict, doubt } = decision ?? {};
     const scored = verdict?.length ? { verdict } : {};
-    if (answer === Answer.ACCEPTED) return { ok: true, via: "edge", status: "accepted", sequence, ...scored };
+    if (answer === Answer.ACCEPTED)
+      return serialisable({ ok: true, via: "edge", status: "accepted", sequence, ...scored });
     // The edge checks the token before the id, so it may have accepted an attempt made before the token expired.
     if (answer && answer !== Answer.NOT_PERMITTED) attempts.unresolved.delete(edge);
     else if (doubt) attempts.unresolved.add(edge);
@@ -133,7 +216,9 @@ export class Edge {
       try {
         // An earlier fallback may have made this payment, and even used up the cap.
         const mayBePaid = inDoubt() || answer === Answer.OVER_CAP;
-        if (mayBePaid && (await this.#isSettled(transfer, remaining(timeouts.lookupMs)))) return SETTLED;
+        // Only this lookup can end doubt, so it must have time for a slow link.
+        const lookupMs = inDoubt() ? timeouts.attemptMs : timeouts.lookupMs;
+        if (mayBePaid && (await this.#isSettled(transfer, remaining(lookupMs)))) return SETTLED;
       } catch (error) {
         if (inDoubt()) throw error;
       }
@@ -141,23 +226,16 @@ export class Edge {
       return { ok: false, via: "refused", status: nameOf(Answer, answer), ...scored };
     }
 
-    const [outcome] = await attempts.track(LEDGER, this.transport.call(createTransfers, part, remaining()));
-    const { ok, status } = present(outcome);
-    attempts.unresolved.delete(LEDGER);
-    if (status === "exists_with_different_flags" || status === "id_already_failed") {
-      try {
-        if (await this.#isSettled(transfer, remaining())) return SETTLED;
-      } catch (error) {
-        throw unknown(transfer, error);
-      }
-    }
+    const paid = await this.#fallBack(transfer, remaining, attempts);
+    if (paid === SETTLED) return paid;
+    const { ok, status } = paid;
     // An edge settles what it accepted whatever the ledger says now, and makes the ids of netted payments fail.
     const edgeDecided = answer && answer !== Answer.NOT_PERMITTED;
     if (!edgeDecided && !ok && (inDoubt() || status === "id_already_failed")) {
       if (status === "id_already_failed" && attempts.unresolved.size === 0) attempts.unresolved.add(edge);
       throw unknown(transfer, `the ledger returned ${status}, but the edge may have accepted the payment`);
     }
-    return { ok, via: "ledger", status, ...scored };
+    return { ...paid, ...scored };
   }
 
   /** Uses up the id with a transfer that fails, so that a crashed process's delayed write cannot pay later. */

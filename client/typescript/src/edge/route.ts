@@ -1,5 +1,5 @@
 import { Metadata } from "@grpc/grpc-js";
-import { counted, present } from "../checks.js";
+import { counted } from "../checks.js";
 import { recordIds } from "../ledger/methods.js";
 import type { CallOptions } from "../options.js";
 import type { Method } from "../transport/batcher.js";
@@ -8,12 +8,12 @@ import { asFailure, Failure } from "../transport/failure.js";
 import type { Route } from "../transport/router.js";
 import { timeouts } from "../transport/timeouts.js";
 import type { Transport } from "../transport/transport.js";
-import { Answer, AuthoriseReply, AuthoriseRequest } from "../wire/farthing/edge/v1/edge.js";
+import { type Answer, AuthoriseReply, AuthoriseRequest } from "../wire/farthing/edge/v1/edge.js";
+import { knownDecision } from "./methods.js";
 
 const AUTHORISE = "/farthing.edge.v1.Edge/Authorise";
 /** Makes the edge repeat a refusal if an earlier request arrives late. */
-const IN_DOUBT = new Metadata();
-IN_DOUBT.set("farthing-in-doubt", "1");
+const IN_DOUBT = { "farthing-in-doubt": "1" };
 
 export interface Decision {
   answer: Answer;
@@ -27,14 +27,13 @@ export interface Decision {
 export class EdgeRoute implements Route {
   readonly endpoints: [string];
   #connection: Connection | undefined;
+  #connecting: Promise<void> | undefined;
   readonly #method: Method<AuthoriseReply, Decision> = {
-    send: async (connection, bytes, _, timeoutMs, doubt) =>
-      AuthoriseReply.decode(await connection.unary(AUTHORISE, bytes, timeoutMs, doubt ? IN_DOUBT : undefined)),
-    read({ decisions }, _, { doubt }) {
-      const { answer, sequence, verdict } = present(counted(decisions, 1)[0]);
-      if (!answer || !(answer in Answer)) throw new Error(`unknown decision ${answer}`);
-      return { answer, sequence, verdict, doubt };
-    },
+    send: async (connection, bytes, _, timeoutMs, headers, doubt) =>
+      AuthoriseReply.decode(
+        await connection.unary(AUTHORISE, bytes, timeoutMs, doubt ? { ...headers, ...IN_DOUBT } : headers),
+      ),
+    read: ({ decisions }, _, { doubt }) => ({ ...knownDecision(counted(decisions, 1)[0]), doubt }),
     references: (bytes) => recordIds(AuthoriseRequest.decode(bytes).transfers),
     failFast: true,
     inFlightMax: 64,
@@ -56,19 +55,28 @@ export class EdgeRoute implements Route {
     return this.#connection?.isReady ? this.#connection : undefined;
   }
 
-  async connect(): Promise<void> {
-    this.#connection?.retire();
-    const connection = this.transport.dialer.dial(this.endpoints[0], "edge", new Metadata());
-    try {
-      // Even a refusal shows that the edge is reachable.
-      await connection.unary("/farthing.edge.v1.Edge/Status", new Uint8Array(), 2 * timeouts.probeMs);
-    } catch (error) {
-      const { reason, message } = asFailure(error);
-      if (!reason) {
-        connection.close();
-        throw new Failure("not_reachable", message).with({ retry: true });
-      }
-    }
-    this.#connection = connection;
+  connect(): Promise<void> {
+    this.#connecting ??= this.#open().finally(() => {
+      this.#connecting = undefined;
+    });
+    return this.#connecting;
   }
+
+  async #open(): Promise<void> {
+    this.#connection?.retire();
+    try {
+      this.#connection = await this.transport.dialer.open(this.endpoints[0], "edge", new Metadata(), probe);
+    } catch (error) {
+      const { doubt, message } = asFailure(error);
+      throw doubt ? new Failure("not_reachable", message).with({ retry: true }) : error;
+    }
+  }
+}
+
+async function probe(connection: Connection): Promise<Connection> {
+  await connection.status(2 * timeouts.probeMs).catch((error) => {
+    // Even a refusal shows that the edge is reachable.
+    if (!asFailure(error).reason) throw error;
+  });
+  return connection;
 }

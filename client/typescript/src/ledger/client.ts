@@ -1,5 +1,5 @@
-import { integer, listOf, message, present } from "../checks.js";
-import type { Id } from "../ids.js";
+import { bigInteger, flag, integer, listOf, message, present } from "../checks.js";
+import { type Id, uuid } from "../ids.js";
 import type { CallOptions, ClientOptions, PageOptions, ReadOptions } from "../options.js";
 import { accountFilter, consistencyOf, Pages, transferFilter } from "../pages.js";
 import { ITEMS_MAX } from "../transport/batcher.js";
@@ -74,6 +74,27 @@ export class LedgerClient {
 
   lookupTransfers(ids: readonly Id[], options: ReadOptions = {}): Promise<(types.Transfer | undefined)[]> {
     return methods.lookupTransfers(this.transport, ids, options);
+  }
+
+  /** Returns an account's balances at a timestamp, or now, if it existed then. */
+  async balanceAt(account: Id, timestamp = 0n, options: ReadOptions = {}): Promise<types.Balances | undefined> {
+    const request = {
+      accountId: uuid(account, "account"),
+      timestamp: bigInteger(timestamp, "timestamp"),
+      consistency: consistencyOf(options),
+    };
+    return this.transport.request(methods.balanceAt, request, options);
+  }
+
+  /** Sums an account's posted transfers. Add up rows that have the same period and code. */
+  sumTransfers(query: types.SumQuery, options: PageOptions = {}): Pages<types.Sum> {
+    const { byCode = false, periodS = 0, ...filter } = query;
+    const request = {
+      filter: transferFilter(filter),
+      byCode: flag(byCode, "byCode"),
+      periodS: integer(periodS, "periodS"),
+    };
+    return new Pages(options, (at) => this.transport.request(methods.sumTransfers, { ...request, ...at }, options));
   }
 
   /** Lists accounts in creation order. */

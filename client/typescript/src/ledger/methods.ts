@@ -3,6 +3,7 @@
 import { parseUnits } from "../amounts.js";
 import { counted, list, present } from "../checks.js";
 import { formatId, type Id, parseId, toId } from "../ids.js";
+import { serialisable } from "../json.js";
 import type { ReadOptions } from "../options.js";
 import { consistencyOf } from "../pages.js";
 import { ITEMS_MAX, type Method } from "../transport/batcher.js";
@@ -23,7 +24,7 @@ import {
   unpackTransfer,
   viewOf,
 } from "./packed.js";
-import type { Account, Outcome, Transfer } from "./types.js";
+import type { Account, Balances, Outcome, Transfer } from "./types.js";
 
 export function recordIds(bytes: Uint8Array): string[] {
   const view = viewOf(bytes);
@@ -83,7 +84,7 @@ export const createLedgers = {
   ...unary("Ledgers/CreateLedgers", ledgers.CreateLedgersRequest, ledgers.CreateLedgersReply, (reply, count) =>
     counted(reply.results, count).map((result) => {
       const status = nameOf(ledgers.CreateLedgerStatus, result.status);
-      return { ...result, status, ok: status === "created" || status === "exists" };
+      return serialisable({ ...result, status, ok: status === "created" || status === "exists" });
     }),
   ),
   references: (bytes: Uint8Array) =>
@@ -114,22 +115,43 @@ function unitsOf(amount: string, ledger: number, scales: queries.LedgerScale[]):
   return parseUnits(amount || "0", present(scales.find((scale) => scale.ledger === ledger)).scale);
 }
 
+function balancesOf(amounts: queries.BalanceAmounts, { scale }: queries.LedgerScale): Balances {
+  return serialisable({
+    debitsPending: parseUnits(amounts.debitsPending || "0", scale),
+    debitsPosted: parseUnits(amounts.debitsPosted || "0", scale),
+    creditsPending: parseUnits(amounts.creditsPending || "0", scale),
+    creditsPosted: parseUnits(amounts.creditsPosted || "0", scale),
+  });
+}
+
+export const balanceAt = unary(
+  "Queries/BalanceAt",
+  queries.BalanceAtRequest,
+  queries.BalanceAtReply,
+  ({ balances, scale }) => balances && balancesOf(balances, present(scale)),
+);
+
+export const sumTransfers = unary(
+  "Queries/SumTransfers",
+  queries.SumTransfersRequest,
+  queries.SumTransfersReply,
+  ({ rows, nextPageToken }) => ({ items: rows.map(serialisable), nextToken: nextPageToken }),
+);
+
 export const queryAccounts = unary(
   "Queries/QueryAccounts",
   queries.QueryAccountsRequest,
   queries.QueryAccountsReply,
   ({ accounts, scales, nextPageToken }) => ({
     items: accounts.map(
-      (account): Account => ({
-        ...account,
-        id: idOf(account.id),
-        userData128: idOf(account.userData128),
-        flags: flagsOf(ACCOUNT_FLAGS, account.flags),
-        debitsPending: unitsOf(account.debitsPending, account.ledger, scales),
-        debitsPosted: unitsOf(account.debitsPosted, account.ledger, scales),
-        creditsPending: unitsOf(account.creditsPending, account.ledger, scales),
-        creditsPosted: unitsOf(account.creditsPosted, account.ledger, scales),
-      }),
+      (account): Account =>
+        serialisable({
+          ...account,
+          id: idOf(account.id),
+          userData128: idOf(account.userData128),
+          flags: flagsOf(ACCOUNT_FLAGS, account.flags),
+          ...balancesOf(account, present(scales.find(({ ledger }) => ledger === account.ledger))),
+        }),
     ),
     nextToken: nextPageToken,
   }),
@@ -141,16 +163,17 @@ export const queryTransfers = unary(
   queries.QueryTransfersReply,
   ({ transfers, scales, nextPageToken }) => ({
     items: transfers.map(
-      ({ amount, all: _all, asMuchAsPossible: _most, ...transfer }): Transfer => ({
-        ...transfer,
-        id: idOf(transfer.id),
-        debitAccountId: idOf(transfer.debitAccountId),
-        creditAccountId: idOf(transfer.creditAccountId),
-        pendingId: idOf(transfer.pendingId),
-        userData128: idOf(transfer.userData128),
-        flags: flagsOf(TRANSFER_FLAGS, transfer.flags),
-        units: unitsOf(present(amount), transfer.ledger, scales),
-      }),
+      ({ amount, all: _all, asMuchAsPossible: _most, ...transfer }): Transfer =>
+        serialisable({
+          ...transfer,
+          id: idOf(transfer.id),
+          debitAccountId: idOf(transfer.debitAccountId),
+          creditAccountId: idOf(transfer.creditAccountId),
+          pendingId: idOf(transfer.pendingId),
+          userData128: idOf(transfer.userData128),
+          flags: flagsOf(TRANSFER_FLAGS, transfer.flags),
+          units: unitsOf(present(amount), transfer.ledger, scales),
+        }),
     ),
     nextToken: nextPageToken,
   }),

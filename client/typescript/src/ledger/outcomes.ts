@@ -1,3 +1,4 @@
+import { serialisable } from "../json.js";
 import type { History } from "../transport/batcher.js";
 import { lost } from "../transport/failure.js";
 import { Comparison } from "../wire/farthing/v1/common.js";
@@ -34,7 +35,7 @@ export function readOutcomes<Status extends string>(
     const timestamp = view.getBigUint64(at, true);
     const code = view.getUint32(at + 8, true);
     if (code === 0) {
-      outcomes.push({ ok: true, status: "created", timestamp, logIndex });
+      outcomes.push(serialisable({ ok: true, status: "created", timestamp, logIndex }));
       continue;
     }
     const status = statusOf(code);
@@ -45,7 +46,7 @@ export function readOutcomes<Status extends string>(
     if (call.doubt && applied && ageMs <= performance.now() - call.startedAt + CLOCK_SLACK_MS) {
       const imported = viewOf(bytes).getBigUint64(index * RECORD_BYTES + TIMESTAMP_AT, true);
       const original = imported || view.getBigUint64(headAt, true) + BigInt(index - head);
-      outcomes.push({ ok: true, status: "created", timestamp: original, logIndex });
+      outcomes.push(serialisable({ ok: true, status: "created", timestamp: original, logIndex }));
       continue;
     }
     const uncompared = status === "exists" && comparison === Comparison.UNSPECIFIED;
@@ -53,13 +54,15 @@ export function readOutcomes<Status extends string>(
     if (call.doubt && uncompared && chained) throw lost("the node did not compare a resent chain: look up its items");
     const difference =
       /different_(.+)/.exec(nameOf(Comparison, comparison))?.[1] ?? /^exists_with_different_(.+)/.exec(status)?.[1];
-    outcomes.push({
-      ok: applied || (uncompared && !chained),
-      status,
-      timestamp,
-      logIndex,
-      ...(difference && { difference }),
-    });
+    outcomes.push(
+      serialisable({
+        ok: applied || (uncompared && !chained),
+        status,
+        timestamp,
+        logIndex,
+        ...(difference && { difference }),
+      }),
+    );
   }
   return outcomes;
 }

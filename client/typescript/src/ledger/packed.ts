@@ -3,6 +3,7 @@
 import { bigInteger, choice, integer, knownFields, list, U64_MAX, U128_MAX } from "../checks.js";
 import { invalid, messageOf } from "../errors.js";
 import { toId } from "../ids.js";
+import { serialisable } from "../json.js";
 import { ITEMS_MAX, type Part } from "../transport/batcher.js";
 import type { Account, AccountInput, Transfer, TransferInput } from "./types.js";
 
@@ -109,22 +110,21 @@ export const packTransfers = packer<TransferInput>(
   },
 );
 
-function unpackCommon<Flag>(view: DataView, at: number, flagNames: readonly Flag[]) {
+function unpackFlags<Flag>(view: DataView, at: number, names: readonly Flag[]): Flag[] {
   const flags = view.getUint16(at + FLAGS_AT, true);
-  return {
+  return flags ? names.filter((_, bit) => flags & (1 << bit)) : [];
+}
+
+export function unpackAccount(view: DataView, at: number): Account {
+  return serialisable({
     id: getU128(view, at),
     userData128: getU128(view, at + 80),
     userData64: view.getBigUint64(at + 96, true),
     userData32: view.getUint32(at + 104, true),
     ledger: view.getUint32(at + 112, true),
     code: view.getUint16(at + 116, true),
-    flags: flagNames.filter((_, bit) => flags & (1 << bit)),
+    flags: unpackFlags(view, at, ACCOUNT_FLAGS),
     timestamp: view.getBigUint64(at + TIMESTAMP_AT, true),
-  };
-}
-
-export function unpackAccount(view: DataView, at: number): Account {
-  return Object.assign(unpackCommon(view, at, ACCOUNT_FLAGS), {
     debitsPending: getU128(view, at + 16),
     debitsPosted: getU128(view, at + 32),
     creditsPending: getU128(view, at + 48),
@@ -133,7 +133,15 @@ export function unpackAccount(view: DataView, at: number): Account {
 }
 
 export function unpackTransfer(view: DataView, at: number): Transfer {
-  return Object.assign(unpackCommon(view, at, TRANSFER_FLAGS), {
+  return serialisable({
+    id: getU128(view, at),
+    userData128: getU128(view, at + 80),
+    userData64: view.getBigUint64(at + 96, true),
+    userData32: view.getUint32(at + 104, true),
+    ledger: view.getUint32(at + 112, true),
+    code: view.getUint16(at + 116, true),
+    flags: unpackFlags(view, at, TRANSFER_FLAGS),
+    timestamp: view.getBigUint64(at + TIMESTAMP_AT, true),
     debitAccountId: getU128(view, at + 16),
     creditAccountId: getU128(view, at + 32),
     units: getU128(view, at + 48),

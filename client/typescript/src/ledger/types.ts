@@ -1,5 +1,6 @@
 /** Accounts and transfers with caller-chosen ids. Amounts are minor units, and times are nanoseconds since the epoch. */
 
+import type { Decimal } from "../amounts.js";
 import type { Id } from "../ids.js";
 import type { CreateAccountStatus } from "../wire/farthing/v1/accounts.js";
 import type { CreateLedgerStatus } from "../wire/farthing/v1/ledgers.js";
@@ -102,4 +103,22 @@ export interface TransferFilter extends AccountFilter {
   /** The `list` calls also accept a name. */
   account?: Id;
   side?: "debit" | "credit";
+}
+
+export interface SumQuery extends TransferFilter {
+  account: Id;
+  /** One row for each code. */
+  byCode?: boolean;
+  /** One row for each period since the epoch: 86,400 gives UTC days. */
+  periodS?: number;
+}
+
+/** An account's posted transfers. The sums are in the ledger's unit. */
+export interface Sum {
+  periodStart: bigint;
+  code: number;
+  debitCount: bigint;
+  debitsPosted: Decimal;
+  creditCount: bigint;
+  creditsPosted: Decimal;
 }

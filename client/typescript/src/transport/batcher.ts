@@ -1,9 +1,11 @@
-import { FarthingError, invalid, UnknownOutcomeError } from "../errors.js";
+import { integer } from "../checks.js";
+import { checkSignal, FarthingError, invalid, UnknownOutcomeError } from "../errors.js";
 import type { CallOptions } from "../options.js";
-import type { Connection } from "./connection.js";
+import type { Connection, Headers } from "./connection.js";
 import { asFailure, Failure } from "./failure.js";
 import type { Route } from "./router.js";
 import { timeouts } from "./timeouts.js";
+import { traceOf } from "./trace.js";
 
 export const ITEMS_MAX = 8189;
 const SHARED_BYTES_MAX = 2 << 20;
@@ -33,8 +35,15 @@ export interface History {
 }
 
 /** A remote call. Concatenating parts must give a valid request. */
-export interface Method<Reply, Result> {
-  send(connection: Connection, bytes: Uint8Array, count: number, timeoutMs: number, doubt?: boolean): Promise<Reply>;
+export interface Method<Reply, Result, Via = Connection> {
+  send(
+    connection: Via,
+    bytes: Uint8Array,
+    count: number,
+    timeoutMs: number,
+    headers?: Headers,
+    doubt?: boolean,
+  ): Promise<Reply>;
   /** Extracts the results of the call whose first item has the index `first`. */
   read(reply: Reply, first: number, call: History): Result;
   /** Names the items of a write, for an unknown outcome. Reads do not have it. */
@@ -54,6 +63,7 @@ export interface Budget {
 
 interface Call<Result> extends History {
   readonly until: number;
+  readonly traceparent: string | undefined;
   readonly timer: NodeJS.Timeout;
   readonly resolve: (result: Result) => void;
   readonly reject: (error: Error) => void;
@@ -68,8 +78,17 @@ export function checkDeadline(ms: number): number {
   throw invalid("deadlineMs must be a number below 2^31");
 }
 
+export function newBudget({ deadlineMs = 10_000, queueBytes = 64 << 20 }): Budget {
+  return {
+    deadlineMs: checkDeadline(deadlineMs),
+    bytesMax: integer(queueBytes, "queueBytes"),
+    bytes: 0,
+    closed: false,
+  };
+}
+
 /** Queues, combines and retries the calls of one method. Each call keeps its own deadline and doubt. */
-export class Batcher<Reply, Result> {
+export class Batcher<Reply, Result, Via extends { retire(): void; verify?(): void } = Connection> {
   readonly #unfinished = new Set<Call<Result>>();
   readonly #queue = new Set<Call<Result>>();
   #inFlight = 0;
@@ -77,19 +96,18 @@ export class Batcher<Reply, Result> {
   #connecting = false;
 
   constructor(
-    private readonly method: Method<Reply, Result>,
-    private readonly route: Route,
+    private readonly method: Method<Reply, Result, Via>,
+    private readonly route: Route<Via>,
     private readonly budget: Budget,
   ) {}
 
-  call(part: Part, { deadlineMs = this.budget.deadlineMs, signal }: CallOptions): Promise<Result> {
+  call(part: Part, { deadlineMs = this.budget.deadlineMs, signal, traceparent }: CallOptions): Promise<Result> {
     return new Promise((resolve, reject) => {
       const { budget } = this;
       const timeoutMs = checkDeadline(deadlineMs);
       const bytes = budget.bytes + part.bytes.length + CALL_OVERHEAD_BYTES;
-      if (signal !== undefined && !signal?.addEventListener) throw invalid("signal must be an AbortSignal");
       if (budget.closed) throw new FarthingError("closed", "the client is closed");
-      if (signal?.aborted) throw new FarthingError("cancelled", "the call was cancelled");
+      checkSignal(signal);
       if (part.weight > ITEMS_MAX || part.bytes.length > (part.alone ? 2 : 1) * SHARED_BYTES_MAX) {
         throw invalid(`a call of ${part.weight} items and ${part.bytes.length} bytes is too large: split it`);
       }
@@ -103,6 +121,7 @@ export class Batcher<Reply, Result> {
         part,
         startedAt,
         until: startedAt + timeoutMs,
+        traceparent,
         timer: setTimeout(() => this.#expire(call), timeoutMs),
         resolve,
         reject,
@@ -179,13 +198,14 @@ export class Batcher<Reply, Result> {
     return calls;
   }
 
-  async #send(connection: Connection): Promise<void> {
+  async #send(connection: Via): Promise<void> {
     const now = performance.now();
     const calls = this.#take(now);
     if (!calls[0]) return;
     const bytes = calls.length === 1 ? calls[0].part.bytes : Buffer.concat(calls.map(({ part }) => part.bytes));
     const count = calls.reduce((sum, { part }) => sum + part.count, 0);
     const until = calls.reduce((latest, call) => Math.max(latest, call.until), now);
+    const traceparent = traceOf(calls);
     this.#inFlight++;
     try {
       const reply = await this.method.send(
@@ -193,6 +213,7 @@ export class Batcher<Reply, Result> {
         bytes,
         count,
         Math.min(Math.ceil(until - now), timeouts.attemptMs),
+        traceparent ? { traceparent } : undefined,
         calls.some((call) => call.doubt || call.part.doubt),
       );
       let first = 0;
@@ -204,7 +225,8 @@ export class Batcher<Reply, Result> {
       const failure = asFailure(error);
       // One caller's short deadline is no evidence against the node.
       const impatient = failure.kind === "deadline" && until - now < timeouts.attemptMs / 10;
-      if (failure.leave && !impatient) connection.retire();
+      if (impatient) connection.verify?.();
+      else if (failure.leave) connection.retire();
       this.#retry(calls, failure);
     }
     this.#inFlight--;

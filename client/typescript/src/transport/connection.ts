@@ -1,8 +1,4 @@
-import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
-import { messageOf } from "../errors.js";
 import { type Section, SubmitReply, SubmitRequest } from "../wire/farthing/v1/packed.js";
 import { Failure, fromStatus, lost, refused } from "./failure.js";
 import { timeouts } from "./timeouts.js";
@@ -10,6 +6,7 @@ import { timeouts } from "./timeouts.js";
 /** An open stream keeps the process running, so an idle one is closed. */
 const STREAM_IDLE_MS = 1000;
 
+export type Headers = Record<string, string>;
 type Stream = grpc.ClientDuplexStream<Uint8Array, SubmitReply>;
 
 export function asBuffer(bytes: Uint8Array): Buffer {
@@ -21,55 +18,6 @@ export function isAddress(address: string): boolean {
   return port > 0 && port < 65_536;
 }
 
-/** Opens connections with the client's identity, and closes those that remain. */
-export class Dialer {
-  readonly #open = new Set<Connection>();
-  #closed = false;
-
-  constructor(readonly identity: string | undefined) {}
-
-  dial(address: string, role: "node" | "edge", metadata: grpc.Metadata): Connection {
-    if (this.#closed) throw new Failure("closed", "the client is closed");
-    const client = new grpc.Client(`dns:${address}`, this.#credentials(), {
-      "grpc.ssl_target_name_override": `${role}.farthing.internal`,
-      // A retry inside gRPC would hide an attempt with an unknown outcome.
-      "grpc.enable_retries": 0,
-      "grpc.enable_channelz": 0,
-      "grpc.enable_http_proxy": 0,
-      "grpc.service_config_disable_resolution": 1,
-      "grpc.use_local_subchannel_pool": 1,
-      "grpc.max_receive_message_length": 64 << 20,
-      "grpc-node.flow_control_window": 4 << 20,
-    });
-    const connection: Connection = new Connection(address, client, metadata, () => this.#open.delete(connection));
-    this.#open.add(connection);
-    return connection;
-  }
-
-  close(): void {
-    this.#closed = true;
-    for (const connection of this.#open) connection.close();
-  }
-
-  #credentials(): grpc.ChannelCredentials {
-    const { identity } = this;
-    if (!identity) return grpc.credentials.createInsecure();
-    const read = (name: string) => {
-      const pem = readFileSync(join(identity, name));
-      if (!pem.includes("-----BEGIN")) throw new Error(`${name} is not a PEM file`);
-      return pem;
-    };
-    try {
-      const ca = read("ca.pem");
-      // TLS silently skips a CA certificate that it cannot parse.
-      new X509Certificate(ca);
-      return grpc.credentials.createSsl(ca, read("key.pem"), read("certificate.pem"));
-    } catch (error) {
-      throw new Failure("identity", `cannot use the certificate in ${identity}: ${messageOf(error)}`);
-    }
-  }
-}
-
 /** One HTTP/2 connection. Its methods make a single attempt and reject with a `Failure`. */
 export class Connection {
   readonly #calls = new Set<grpc.ClientUnaryCall>();
@@ -78,9 +26,11 @@ export class Connection {
   #idle: NodeJS.Timeout | undefined;
   #requestNumber = 0;
   #retired = false;
+  #verifying = false;
 
   constructor(
     readonly address: string,
+    private readonly statusPath: string,
     private readonly client: grpc.Client,
     private readonly metadata: grpc.Metadata,
     private readonly onClose: () => void,
@@ -90,7 +40,21 @@ export class Connection {
     return !this.#retired && this.client.getChannel().getConnectivityState(false) === grpc.connectivityState.READY;
   }
 
-  unary(path: string, request: Uint8Array, timeoutMs: number, metadata = this.metadata): Promise<Buffer> {
+  status(timeoutMs: number): Promise<Buffer> {
+    return this.unary(this.statusPath, new Uint8Array(), timeoutMs);
+  }
+
+  /** Retires the connection if it has gone silent. */
+  async verify(): Promise<void> {
+    if (this.#verifying || this.#retired) return;
+    this.#verifying = true;
+    await this.status(2 * timeouts.probeMs).catch((failure: Failure) => failure.reason || this.retire());
+    this.#verifying = false;
+  }
+
+  unary(path: string, request: Uint8Array, timeoutMs: number, headers?: Headers): Promise<Buffer> {
+    const metadata = headers ? this.metadata.clone() : this.metadata;
+    for (const [name, value] of Object.entries(headers ?? {})) metadata.set(name, value);
     return new Promise((resolve, reject) => {
       const options = { deadline: Date.now() + timeoutMs };
       const call = this.client.makeUnaryRequest(

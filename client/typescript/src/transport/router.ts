@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Metadata } from "@grpc/grpc-js";
+import type { Metadata } from "@grpc/grpc-js";
 import { formatId } from "../ids.js";
 import { Role, StatusReply } from "../wire/farthing/v1/admin.js";
-import { type Connection, type Dialer, isAddress } from "./connection.js";
-import { asFailure, Failure } from "./failure.js";
+import { type Connection, isAddress } from "./connection.js";
+import type { Dialer } from "./dialer.js";
+import { Failure } from "./failure.js";
 import { timeouts } from "./timeouts.js";
 
 const CLUSTER_ID = "farthing-cluster-id";
@@ -14,10 +15,10 @@ const PENALTY_MS = 100;
 const SEARCH_INTERVAL_MS = 50;
 
 /** Where a batcher sends its requests. */
-export interface Route {
+export interface Route<Via = Connection> {
   readonly endpoints: readonly string[];
   /** The connection to use now, if there is one. */
-  current(): Connection | undefined;
+  current(): Via | undefined;
   /** Sends no write, so its failure leaves no doubt. */
   connect(): Promise<void>;
 }
@@ -26,7 +27,7 @@ type Node = { connection: Connection; status: StatusReply };
 
 /** Keeps a connection to the leader, or else to a node that forwards to it. */
 export class Router implements Route {
-  readonly #metadata = new Metadata();
+  readonly #metadata: Metadata;
   #members: string[] = [];
   #connection: Connection | undefined;
   #search: Promise<void> | undefined;
@@ -39,6 +40,7 @@ export class Router implements Route {
     private readonly dialer: Dialer,
     private clusterId: string | undefined,
   ) {
+    this.#metadata = dialer.credentials.metadata();
     if (clusterId) this.#metadata.set(CLUSTER_ID, clusterId);
   }
 
@@ -100,20 +102,12 @@ export class Router implements Route {
     return (probes?.get(leaderAddress) ?? this.#open(leaderAddress)).catch(() => node);
   }
 
-  async #open(address: string): Promise<Node> {
-    const connection = this.dialer.dial(address, "node", this.#metadata);
-    try {
-      return await this.#probe(connection);
-    } catch (error) {
-      connection.close();
-      throw asFailure(error);
-    }
+  #open(address: string): Promise<Node> {
+    return this.dialer.open(address, "node", this.#metadata, (connection) => this.#probe(connection));
   }
 
   async #probe(connection: Connection): Promise<Node> {
-    const status = StatusReply.decode(
-      await connection.unary("/farthing.v1.Admin/Status", new Uint8Array(), this.#probeMs),
-    );
+    const status = StatusReply.decode(await connection.status(this.#probeMs));
     if (status.role === Role.STARTING) {
       throw new Failure("not_reachable", `${connection.address}: the node is starting`, "STARTING").with({
         retry: true,
@@ -146,7 +140,7 @@ export class Router implements Route {
         kind !== "deadline" && !reason && !/connect E[A-Z]+|resolution failed/.test(message),
     );
     const causes = failures.map(({ message }) => message);
-    if (dropped && !this.dialer.identity)
+    if (dropped && !this.dialer.credentials.usesTls)
       causes.push("if the cluster uses TLS, set `identity` to a certificate directory");
     return new Failure("not_reachable", `no node is reachable: ${causes.join("; ")}`).with({ retry: true });
   }

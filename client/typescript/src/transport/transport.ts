@@ -1,9 +1,11 @@
-import { integer, knownFields, listOf, text } from "../checks.js";
+import { knownFields, listOf, text } from "../checks.js";
 import { invalid } from "../errors.js";
 import { uuid } from "../ids.js";
 import type { CallOptions, ClientOptions } from "../options.js";
-import { Batcher, type Budget, checkDeadline, type Method, type Part } from "./batcher.js";
-import { Dialer, isAddress } from "./connection.js";
+import { Batcher, type Budget, type Method, newBudget, type Part } from "./batcher.js";
+import { isAddress } from "./connection.js";
+import { Credentials } from "./credentials.js";
+import { Dialer } from "./dialer.js";
 import { type Route, Router } from "./router.js";
 
 export interface Codec<T> {
@@ -20,11 +22,12 @@ export function unary<Request, Reply, Result>(
   request: Codec<Request>,
   reply: Codec<Reply>,
   read: (reply: Reply, count: number) => Result,
+  protoPackage = "farthing.v1",
 ): Unary<Request, Reply, Result> {
   return {
     request,
-    send: async (connection, bytes, _, timeoutMs) =>
-      reply.decode(await connection.unary(`/farthing.v1.${name}`, bytes, timeoutMs)),
+    send: async (connection, bytes, _, timeoutMs, headers) =>
+      reply.decode(await connection.unary(`/${protoPackage}.${name}`, bytes, timeoutMs, headers)),
     read: (decoded, _, { part }) => read(decoded, part.count),
   };
 }
@@ -35,30 +38,26 @@ export function endpoint(value: unknown, field: string): string {
   return address;
 }
 
-const OPTIONS = new Set(["endpoints", "identity", "clusterId", "deadlineMs", "queueBytes"]);
+const OPTIONS = new Set(["endpoints", "identity", "pem", "apiKey", "clusterId", "deadlineMs", "queueBytes"]);
 
 /** A client's connections and queues. Each method has its own queue, so slow reads never hold up writes. */
 export class Transport {
   readonly dialer: Dialer;
   readonly budget: Budget;
   readonly #router: Router;
-  readonly #batchers = new Map<object, { close(): void }>();
+  readonly #batchers = new Map<Route, Map<object, { close(): void }>>();
 
   constructor(options: ClientOptions) {
     knownFields(options, "the options", OPTIONS);
-    const { endpoints, identity, clusterId, deadlineMs = 10_000, queueBytes = 64 << 20 } = options;
+    const { endpoints, clusterId } = options;
     if (!endpoints?.length) throw invalid("endpoints must have at least one host:port");
     const addresses = listOf(endpoint, 64)(
       typeof endpoints === "string" ? endpoints.split(",") : endpoints,
       "endpoints",
     );
-    this.dialer = new Dialer(identity);
-    this.budget = {
-      deadlineMs: checkDeadline(deadlineMs),
-      bytesMax: integer(queueBytes, "queueBytes"),
-      bytes: 0,
-      closed: false,
-    };
+    this.dialer = new Dialer(new Credentials(options));
+    for (const address of addresses) this.dialer.credentials.checkServer(address, "node");
+    this.budget = newBudget(options);
     this.#router = new Router(
       [...new Set(addresses)],
       this.dialer,
@@ -66,17 +65,16 @@ export class Transport {
     );
   }
 
-  /** A method object is always used with the same route. */
   call<Reply, Result>(
     method: Method<Reply, Result>,
     part: Part,
     options: CallOptions,
     route: Route = this.#router,
   ): Promise<Result> {
-    let batcher = this.#batchers.get(method) as Batcher<Reply, Result> | undefined;
+    let batcher = this.#batchers.get(route)?.get(method) as Batcher<Reply, Result> | undefined;
     if (!batcher) {
       batcher = new Batcher(method, route, this.budget);
-      this.#batchers.set(method, batcher);
+      this.#batchers.set(route, (this.#batchers.get(route) ?? new Map()).set(method, batcher));
     }
     return batcher.call(part, options);
   }
@@ -87,17 +85,21 @@ export class Transport {
     request: NoInfer<Request>,
     options: CallOptions,
     count = 1,
+    route?: Route,
   ): Promise<Result> {
     return this.call(
       method,
       { bytes: method.request.encode(request).finish(), count, weight: count, alone: true },
       options,
+      route,
     );
   }
 
   close(): void {
     this.budget.closed = true;
-    for (const batcher of this.#batchers.values()) batcher.close();
+    for (const batchers of this.#batchers.values()) {
+      for (const batcher of batchers.values()) batcher.close();
+    }
     this.dialer.close();
   }
 }

@@ -1,0 +1,66 @@
+/** The operations whose fields have the SDK's names: wallets, streams, lifecycle, keyed edge payments and payouts. */
+
+import { readFileSync } from "node:fs";
+import * as sdk from "../src/index.js";
+import { camelCase, type Json } from "./json.js";
+
+/** The protocol has a result where a call for one change throws. */
+function asResult(error: unknown) {
+  if (error instanceof sdk.DeclinedError) return error.result;
+  if (error instanceof sdk.KeyConflictError) return { status: error.kind };
+  throw error;
+}
+
+async function statement(client: sdk.Client, query: Json, options: sdk.PageOptions) {
+  const pages = client.listStatement(query, options);
+  return { rows: (await pages.toArray()).map(({ balance }) => balance), summary: (await pages.page()).summary };
+}
+
+export async function runService(client: sdk.Client, request: Json, options: sdk.PageOptions): Promise<unknown> {
+  const { op, deadlineMs, traceparent, size, edge, token, gateway, apiKey, ca, ...fields } = camelCase(request);
+  const payouts = (call: (payouts: sdk.Payouts) => Promise<unknown>) => {
+    const opened = new sdk.Payouts({ gateway, apiKey, ca: ca && readFileSync(ca) });
+    return call(opened).finally(() => opened.close());
+  };
+  switch (op) {
+    case "change_wallet":
+      if (fields.limit) fields.limit.amount ??= "unlimited";
+      return (await client.changeWallets([fields], options))[0];
+    case "get_wallet":
+      return client.getWallet(fields.account, options);
+    case "change_stream":
+      return (await client.changeStreams([fields], options))[0];
+    case "get_stream":
+      return (await client.getStreams([fields.id], options))[0];
+    case "list_streams":
+      return client.listStreams(fields, options).toArray();
+    case "change_account_state":
+      return client.changeAccountState(fields, options).catch(asResult);
+    case "refund_transaction":
+      return client.refundTransaction(fields, options).catch(asResult);
+    case "list_statement":
+      return statement(client, fields, options);
+    case "list_payouts":
+      return client.listPayouts(fields, options).toArray();
+    case "pay_keyed": {
+      const receipt = await client.edge(edge, token).payKeyed({ key: fields.key, ...fields.payment }, options);
+      return { ...receipt, paid: receipt.ok };
+    }
+    case "assess":
+      return (await client.edge(edge).assess(fields.payments, options)).map((item) => ({ ...item, ...item.score }));
+    case "observe":
+      return client.edge(edge).observe(fields.payments, options);
+    case "report":
+      return (await client.edge(edge).report(fields, options)) ?? {};
+    case "payouts_create":
+      return payouts((opened) => opened.create(fields, options));
+    case "payouts_get":
+      return payouts((opened) => opened.get(fields.id, options));
+    case "payouts_cancel":
+      return payouts((opened) => opened.cancel(fields.id, options));
+    case "payouts_list":
+      return payouts((opened) => opened.list(fields, options).toArray());
+    default:
+      throw new sdk.FarthingError("invalid", `unknown op ${op}`);
+  }
+}

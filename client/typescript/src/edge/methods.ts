@@ -1,0 +1,87 @@
+/** The requests and remote calls of an edge's Payments service. */
+
+import { decimal } from "../amounts.js";
+import { BATCH_MAX } from "../billing/requests.js";
+import { counted, listOf, message } from "../checks.js";
+import { reference, uuid } from "../ids.js";
+import { nameOf } from "../ledger/outcomes.js";
+import { RECORD_BYTES, unpackTransfer, viewOf } from "../ledger/packed.js";
+import { asFailure } from "../transport/failure.js";
+import { unary } from "../transport/transport.js";
+import { Answer, type Decision } from "../wire/farthing/edge/v1/edge.js";
+import * as wire from "../wire/farthing/edge/v1/risk.js";
+import type { Assessment } from "./types.js";
+
+const PACKAGE = "farthing.edge.v1";
+
+const context = message(wire.PaymentContext, {});
+export const payment = message(wire.NamedPayment, {
+  debitAccount: reference,
+  creditAccount: reference,
+  amount: decimal,
+  context,
+});
+export const payments = listOf(payment, BATCH_MAX);
+export const bookedPayments = listOf(message(wire.BookedPayment, { transferId: uuid, context }), BATCH_MAX);
+export const fraudReport = message(wire.ReportRequest, { transferId: uuid, debitAccount: reference });
+
+export function knownDecision(decision: Decision | undefined): Decision {
+  if (!decision?.answer || !(decision.answer in Answer)) throw new Error(`unknown decision ${decision?.answer}`);
+  return decision;
+}
+
+function assessment({ score, error, action }: wire.Assessment): Assessment {
+  return {
+    action: nameOf(wire.Advice, action),
+    score: score && { ...score, advice: nameOf(wire.Advice, score.advice) },
+    error,
+  };
+}
+
+function readPayment({ decision, transfer, ...reply }: wire.PayReply) {
+  return { ...reply, ...knownDecision(decision), transfer: unpackTransfer(viewOf(counted(transfer, RECORD_BYTES)), 0) };
+}
+
+export const pay = {
+  ...unary("Payments/Pay", wire.PayRequest, wire.PayReply, readPayment, PACKAGE),
+  references: (bytes: Uint8Array) => [wire.PayRequest.decode(bytes).key],
+  inFlightMax: 64,
+};
+
+export const assess = unary(
+  "Payments/Assess",
+  wire.AssessRequest,
+  wire.AssessReply,
+  (reply, count) => counted(reply.assessments, count).map(assessment),
+  PACKAGE,
+);
+
+const learn = unary(
+  "Payments/Observe",
+  wire.ObserveRequest,
+  wire.ObserveReply,
+  (reply) => Number(reply.learnedCount),
+  PACKAGE,
+);
+
+export const observe: typeof learn = {
+  ...learn,
+  // A repeat would count again.
+  send: (...attempt) =>
+    learn.send(...attempt).catch((error) => Promise.reject(asFailure(error).with({ retry: false }))),
+  references: (bytes) => wire.ObserveRequest.decode(bytes).payments.map(({ transferId }) => transferId),
+};
+
+export const report = {
+  ...unary(
+    "Payments/Report",
+    wire.ReportRequest,
+    wire.ReportReply,
+    (reply) => (reply.transferId ? reply : undefined),
+    PACKAGE,
+  ),
+  references(bytes: Uint8Array) {
+    const { transferId, key } = wire.ReportRequest.decode(bytes);
+    return [transferId || key];
+  },
+};

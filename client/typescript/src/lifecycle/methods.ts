@@ -1,0 +1,48 @@
+/** The requests and remote calls of the Lifecycle service. */
+
+import { balanceChange, transactionResult, write } from "../billing/methods.js";
+import { metadata } from "../billing/requests.js";
+import { choice, message } from "../checks.js";
+import { reference, uuid } from "../ids.js";
+import { serialisable } from "../json.js";
+import type { PayoutStatus } from "../payouts/types.js";
+import { unary } from "../transport/transport.js";
+import { TransactionResults } from "../wire/farthing/v1/billing.js";
+import * as wire from "../wire/farthing/v1/lifecycle.js";
+
+export const stateChange = message(wire.AccountStateChange, {
+  account: reference,
+  action: choice(["freeze", "unfreeze", "close", "reopen"], 1),
+  sweepTo: reference,
+  metadata,
+});
+export const refund = message(wire.TransactionRefund, { originalId: uuid, metadata });
+export const payoutQuery = message(wire.ListPayoutsRequest, { account: reference });
+
+export const changeAccountState = write(
+  "Lifecycle/ChangeAccountState",
+  wire.AccountStateChange,
+  TransactionResults,
+  transactionResult,
+  ({ key }) => [key],
+);
+
+export const refundTransaction = write(
+  "Lifecycle/RefundTransaction",
+  wire.TransactionRefund,
+  TransactionResults,
+  transactionResult,
+  ({ key }) => [key],
+);
+
+export const listStatement = unary(
+  "Lifecycle/ListStatement",
+  wire.ListStatementRequest,
+  wire.StatementPage,
+  (page) => ({ items: page.rows.map(balanceChange), nextToken: page.nextPageToken, summary: page.summary }),
+);
+
+export const listPayouts = unary("Lifecycle/ListPayouts", wire.ListPayoutsRequest, wire.PayoutPage, (page) => ({
+  items: page.payouts.map((payout) => serialisable({ ...payout, status: payout.status as PayoutStatus })),
+  nextToken: page.nextPageToken,
+}));

@@ -1,0 +1,43 @@
+import type { Decimal } from "../amounts.js";
+import type { AccountReference, BalanceChange, Details } from "../billing/types.js";
+import type { Id } from "../ids.js";
+import type { TransferFilter } from "../ledger/types.js";
+import type { Page } from "../pages.js";
+
+export interface AccountStateChange extends Details {
+  /** The idempotency key, shared with transactions. */
+  key: string;
+  account: AccountReference;
+  action: "freeze" | "unfreeze" | "close" | "reopen";
+  /** For `close`: the account that receives a positive balance. */
+  sweepTo?: AccountReference;
+}
+
+export interface TransactionRefund extends Details {
+  /** The idempotency key, shared with transactions. */
+  key: string;
+  /** Any transfer of the transaction. */
+  originalId: Id;
+}
+
+/** The times set the period. The other filters only select rows. */
+export interface StatementQuery extends TransferFilter {
+  account: AccountReference;
+  /** Leave out holds, voids and expiries. */
+  postedOnly?: boolean;
+}
+
+/** The posted amounts of the whole period. */
+export interface StatementSummary {
+  openingBalance: Decimal;
+  debits: Decimal;
+  credits: Decimal;
+  closingBalance: Decimal;
+  currency: string;
+  scale: number;
+}
+
+export interface StatementPage extends Page<BalanceChange> {
+  /** The same on every page of one listing. Unset if the account is unknown or not readable. */
+  summary: StatementSummary | undefined;
+}

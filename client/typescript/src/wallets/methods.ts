@@ -1,0 +1,69 @@
+/** The requests and remote calls of the Wallets service. */
+
+import { decimal } from "../amounts.js";
+import { transactionResult, write } from "../billing/methods.js";
+import { BATCH_MAX, metadata } from "../billing/requests.js";
+import { bigInteger, integer, listOf, message } from "../checks.js";
+import { invalid } from "../errors.js";
+import { reference, uuid } from "../ids.js";
+import { serialisable } from "../json.js";
+import { unary } from "../transport/transport.js";
+import { TransactionResults } from "../wire/farthing/v1/billing.js";
+import * as wire from "../wire/farthing/v1/wallets.js";
+
+const limitFields = message(wire.SpendingLimitChange, {
+  amount: (value, field) => (value === "unlimited" ? value : decimal(value, field)),
+  utcOffsetMinutes(value, field) {
+    if (typeof value === "number" && value === (value | 0)) return value;
+    throw invalid(`${field} must be a 32-bit integer`);
+  },
+});
+
+function limit(value: unknown, field: string): wire.SpendingLimitChange {
+  const built = limitFields(value, field);
+  // The server removes a limit that has no amount, which an undefined variable must not trigger.
+  if (built.amount === undefined) throw invalid('a limit needs an amount, or "unlimited"');
+  if (built.amount === "unlimited") built.amount = undefined;
+  return built;
+}
+
+const changeFields = message(wire.WalletChange, {
+  account: reference,
+  grant: message(wire.NewCreditGrant, {
+    fromAccount: reference,
+    amount: decimal,
+    expiresAt: bigInteger,
+    expiresInS: integer,
+    priority: integer,
+    payee: reference,
+  }),
+  revoke: uuid,
+  limit,
+  alert: message(wire.LowBalanceAlert, { below: decimal, rearmAt: decimal }),
+  metadata,
+});
+
+export const changes = listOf((value, field) => {
+  const change = changeFields(value, field);
+  // Of several actions, protobuf would silently keep the last.
+  if ([change.grant, change.revoke, change.limit, change.alert].filter(Boolean).length !== 1) {
+    throw invalid("a wallet change needs exactly one of grant, revoke, limit and alert");
+  }
+  return change;
+}, BATCH_MAX);
+
+export const change = write(
+  "Wallets/ChangeWallets",
+  wire.ChangeWalletsRequest,
+  TransactionResults,
+  transactionResult,
+  (request) => request.changes.map(({ key }) => key),
+);
+
+export const get = unary(
+  "Wallets/GetWallet",
+  wire.GetWalletRequest,
+  wire.GetWalletReply,
+  ({ wallet }) =>
+    wallet && { ...wallet, grants: wallet.grants.map(serialisable), limits: wallet.limits.map(serialisable) },
+);

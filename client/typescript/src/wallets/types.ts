@@ -1,0 +1,99 @@
+import type { Decimal } from "../amounts.js";
+import type { AccountReference, Details } from "../billing/types.js";
+import type { Id } from "../ids.js";
+
+export interface NewGrant {
+  /** It pays for the credit, and gets back what is not used. */
+  fromAccount: AccountReference;
+  amount: Decimal;
+  /** Nanoseconds since the epoch. Without this or `expiresInS`, the grant never expires. */
+  expiresAt?: bigint;
+  expiresInS?: number;
+  /** 0 to 100, and 50 by default. Lower numbers are spent first. */
+  priority?: number;
+  /** The only account that it may pay. */
+  payee?: AccountReference;
+}
+
+export interface LimitChange {
+  period: "hour" | "day" | "week" | "month" | "lifetime";
+  /** The default is the account's own limit. */
+  spender?: string;
+  /** `"unlimited"` removes the limit. */
+  amount: Decimal | "unlimited";
+  /** The start of any one window, in nanoseconds since the epoch. The default follows the calendar. */
+  anchor?: bigint;
+  /** -840 to 840. */
+  utcOffsetMinutes?: number;
+}
+
+export interface AlertChange {
+  /** `"0"` removes the alert. */
+  below: Decimal;
+  /** Funds must reach this before the next event. The default is a fifth above the threshold. */
+  rearmAt?: Decimal;
+}
+
+/** One action under an idempotency key. A grant's id is the transfer id of its result. */
+export type WalletChange = { key: string } & (
+  | ({ account: AccountReference; grant: NewGrant } & Details)
+  | ({ account?: AccountReference; revoke: Id } & Details)
+  | { account: AccountReference; limit: LimitChange }
+  | { account: AccountReference; alert: AlertChange }
+);
+
+export interface Grant {
+  id: string;
+  amount: Decimal;
+  /** Neither spent nor held. */
+  remaining: Decimal;
+  held: Decimal;
+  /** Zero means never. */
+  expiresAt: bigint;
+  priority: number;
+  /** Empty if it may pay any account. */
+  payeeId: string;
+}
+
+export interface SpendingLimit {
+  /** Empty for the account's own limit. */
+  spender: string;
+  period: string;
+  amount: Decimal;
+  /** Spent or held in the current window. */
+  spent: Decimal;
+  remaining: Decimal;
+  /** Zero means never. */
+  resetsAt: bigint;
+}
+
+export interface Wallet {
+  accountId: string;
+  name: string;
+  currency: string;
+  /** The balance without credit and holds. It is negative in debt. */
+  cash: Decimal;
+  /** Credit that is neither held nor expired. */
+  credit: Decimal;
+  /** In spending order. */
+  grants: Grant[];
+  limits: SpendingLimit[];
+  alert: (Required<AlertChange> & { isLow: boolean }) | undefined;
+}
+
+export interface AccountBalance {
+  accountId: string;
+  name: string;
+  /** It includes granted credit. */
+  balance: Decimal;
+  /** The part of it that open holds reserve. */
+  held: Decimal;
+}
+
+/** What a transfer did beyond moving cash. */
+export interface Draw {
+  creditAmount: Decimal;
+  /** How much less it moved than was asked for. */
+  shortfall: Decimal;
+  debt: Decimal;
+}
