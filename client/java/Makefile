@@ -7,7 +7,7 @@ MVN := mvn --batch-mode --no-transfer-progress
 SHORT_RUN := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(SHORT_RUN)
 
-.PHONY: lint format test driver example toolchain
+.PHONY: lint format test oldest driver example fixture toolchain
 
 lint: target/built
 	$(MVN) --quiet spotless:check
@@ -17,6 +17,10 @@ format: toolchain
 
 test: target/built
 	$(MVN) surefire:test -DfailIfNoTests "-DargLine=$(SHORT_RUN)"
+
+# An application's dependency management can choose older libraries than the classes were compiled with.
+oldest: target/built
+	$(MVN) surefire:test -DfailIfNoTests "-DargLine=$(SHORT_RUN)" -Dgrpc.version=1.62.2 -Dprotobuf.version=3.25.1 -Dgson.version=2.10.1
 
 driver: target/built
 	@mkdir -p build
@@ -30,8 +34,14 @@ example: target/built
 	$(MVN) --quiet install:install-file "-Dfile=$(JAR)" -DpomFile=pom.xml
 	cp example-pom.xml "$(PROJECT)/pom.xml"
 	cp "$(EXAMPLE)" "$(PROJECT)/Example.java"
-	cd "$(PROJECT)" && $(MVN) --quiet dependency:build-classpath -Dfarthing.version=$(VERSION) -Dmdep.outputFile=classpath
+	cd "$(PROJECT)" && $(MVN) --quiet dependency:build-classpath -Dfarthing.version=$(VERSION) -DincludeScope=runtime -Dmdep.outputFile=classpath
 	cd "$(PROJECT)" && "$(JAVA)" $(SHORT_RUN) -cp "$$(cat classpath)" Example.java
+
+fixture: toolchain
+	@test -f "$(PROJECT)/pom.xml" -a -f "$(EXAMPLE)" || { echo "usage, after make example: make fixture PROJECT=DIR EXAMPLE=FILE"; exit 1; }
+	mkdir -p "$(PROJECT)/src/test/java"
+	cp "$(EXAMPLE)" "$(PROJECT)/src/test/java/BillingTest.java"
+	cd "$(PROJECT)" && $(MVN) --quiet compiler:testCompile surefire:test -DfailIfNoTests "-DargLine=$(SHORT_RUN)" -Dfarthing.version=$(VERSION)
 
 target/built: pom.xml $(shell find src ../../proto/proto) | toolchain
 	$(MVN) package dependency:build-classpath -DskipTests -Dmaven.compiler.failOnWarning -Dmdep.outputFile=target/classpath

@@ -1,9 +1,11 @@
 package farthing.client;
 
+import com.google.gson.annotations.JsonAdapter;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /** An account with balances in minor units. {@link NewAccount} opens one with a name. */
+@JsonAdapter(ResultAdapters.class)
 public final class Account extends PackedItem<Account> {
   static final int DEBITS_PENDING = 16;
   static final int DEBITS_POSTED = 32;

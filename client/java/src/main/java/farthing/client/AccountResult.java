@@ -1,5 +1,6 @@
 package farthing.client;
 
+import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BillingOuterClass.AccountResults;
 import java.util.List;
 import java.util.Optional;
@@ -18,9 +19,11 @@ import java.util.UUID;
 public record AccountResult(
     String status,
     boolean replayed,
-    Optional<FarthingException> refusal,
-    Optional<UUID> id,
-    Optional<AccountView> account,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+        Optional<FarthingException> refusal,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false) Optional<UUID> id,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+        Optional<AccountView> account,
     long logIndex) {
   public boolean ok() {
     return status.equals("ok");

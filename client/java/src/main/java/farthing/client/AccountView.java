@@ -1,5 +1,6 @@
 package farthing.client;
 
+import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BillingOuterClass;
 import java.math.BigDecimal;
 import java.util.Map;
@@ -15,6 +16,7 @@ import java.util.UUID;
  * @param overdraftLimit empty if debits are unlimited
  * @param version counts the writes of name, description, metadata and limit
  */
+@JsonAdapter(ResultAdapters.class)
 public record AccountView(
     Account account,
     String name,
@@ -22,7 +24,8 @@ public record AccountView(
     Map<String, String> metadata,
     BigDecimal balance,
     BigDecimal available,
-    Optional<BigDecimal> overdraftLimit,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+        Optional<BigDecimal> overdraftLimit,
     long version,
     String currency,
     int scale) {
@@ -30,17 +33,44 @@ public record AccountView(
     return account.id();
   }
 
+  /** Returns "open", "frozen" or "closed". It is empty in events. */
+  public String state() {
+    return Extras.of(this).state();
+  }
+
+  /** Returns the granted credit that is part of {@link #available}, if the account has grants. */
+  public Optional<BigDecimal> credit() {
+    return Optional.ofNullable(Extras.of(this).credit());
+  }
+
+  AccountView with(Extras.OfAccount extras) {
+    return new AccountView(
+        account,
+        name,
+        description,
+        new Extras.Pairs(metadata, extras),
+        balance,
+        available,
+        overdraftLimit,
+        version,
+        currency,
+        scale);
+  }
+
   static Optional<AccountView> from(BillingOuterClass.AccountView wire) {
     if (!wire.hasAccount()) {
       return Optional.empty();
     }
     int scale = wire.getScale();
+    var extras =
+        new Extras.OfAccount(
+            wire.getState(), Decode.optionalAmount(wire.getCredit(), scale).orElse(null));
     return Optional.of(
         new AccountView(
             Decode.account(wire.getAccount(), scale),
             wire.getName(),
             wire.getDescription(),
-            wire.getMetadataMap(),
+            new Extras.Pairs(wire.getMetadataMap(), extras),
             Decode.amount(wire.getBalance(), scale),
             Decode.amount(wire.getAvailable(), scale),
             Decode.optionalAmount(wire.getOverdraftLimit(), scale),

@@ -8,6 +8,13 @@ import java.util.regex.Pattern;
 record Address(String host, int port) {
   private static final Pattern FORMAT =
       Pattern.compile("(?:https?://)?([\\w.-]+|\\[[\\p{XDigit}:.]+]):(\\d{1,5})/?");
+  private static final Pattern LOOPBACK =
+      Pattern.compile("(?i)localhost|\\[::1]|127(\\.(25[0-5]|2[0-4]\\d|1?\\d?\\d)){3}");
+
+  /** Decides by the text alone, because a name can resolve differently later. */
+  static boolean isLoopback(String host) {
+    return LOOPBACK.matcher(host).matches();
+  }
 
   static Optional<Address> tryParse(String text) {
     Matcher match = FORMAT.matcher(text.strip());

@@ -96,13 +96,15 @@ final class Batcher<R> {
   private void send(List<Entry<?>> batch, int bytes) {
     ByteBuffer data = ByteBuffer.allocate(bytes);
     long timeoutNanos = 0;
+    String traceparent = "";
     for (Entry<?> entry : batch) {
       data.put(entry.part.data);
+      traceparent = Options.preferred(traceparent, entry.traceparent());
       timeoutNanos = Math.max(timeoutNanos, entry.remainingNanos());
     }
     inFlight++;
     route.send(
-        encoder.apply(data.array()),
+        encoder.apply(data.array()).withTraceparent(traceparent),
         timeoutNanos,
         results -> deliver(batch, results),
         failure -> fail(batch, failure));
@@ -142,9 +144,14 @@ final class Batcher<R> {
     boolean alone;
 
     Entry(Part part, Spec<List<R>, T> spec) {
-      super(Batcher.this.route, spec, part.data.length + OVERHEAD_BYTES);
+      super(route.loop, spec, part.data.length + OVERHEAD_BYTES);
       this.part = part;
       alone = part.alone;
+    }
+
+    @Override
+    Failure delay() {
+      return route.delay();
     }
 
     @Override

@@ -27,9 +27,9 @@ abstract class Call<R, T> {
   }
 
   /** {@code references} gives the ids or keys of a write, and is null for a read. */
-  record Spec<R, T>(long timeoutNanos, Supplier<List<?>> references, Finisher<R, T> finisher) {}
+  record Spec<R, T>(Options options, Supplier<List<?>> references, Finisher<R, T> finisher) {}
 
-  final Route route;
+  private final Loop loop;
   private final Spec<R, T> spec;
   private final long bytes;
   private final long deadline;
@@ -41,22 +41,28 @@ abstract class Call<R, T> {
   private boolean doubt;
   private boolean ended;
 
-  Call(Route route, Spec<R, T> spec, long bytes) {
-    this.route = route;
+  Call(Loop loop, Spec<R, T> spec, long bytes) {
+    this.loop = loop;
     this.spec = spec;
     this.bytes = bytes;
-    deadline = System.nanoTime() + spec.timeoutNanos;
+    deadline = System.nanoTime() + spec.options.timeoutNanos();
   }
 
   /** Starts an attempt, which must call {@link #beginSending} before it sends. */
   abstract void attempt();
+
+  /** Explains a timeout when no attempt has failed. */
+  abstract Failure delay();
+
+  final String traceparent() {
+    return spec.options.traceparent();
+  }
 
   boolean retries(Failure failure, boolean doubt) {
     return failure.has(Failure.Effect.RETRY);
   }
 
   final CompletableFuture<T> start() {
-    Loop loop = route.loop;
     if (!loop.reserve(bytes)) {
       return CompletableFuture.failedFuture(
           Failure.of(Kind.OVERLOADED, "the client's queue is full (queueBytes)").toException());
@@ -66,7 +72,7 @@ abstract class Call<R, T> {
           loop.calls.add(this);
           timer =
               loop.after(
-                  remainingNanos(), () -> abort(lastFailure == null ? route.delay() : lastFailure));
+                  remainingNanos(), () -> abort(lastFailure == null ? delay() : lastFailure));
           if (loop.closed()) {
             abort(Failure.CLOSED);
           } else {
@@ -86,7 +92,7 @@ abstract class Call<R, T> {
 
   /** Returns false if the call must not be sent any more. */
   final boolean beginSending() {
-    inFlight = !ended && !route.loop.closed() && remainingNanos() > 0;
+    inFlight = !ended && !loop.closed() && remainingNanos() > 0;
     return inFlight;
   }
 
@@ -94,13 +100,13 @@ abstract class Call<R, T> {
     if (!end()) {
       return;
     }
-    route.loop.callBack(
+    loop.callBack(
         () -> {
           try {
             future.complete(spec.finisher.finish(reply, doubt));
           } catch (UnknownOutcomeException error) {
             future.completeExceptionally(error);
-          } catch (RuntimeException error) {
+          } catch (RuntimeException | LinkageError error) {
             report(Failure.malformed(error), true);
           }
         });
@@ -124,7 +130,7 @@ abstract class Call<R, T> {
             + ThreadLocalRandom.current().nextLong(backoffNanos / 2);
     backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
     if (remainingNanos() > pause + MIN_RETRY_NANOS) {
-      route.loop.after(pause, this::retry);
+      loop.after(pause, this::retry);
     }
   }
 
@@ -139,7 +145,7 @@ abstract class Call<R, T> {
   void abort(Failure failure) {
     boolean mayBeApplied = doubt || inFlight;
     if (end()) {
-      route.loop.callBack(() -> report(failure, mayBeApplied));
+      loop.callBack(() -> report(failure, mayBeApplied));
     }
   }
 
@@ -149,8 +155,8 @@ abstract class Call<R, T> {
     }
     ended = true;
     timer.cancel(false);
-    route.loop.calls.remove(this);
-    route.loop.release(bytes);
+    loop.calls.remove(this);
+    loop.release(bytes);
     return true;
   }
 

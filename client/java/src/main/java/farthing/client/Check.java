@@ -2,8 +2,10 @@ package farthing.client;
 
 import farthing.client.FarthingException.Kind;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** Refuses input that the wire format would truncate or alter. */
 final class Check {
@@ -76,5 +78,19 @@ final class Check {
     metadata.keySet().forEach(Check::text);
     metadata.values().forEach(Check::text);
     return metadata;
+  }
+
+  static String apiKey(String key) {
+    that(
+        key.matches("fk_\\p{XDigit}{16}_\\p{XDigit}{64}"),
+        "the API key is malformed; `farthing api-key create` creates one");
+    return key;
+  }
+
+  /** Converts to nanoseconds. Zero is refused, because it means that a time is not set. */
+  static long timestamp(Instant time) {
+    long nanos = TimeUnit.NANOSECONDS.convert(Duration.between(Instant.EPOCH, time));
+    that(nanos > 0 && nanos < Long.MAX_VALUE, "a time must be between the years 1970 and 2262");
+    return nanos;
   }
 }

@@ -1,16 +1,19 @@
 package farthing.client;
 
 import com.google.protobuf.ByteString;
+import farthing.v1.BillingOuterClass.IdentifyReply;
+import farthing.v1.BillingOuterClass.IdentifyRequest;
 import farthing.v1.Common.Consistency;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -43,7 +46,17 @@ public final class Client implements AutoCloseable {
 
   /** Returns a view of this client with another timeout, which includes queueing and retries. */
   public Client withTimeout(Duration timeout) {
-    return new Client(new Reads(reads.route(), Loop.nanos(timeout), reads.consistency()), writes);
+    return new Client(
+        new Reads(
+            reads.route(), reads.options().withTimeout(Loop.nanos(timeout)), reads.consistency()),
+        writes);
+  }
+
+  /** Returns a view whose calls carry a W3C trace context. A null or malformed value is dropped. */
+  public Client withTraceparent(String traceparent) {
+    return new Client(
+        new Reads(reads.route(), reads.options().withTraceparent(traceparent), reads.consistency()),
+        writes);
   }
 
   /**
@@ -60,11 +73,35 @@ public final class Client implements AutoCloseable {
   }
 
   private Client with(Consistency.Builder consistency) {
-    return new Client(new Reads(reads.route(), reads.timeoutNanos(), consistency.build()), writes);
+    return new Client(new Reads(reads.route(), reads.options(), consistency.build()), writes);
+  }
+
+  /** Returns the caller's principal, such as "client/shop", which owns its idempotency keys. */
+  public CompletableFuture<String> identify() {
+    return reads.call(
+        "Billing/Identify",
+        IdentifyRequest::newBuilder,
+        IdentifyReply.parser(),
+        IdentifyReply::getPrincipal);
+  }
+
+  /** Returns the calls for credit grants, spending limits and low-balance alerts. */
+  public Wallets wallets() {
+    return new Wallets(reads, writes);
+  }
+
+  /** Returns the calls for payments at a rate per second. */
+  public PaymentStreams streams() {
+    return new PaymentStreams(reads, writes);
+  }
+
+  /** Returns the calls for statements, past balances, sums and payout lists. */
+  public Reports reports() {
+    return new Reports(reads);
   }
 
   public CompletableFuture<List<Outcome>> createLedgers(List<Ledger> ledgers) {
-    return Futures.checked(() -> writes.createLedgers(ledgers, reads.timeoutNanos()));
+    return Futures.checked(() -> writes.createLedgers(ledgers, reads.options()));
   }
 
   public CompletableFuture<Optional<Ledger>> lookupLedger(long number) {
@@ -78,12 +115,12 @@ public final class Client implements AutoCloseable {
 
   /** Opens up to 1,000 named accounts. A repeat is ok. */
   public CompletableFuture<List<AccountResult>> openAccounts(List<NewAccount> accounts) {
-    return Futures.checked(() -> writes.openAccounts(accounts, reads.timeoutNanos()));
+    return Futures.checked(() -> writes.openAccounts(accounts, reads.options()));
   }
 
   /** Applies up to 1,000 independent updates. */
   public CompletableFuture<List<AccountResult>> updateAccounts(List<AccountUpdate> updates) {
-    return Futures.checked(() -> writes.updateAccounts(updates, reads.timeoutNanos()));
+    return Futures.checked(() -> writes.updateAccounts(updates, reads.options()));
   }
 
   /**
@@ -100,7 +137,17 @@ public final class Client implements AutoCloseable {
    */
   public CompletableFuture<List<TransactionResult>> createTransactions(
       List<Transaction> transactions) {
-    return Futures.checked(() -> writes.createTransactions(transactions, reads.timeoutNanos()));
+    return Futures.checked(() -> writes.createTransactions(transactions, reads.options()));
+  }
+
+  /** Freezes, unfreezes, closes or reopens an account. A decline is a result. */
+  public CompletableFuture<TransactionResult> changeAccountState(AccountStateChange change) {
+    return writes.one("Lifecycle/ChangeAccountState", change.wire, change.key(), reads.options());
+  }
+
+  /** Refunds what remains of every leg of a transaction atomically. A decline is a result. */
+  public CompletableFuture<TransactionResult> refundTransaction(TransactionRefund refund) {
+    return writes.one("Lifecycle/RefundTransaction", refund.wire, refund.key(), reads.options());
   }
 
   /** Looks up at most 1,000 of the caller's keys. An unused key has the status "key_not_found". */
@@ -165,24 +212,50 @@ public final class Client implements AutoCloseable {
   /**
    * Returns an endless, blocking stream of the events after a sequence, which continues across
    * failovers. It throws a {@link FarthingException} when a poll fails or times out, and a {@code
-   * CancellationException} when the thread is interrupted. To resume, pass the last sequence
-   * handled.
+   * CancellationException} when the thread is interrupted. Closing it, from any thread, ends it at
+   * once. To resume, pass the last sequence handled.
    */
   public Stream<Event> events(EventQuery query, long after) {
-    return Stream.iterate(
+    return PageStream.of(
             new Event.Page(List.of(), after),
-            last -> Futures.await(pollEvents(query, last.lastSequence())))
-        .flatMap(page -> page.events().stream());
+            Event.Page::events,
+            last -> pollEvents(query, last.lastSequence()))
+        .map(this::unlessClosed);
+  }
+
+  /** Like {@link #pollEvents}, for decoded events. */
+  public CompletableFuture<DecodedEvent.Page> pollDecodedEvents(
+      DecodedEventQuery query, long after) {
+    return reads.pollDecodedEvents(query, after);
+  }
+
+  /**
+   * Returns one event per transaction, with names, metadata and resulting balances. It blocks,
+   * fails and resumes like {@link #events}.
+   */
+  public Stream<DecodedEvent> decodedEvents(DecodedEventQuery query, long after) {
+    return PageStream.of(
+            new DecodedEvent.Page(List.of(), after),
+            DecodedEvent.Page::events,
+            last -> pollDecodedEvents(query, last.lastSequence()))
+        .map(this::unlessClosed);
+  }
+
+  private <T> T unlessClosed(T event) {
+    if (reads.route().loop.closed()) {
+      throw Failure.CLOSED.toException();
+    }
+    return event;
   }
 
   /** Creates up to 8,189 accounts without names. */
   public CompletableFuture<List<Outcome>> createAccounts(List<Account> accounts) {
-    return Futures.checked(() -> writes.accounts.create(accounts, reads.timeoutNanos()));
+    return Futures.checked(() -> writes.accounts.create(accounts, reads.options()));
   }
 
   /** Applies up to 8,189 transfers in order. */
   public CompletableFuture<List<Outcome>> createTransfers(List<Transfer> transfers) {
-    return Futures.checked(() -> writes.transfers.create(transfers, reads.timeoutNanos()));
+    return Futures.checked(() -> writes.transfers.create(transfers, reads.options()));
   }
 
   /** Looks up at most 8,189 accounts, without billing details. */
@@ -213,12 +286,15 @@ public final class Client implements AutoCloseable {
    * payments.
    */
   public Edge edge(String address) {
+    Check.that(
+        reads.route().identity.apiKey.isEmpty(),
+        "edges accept no API keys: use a client without one");
     return new Edge(
         new EdgeRoute(reads.route(), Address.parse(address)),
         reads.route(),
         writes.transfers,
         ByteString.EMPTY,
-        reads.timeoutNanos());
+        reads.options());
   }
 
   /**
@@ -233,11 +309,13 @@ public final class Client implements AutoCloseable {
   /** The options of a client. */
   public static final class Builder {
     private final List<Address> endpoints;
-    private Path identity;
+    private Identity.Source source;
+    private String origin;
+    private String apiKey = "";
     private String clusterId = "";
-    private long timeoutNanos = TimeUnit.SECONDS.toNanos(10);
+    private long timeoutNanos = Options.DEFAULT.timeoutNanos();
     private long queueBytes = 64 << 20;
-    private Executor executor = Loop.CALLBACKS;
+    private Executor executor;
 
     private Builder(String[] endpoints) {
       Check.that(endpoints.length > 0, "a client needs at least one endpoint");
@@ -246,10 +324,25 @@ public final class Client implements AutoCloseable {
 
     /**
      * Sets a directory from {@code farthing cert client NAME}, whose files may be replaced at any
-     * time. Without it, the client uses plaintext.
+     * time. A certificate of another principal is ignored. Without an identity, the client uses
+     * plaintext.
      */
     public Builder identity(Path directory) {
-      identity = Objects.requireNonNull(directory);
+      origin = "certificate directory " + Objects.requireNonNull(directory);
+      source = file -> Files.readString(directory.resolve(file));
+      return this;
+    }
+
+    /** Sets an identity from PEM texts in memory. The key is in PKCS #8 format. */
+    public Builder identity(String ca, String certificate, String key) {
+      origin = "identity in memory";
+      source = Map.of("ca.pem", ca, "certificate.pem", certificate, "key.pem", key)::get;
+      return this;
+    }
+
+    /** Makes every call as the key's principal. A cluster with TLS still needs an identity. */
+    public Builder apiKey(String key) {
+      apiKey = Check.apiKey(key);
       return this;
     }
 
@@ -276,10 +369,7 @@ public final class Client implements AutoCloseable {
       return this;
     }
 
-    /**
-     * Sets the executor that completes futures. The default has a thread per CPU, so set one if
-     * callbacks block on I/O.
-     */
+    /** Sets the executor that completes futures. The default adds threads while callbacks block. */
     public Builder executor(Executor executor) {
       this.executor = Objects.requireNonNull(executor);
       return this;
@@ -287,10 +377,12 @@ public final class Client implements AutoCloseable {
 
     /** Reads the identity and returns a client. The first call connects. */
     public Client build() {
-      var route =
-          new ClusterRoute(
-              new Loop(queueBytes, executor), new Identity(identity), endpoints, clusterId);
-      return new Client(new Reads(route, timeoutNanos, Reads.LINEARIZABLE), new Writes(route));
+      Libraries.prepare();
+      var identity = new Identity(source, origin, apiKey);
+      endpoints.forEach(identity::checkDestination);
+      var route = new ClusterRoute(new Loop(queueBytes, executor), identity, endpoints, clusterId);
+      return new Client(
+          new Reads(route, new Options(timeoutNanos, ""), Reads.LINEARIZABLE), new Writes(route));
     }
   }
 }

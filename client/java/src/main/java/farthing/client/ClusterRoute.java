@@ -28,6 +28,7 @@ final class ClusterRoute extends Route {
   private final List<Address> endpoints;
   private List<Address> members = List.of();
   private Address lastFailed;
+  private long connectNanos = Timeouts.connectNanos;
   private long nextSearch = System.nanoTime();
   private long nextCheck = nextSearch;
 
@@ -68,7 +69,7 @@ final class ClusterRoute extends Route {
     connection.send(
         STATUS,
         clusterId,
-        Timeouts.probeNanos,
+        Math.max(Timeouts.probeNanos, connection.handshakeNanos),
         status -> {
           String id = status.getClusterId();
           if (id.isEmpty() || id.equals(Ids.NONE.toString())) {
@@ -79,6 +80,13 @@ final class ClusterRoute extends Route {
                 connection.address + " belongs to cluster " + id + ", expected " + clusterId;
             failed.accept(
                 Failure.refusal("CLUSTER_ID_MISMATCH", message, Status.Code.FAILED_PRECONDITION));
+          } else if (!identity.apiKey.isEmpty() && status.getFeatureLevelMax() < 2) {
+            // It would ignore the key and act as the certificate's principal.
+            failed.accept(
+                Failure.refusal(
+                    "UNSUPPORTED",
+                    connection.address + " is too old for API keys",
+                    Status.Code.UNIMPLEMENTED));
           } else {
             learn(status);
             passed.accept(status);
@@ -141,7 +149,13 @@ final class ClusterRoute extends Route {
     private void visit(Address address) {
       if (visited.size() < endpoints.size() + 2 * MAX_MEMBERS && visited.add(address)) {
         Connection.open(
-            loop, identity, address, "node.farthing.internal", this::opened, this::failed);
+            loop,
+            identity,
+            address,
+            "node.farthing.internal",
+            connectNanos,
+            this::opened,
+            this::failed);
       }
     }
 
@@ -210,8 +224,13 @@ final class ClusterRoute extends Route {
           // An election may be about to end.
           nextCheck = now + Timeouts.probeNanos;
         }
+        if (best.handshakeNanos < Timeouts.connectNanos / 2) {
+          connectNanos = Timeouts.connectNanos;
+        }
         connected(best);
       } else {
+        // The link may be too slow for the usual limit.
+        connectNanos = 2 * Timeouts.connectNanos;
         notConnected(summary());
       }
     }

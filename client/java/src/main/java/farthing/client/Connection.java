@@ -31,6 +31,10 @@ final class Connection {
       Metadata.Key.of("farthing-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> IN_DOUBT =
       Metadata.Key.of("farthing-in-doubt", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> API_KEY =
+      Metadata.Key.of("farthing-api-key", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> TRACEPARENT =
+      Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER);
 
   /** Parses a response, and throws if it does not match the request. */
   interface Reader<R> {
@@ -38,26 +42,35 @@ final class Connection {
   }
 
   /** An encoded request. Every attempt sends the same bytes. */
-  record Request<R>(String method, byte[] body, Reader<R> reader, boolean inDoubt) {
+  record Request<R>(
+      String method, byte[] body, Reader<R> reader, boolean inDoubt, String traceparent) {
     Request(String method, byte[] body, Reader<R> reader) {
-      this(method, body, reader, false);
+      this(method, body, reader, false, "");
     }
 
     /** Makes an edge repeat a refusal if an earlier request arrives late. */
     Request<R> withDoubt() {
-      return new Request<>(method, body, reader, true);
+      return new Request<>(method, body, reader, true, traceparent);
+    }
+
+    Request<R> withTraceparent(String value) {
+      return new Request<>(method, body, reader, inDoubt, value);
     }
   }
 
   final Address address;
   private final Loop loop;
-  private final boolean plaintext;
+  private final Identity identity;
   private final ManagedChannel channel;
+
+  /** How long connecting took, which is at least two round trips. */
+  long handshakeNanos;
 
   private Connection(Loop loop, Identity identity, Address address, String serverName) {
     this.loop = loop;
     this.address = address;
-    plaintext = identity.plaintext();
+    this.identity = identity;
+    identity.checkDestination(address);
     channel =
         Grpc.newChannelBuilderForAddress(address.host(), address.port(), identity.credentials())
             .overrideAuthority(serverName)
@@ -75,6 +88,7 @@ final class Connection {
       Identity identity,
       Address address,
       String serverName,
+      long timeoutNanos,
       Consumer<Connection> opened,
       Consumer<Failure> failed) {
     if (loop.closed()) {
@@ -89,10 +103,11 @@ final class Connection {
       loop.execute(() -> failed.accept(Failure.unreachable(address + ": " + error)));
       return;
     }
+    long start = System.nanoTime();
     connection.channel.getState(true);
     Future<?> timer =
         loop.after(
-            Timeouts.connectNanos,
+            timeoutNanos,
             () -> {
               connection.close();
               failed.accept(Failure.unreachable(address + ": timed out while connecting"));
@@ -100,6 +115,7 @@ final class Connection {
     Runnable ended =
         () -> {
           if (timer.cancel(false)) {
+            connection.handshakeNanos = System.nanoTime() - start;
             opened.accept(connection);
           }
         };
@@ -147,6 +163,12 @@ final class Connection {
     if (!clusterId.isEmpty()) {
       headers.put(CLUSTER_ID, clusterId);
     }
+    if (!identity.apiKey.isEmpty()) {
+      headers.put(API_KEY, identity.apiKey);
+    }
+    if (!request.traceparent.isEmpty()) {
+      headers.put(TRACEPARENT, request.traceparent);
+    }
     if (request.inDoubt) {
       headers.put(IN_DOUBT, "1");
     }
@@ -172,7 +194,7 @@ final class Connection {
             R reply;
             try {
               reply = request.reader.read(Objects.requireNonNull(response, "no message"));
-            } catch (InvalidProtocolBufferException | RuntimeException error) {
+            } catch (InvalidProtocolBufferException | RuntimeException | LinkageError error) {
               failed.accept(Failure.malformed(error));
               return;
             }
@@ -215,7 +237,9 @@ final class Connection {
                         || it instanceof UnknownHostException
                         || it instanceof NoRouteToHostException);
     String hint =
-        plaintext && accepted ? " (the server may require a certificate: set an identity)" : "";
+        identity.plaintext() && accepted
+            ? " (the server may require a certificate: set an identity)"
+            : "";
     return Failure.unreachable(describe(status) + hint);
   }
 

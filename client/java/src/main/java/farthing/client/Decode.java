@@ -39,8 +39,13 @@ final class Decode {
     return text.isEmpty() ? Optional.empty() : Optional.of(UUID.fromString(text));
   }
 
+  /** Reads an amount that already has its decimals. */
+  static BigDecimal decimal(String text) {
+    return text.isEmpty() ? BigDecimal.ZERO : new BigDecimal(text);
+  }
+
   static BigDecimal amount(String text, int scale) {
-    return (text.isEmpty() ? BigDecimal.ZERO : new BigDecimal(text)).setScale(Check.scale(scale));
+    return decimal(text).setScale(Check.scale(scale));
   }
 
   static Optional<BigDecimal> optionalAmount(String text, int scale) {

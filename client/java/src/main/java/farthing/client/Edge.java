@@ -1,7 +1,11 @@
 package farthing.client;
 
 import com.google.protobuf.ByteString;
+import farthing.edge.v1.RiskOuterClass.ReportRequest;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** Pays at one edge, and falls back to the ledger. It is thread-safe. */
@@ -10,15 +14,14 @@ public final class Edge implements AutoCloseable {
   final Route cluster;
   final PackedWriter transfers;
   final ByteString token;
-  final long timeoutNanos;
+  final Options options;
 
-  Edge(
-      EdgeRoute route, Route cluster, PackedWriter transfers, ByteString token, long timeoutNanos) {
+  Edge(EdgeRoute route, Route cluster, PackedWriter transfers, ByteString token, Options options) {
     this.route = route;
     this.cluster = cluster;
     this.transfers = transfers;
     this.token = token;
-    this.timeoutNanos = timeoutNanos;
+    this.options = options;
   }
 
   /**
@@ -26,12 +29,17 @@ public final class Edge implements AutoCloseable {
    * debit.
    */
   public Edge withToken(byte[] token) {
-    return new Edge(route, cluster, transfers, ByteString.copyFrom(token), timeoutNanos);
+    return new Edge(route, cluster, transfers, ByteString.copyFrom(token), options);
+  }
+
+  /** Returns a view whose calls carry a W3C trace context. A null or malformed value is dropped. */
+  public Edge withTraceparent(String traceparent) {
+    return new Edge(route, cluster, transfers, token, options.withTraceparent(traceparent));
   }
 
   /** Returns a view with another timeout, which includes the fallback. */
   public Edge withTimeout(Duration timeout) {
-    return new Edge(route, cluster, transfers, token, Loop.nanos(timeout));
+    return new Edge(route, cluster, transfers, token, options.withTimeout(Loop.nanos(timeout)));
   }
 
   /**
@@ -50,6 +58,48 @@ public final class Edge implements AutoCloseable {
         .run()
         .whenComplete((receipt, error) -> payment.busy.set(false))
         .copy();
+  }
+
+  /**
+   * Pays at most once per key and debit account: at the edge, or on the ledger if the edge refers
+   * the payment there. Check {@link KeyedReceipt#paid}.
+   *
+   * <p>While the edge is unreachable, the outcome is unknown. Repeat the call at the same edge,
+   * from any process.
+   */
+  public CompletableFuture<KeyedReceipt> payKeyed(String key, NamedPayment payment) {
+    return Futures.checked(() -> new EdgePayments(this).pay(key, payment));
+  }
+
+  /** Scores up to 1,000 payments. It pays and learns nothing. */
+  public CompletableFuture<List<Assessment>> assess(List<NamedPayment> payments) {
+    return Futures.checked(() -> new EdgePayments(this).assess(payments));
+  }
+
+  /**
+   * Teaches the edge up to 1,000 transfers that were booked without it, and returns how many it
+   * learned. Each call counts, so do not repeat it after an unknown outcome.
+   */
+  public CompletableFuture<Long> observe(Map<UUID, RiskContext> transfers) {
+    return Futures.checked(() -> new EdgePayments(this).observe(transfers));
+  }
+
+  /** Reports a transfer in the ledger as fraud. A repeat changes nothing. */
+  public CompletableFuture<FraudReport> report(UUID transfer) {
+    return new EdgePayments(this)
+        .report(ReportRequest.newBuilder().setTransferId(transfer.toString()), transfer);
+  }
+
+  /** Reports a payment of {@link #payKeyed} as fraud, once it is in the ledger. */
+  public CompletableFuture<FraudReport> report(String key, String debitAccount) {
+    return Futures.checked(
+        () -> {
+          var request =
+              ReportRequest.newBuilder()
+                  .setKey(Check.text(key))
+                  .setDebitAccount(Check.account(debitAccount));
+          return new EdgePayments(this).report(request, key);
+        });
   }
 
   /** Closes the connection that this edge shares with its views. */

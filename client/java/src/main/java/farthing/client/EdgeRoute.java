@@ -19,7 +19,13 @@ final class EdgeRoute extends Route {
       loop.execute(() -> notConnected(Failure.CLOSED));
     } else {
       Connection.open(
-          loop, identity, address, "edge.farthing.internal", this::opened, this::notConnected);
+          loop,
+          identity,
+          address,
+          "edge.farthing.internal",
+          Timeouts.connectNanos,
+          this::opened,
+          this::notConnected);
     }
   }
 

@@ -1,5 +1,6 @@
 package farthing.client;
 
+import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BillingOuterClass.BillingEvent;
 import java.util.List;
 import java.util.Optional;
@@ -12,8 +13,10 @@ public record Event(
     long sequence,
     long timestamp,
     Kind kind,
-    Optional<TransferView> transfer,
-    Optional<AccountView> account) {
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+        Optional<TransferView> transfer,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+        Optional<AccountView> account) {
   /** What happened. */
   public enum Kind {
     TRANSFER_CREATED,

@@ -36,7 +36,7 @@ record Failure(
     return of(Kind.NOT_REACHABLE, message, Effect.RETRY, Effect.RECONNECT);
   }
 
-  static Failure malformed(Exception cause) {
+  static Failure malformed(Throwable cause) {
     return of(Kind.REFUSED, "malformed response: " + cause, Effect.DOUBT);
   }
 

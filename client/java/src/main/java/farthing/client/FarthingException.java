@@ -1,7 +1,11 @@
 package farthing.client;
 
+import com.google.gson.annotations.JsonAdapter;
+
 /** A failed call. Nothing was applied, unless it is an {@link UnknownOutcomeException}. */
-public sealed class FarthingException extends RuntimeException permits UnknownOutcomeException {
+@JsonAdapter(ResultAdapters.class)
+public sealed class FarthingException extends RuntimeException
+    permits KeyConflictException, UnknownOutcomeException {
   private static final long serialVersionUID = 1;
 
   /** The cause of a failure. */
@@ -47,6 +51,9 @@ public sealed class FarthingException extends RuntimeException permits UnknownOu
   }
 
   static FarthingException declined(String status, String detail) {
+    if (status.equals("key_conflict")) {
+      return new KeyConflictException(status);
+    }
     return new FarthingException(Kind.DECLINED, status, "declined: " + status + detail);
   }
 }

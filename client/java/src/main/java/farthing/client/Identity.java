@@ -7,8 +7,6 @@ import io.grpc.TlsChannelCredentials;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyStore;
@@ -17,38 +15,60 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
-/** The TLS credentials in a certificate directory, or plaintext without one. */
+/** The TLS credentials and API key of a client, whose principal never changes. */
 final class Identity {
   private static final Pattern KEY = Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END");
 
-  private final Path directory;
+  /** Supplies the text of ca.pem, certificate.pem and key.pem. */
+  interface Source {
+    String read(String file) throws IOException;
+  }
+
+  /** Empty if there is none. */
+  final String apiKey;
+
+  private final Source source;
+  private final String origin;
   private List<String> loaded = List.of();
+  private List<String> principal;
   private ChannelCredentials credentials = InsecureChannelCredentials.create();
 
-  Identity(Path directory) {
-    this.directory = directory;
+  /** {@code source} is null for plaintext, and {@code origin} names it in messages. */
+  Identity(Source source, String origin, String apiKey) {
+    this.source = source;
+    this.origin = origin;
+    this.apiKey = apiKey;
     try {
       reload();
     } catch (IOException | GeneralSecurityException | IllegalArgumentException error) {
       throw new FarthingException(
           Kind.IDENTITY,
           "",
-          "unusable certificate directory %s: %s; `farthing cert client NAME` creates one"
-              .formatted(directory, error));
+          "unusable %s: %s; `farthing cert client NAME` creates one".formatted(origin, error));
     }
   }
 
   boolean plaintext() {
-    return directory == null;
+    return source == null;
+  }
+
+  void checkDestination(Address address) {
+    Check.that(
+        apiKey.isEmpty() || !plaintext() || Address.isLoopback(address.host()),
+        "an API key needs TLS except on loopback: set an identity");
   }
 
   ChannelCredentials credentials() {
@@ -60,7 +80,7 @@ final class Identity {
           .log(
               System.Logger.Level.WARNING,
               "keeping the previous certificate of {0}: {1}",
-              directory,
+              origin,
               error);
     }
     return credentials;
@@ -70,21 +90,24 @@ final class Identity {
     if (plaintext()) {
       return;
     }
-    String ca = Files.readString(directory.resolve("ca.pem"));
-    String certificate = Files.readString(directory.resolve("certificate.pem"));
-    String key = Files.readString(directory.resolve("key.pem"));
+    String ca = source.read("ca.pem");
+    String certificate = source.read("certificate.pem");
+    String key = source.read("key.pem");
     if (loaded.equals(List.of(ca, certificate, key))) {
       return;
     }
 
-    KeyStore roots = emptyStore();
-    for (Certificate root : certificates("ca.pem", ca)) {
-      roots.setCertificateEntry("ca" + roots.size(), root);
-    }
-    var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    trust.init(roots);
-
     Certificate[] chain = certificates("certificate.pem", certificate);
+    List<String> named = principal((X509Certificate) chain[0]);
+    if (principal != null && !principal.equals(named)) {
+      // Idempotency keys belong to a principal, so a retry as another would pay again.
+      throw new GeneralSecurityException(
+          "the new certificate is for "
+              + named
+              + ", expected "
+              + principal
+              + "; build a new client to use it");
+    }
     KeyStore own = emptyStore();
     own.setKeyEntry("client", privateKey(key, chain[0].getPublicKey()), new char[0], chain);
     var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
@@ -92,10 +115,30 @@ final class Identity {
 
     credentials =
         TlsChannelCredentials.newBuilder()
-            .trustManager(trust.getTrustManagers())
+            .trustManager(trust(ca))
             .keyManager(keys.getKeyManagers())
             .build();
     loaded = List.of(ca, certificate, key);
+    principal = named;
+  }
+
+  private static List<String> principal(X509Certificate certificate)
+      throws GeneralSecurityException {
+    return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+        .flatMap(Collection::stream)
+        .map(name -> name.get(1).toString())
+        .filter(name -> name.startsWith("spiffe://"))
+        .toList();
+  }
+
+  static TrustManager[] trust(String ca) throws IOException, GeneralSecurityException {
+    KeyStore roots = emptyStore();
+    for (Certificate root : certificates("ca.pem", ca)) {
+      roots.setCertificateEntry("ca" + roots.size(), root);
+    }
+    var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+    trust.init(roots);
+    return trust.getTrustManagers();
   }
 
   private static KeyStore emptyStore() throws IOException, GeneralSecurityException {

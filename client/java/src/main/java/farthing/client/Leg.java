@@ -3,6 +3,7 @@ package farthing.client;
 import farthing.v1.BillingOuterClass;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -21,6 +22,15 @@ public final class Leg {
     UNKNOWN
   }
 
+  /** What a leg does if funds or limits do not cover it, in the order of the wire format. */
+  public enum OnShortfall {
+    DECLINE,
+    /** Moves as much as it can, possibly zero. */
+    COLLECT,
+    /** Takes the account below zero. Only for a settlement or refund. */
+    DEBT
+  }
+
   final BillingOuterClass.Leg wire;
 
   private Leg(BillingOuterClass.Leg.Builder builder) {
@@ -34,6 +44,17 @@ public final class Leg {
   /** Reserves the amount until the hold is captured, is voided or expires. */
   public static Leg hold(String debit, String credit, BigDecimal amount) {
     return between(Kind.HOLD, debit, credit, amount);
+  }
+
+  /** Makes a hold that only the payee can capture or void. Give it a timeout. */
+  public static Leg payeeHold(String debit, String payee, BigDecimal amount) {
+    return new Leg(
+        hold(debit, "", amount).wire.toBuilder().setControllingPayee(Check.account(payee)));
+  }
+
+  /** Ends a hold at the actual cost, which may exceed it. The hold may have expired. */
+  public static Leg settle(UUID hold, BigDecimal cost) {
+    return new Leg(capture(hold, cost).wire.toBuilder().setSettle(true));
   }
 
   /** Posts part of a hold and releases the rest. */
@@ -62,6 +83,42 @@ public final class Leg {
   /** Sets when a hold expires, in whole seconds. The default, zero, means never. */
   public Leg withTimeout(Duration timeout) {
     return new Leg(wire.toBuilder().setTimeoutS(Check.seconds(timeout)));
+  }
+
+  /** Sets the label whose spending limits apply to the whole transaction. */
+  public Leg withSpender(String spender) {
+    return new Leg(wire.toBuilder().setSpender(Check.text(spender)));
+  }
+
+  /** Adds accounts that pay, in order, what the debit account of a transfer cannot. */
+  public Leg withFallbackAccounts(List<String> accounts) {
+    return new Leg(wire.toBuilder().addAllFallbackAccounts(Decode.each(accounts, Check::account)));
+  }
+
+  public Leg withOnShortfall(OnShortfall policy) {
+    return new Leg(wire.toBuilder().setOnShortfallValue(policy.ordinal()));
+  }
+
+  /** Makes a transfer or hold spend no granted credit. */
+  public Leg withCashOnly() {
+    return new Leg(wire.toBuilder().setCashOnly(true));
+  }
+
+  /**
+   * Makes a transfer or hold book nothing, and store "risk_denied", "risk_review" or
+   * "risk_not_scored" as the result of its key. A used key keeps its first result.
+   */
+  public Leg withRiskDecline(String status) {
+    var leg = wire.toBuilder().clearAmount();
+    leg.getRiskDeclineBuilder()
+        .setStatus(Check.text(status))
+        .setAmount(wire.hasAmount() ? wire.getAmount() : wire.getRiskDecline().getAmount());
+    return new Leg(leg);
+  }
+
+  /** Asks for the balances and movements in the result. */
+  public Leg withBalances() {
+    return new Leg(wire.toBuilder().setIncludeBalances(true));
   }
 
   /** Sets the code. The default is that of the original, or 1. */

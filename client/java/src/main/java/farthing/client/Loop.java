@@ -5,7 +5,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -17,14 +16,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * Futures complete on another executor, where application code cannot stall it.
  */
 final class Loop implements Executor {
-  /** This pool adds a thread when a callback waits for another future. */
-  static final Executor CALLBACKS =
-      new ForkJoinPool(
-          Math.max(2, Runtime.getRuntime().availableProcessors()),
-          ForkJoinPool.defaultForkJoinWorkerThreadFactory,
-          null,
-          true);
-
   final Set<Call<?, ?>> calls = new HashSet<>();
   final Set<Connection> connections = new HashSet<>();
 
@@ -32,19 +23,21 @@ final class Loop implements Executor {
       new ScheduledThreadPoolExecutor(1, Loop::newThread);
   private final AtomicLong queuedBytes = new AtomicLong();
   private final long maxBytes;
+  private final Executor defaultCallbacks = new Callbacks(this);
   private final Executor callbacks;
   private volatile boolean closed;
 
+  /** {@code callbacks} is null for the default. */
   Loop(long maxBytes, Executor callbacks) {
     this.maxBytes = maxBytes;
-    this.callbacks = callbacks;
+    this.callbacks = callbacks == null ? defaultCallbacks : callbacks;
     thread.setRemoveOnCancelPolicy(true);
     // The thread ends when idle. A shutdown would reject the last callbacks from gRPC.
     thread.setKeepAliveTime(5, TimeUnit.SECONDS);
     thread.allowCoreThreadTimeOut(true);
   }
 
-  private static Thread newThread(Runnable task) {
+  static Thread newThread(Runnable task) {
     Thread thread = new Thread(null, task, "farthing-client", 0, false);
     thread.setDaemon(true);
     return thread;
@@ -69,7 +62,7 @@ final class Loop implements Executor {
       callbacks.execute(task);
     } catch (RejectedExecutionException error) {
       // The result of a write must reach the caller.
-      CALLBACKS.execute(task);
+      defaultCallbacks.execute(task);
     }
   }
 

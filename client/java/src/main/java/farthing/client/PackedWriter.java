@@ -57,7 +57,7 @@ final class PackedWriter {
   }
 
   <T extends PackedItem<T>> CompletableFuture<List<Outcome>> create(
-      List<T> given, long timeoutNanos) {
+      List<T> given, Options options) {
     List<T> items = Check.items(given, Check.MAX_ITEMS);
     int count = items.size();
     ByteBuffer data = ByteBuffer.allocate(count * PackedItem.BYTES);
@@ -72,7 +72,7 @@ final class PackedWriter {
     return batcher.submit(
         new Batcher.Part(data.array(), count, count, alone),
         new Call.Spec<>(
-            timeoutNanos,
+            options,
             () -> Decode.each(items, T::id),
             (results, doubt) -> outcomes(items, results, doubt, start)));
   }

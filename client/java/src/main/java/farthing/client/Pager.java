@@ -2,7 +2,6 @@ package farthing.client;
 
 import farthing.v1.QueriesOuterClass.PageRequest;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -42,11 +41,13 @@ public final class Pager<T> {
    * FarthingException}.
    */
   public Stream<T> stream() {
-    return Stream.iterate(
-            Futures.await(page("")),
-            Objects::nonNull,
-            last -> last.nextToken.isEmpty() ? null : Futures.await(page(last.nextToken)))
-        .flatMap(page -> page.rows.stream());
+    return PageStream.of(
+        Futures.await(page("")),
+        Page::rows,
+        last ->
+            last.nextToken.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : page(last.nextToken));
   }
 
   /**

@@ -25,7 +25,7 @@ import java.util.function.Function;
 final class PaymentFlow {
   private static final int ALLOWANCE_NAMESPACE = 7;
 
-  private static final Receipt SETTLED = new Receipt(true, true, "exists", 0, ByteString.EMPTY);
+  static final Receipt SETTLED = new Receipt(true, true, "exists", 0, ByteString.EMPTY);
 
   private final Edge edge;
   private final Payment payment;
@@ -36,7 +36,7 @@ final class PaymentFlow {
     this.edge = edge;
     this.payment = payment;
     transfer = payment.transfer;
-    deadline = System.nanoTime() + edge.timeoutNanos;
+    deadline = System.nanoTime() + edge.options.timeoutNanos();
   }
 
   CompletableFuture<Receipt> run() {
@@ -47,6 +47,11 @@ final class PaymentFlow {
                 error == null ? decided(decision) : undecided(Futures.unwrap(error)))
         .thenCompose(Function.identity())
         .handle(this::finish);
+  }
+
+  /** Pays on the ledger, where the edge has referred the payment. */
+  CompletableFuture<Receipt> runReferred() {
+    return fallBack(true).handle(this::finish);
   }
 
   private Receipt finish(Receipt receipt, Throwable failure) {
@@ -77,7 +82,7 @@ final class PaymentFlow {
             .build();
     Call.Spec<Decision, Decision> spec =
         new Call.Spec<>(
-            remainingNanos(),
+            remaining(),
             () -> List.of(transfer.id()),
             (decision, doubt) -> {
               if (doubt) {
@@ -102,8 +107,11 @@ final class PaymentFlow {
   }
 
   private static Decision decision(byte[] response) throws InvalidProtocolBufferException {
-    Decision decision =
-        Decode.exactly(1, AuthoriseReply.parseFrom(response).getDecisionsList()).get(0);
+    return answered(
+        Decode.exactly(1, AuthoriseReply.parseFrom(response).getDecisionsList()).get(0));
+  }
+
+  static Decision answered(Decision decision) {
     if (decision.getAnswer() == Answer.ANSWER_UNSPECIFIED) {
       throw new IllegalStateException("a decision has no answer");
     }
@@ -140,6 +148,10 @@ final class PaymentFlow {
   /** Makes the edge's decision the result. */
   private Receipt adopt(Decision decision) {
     endEdgeDoubt(decision);
+    return receipt(decision);
+  }
+
+  static Receipt receipt(Decision decision) {
     int answer = decision.getAnswerValue();
     boolean accepted = answer == Answer.ANSWER_ACCEPTED_VALUE;
     return new Receipt(
@@ -159,7 +171,7 @@ final class PaymentFlow {
     Transfer claim =
         Transfer.of(transfer.id(), transfer.debit(), Ids.next(), Units.ZERO, transfer.ledger());
     return edge.transfers
-        .create(List.of(claim), remainingNanos())
+        .create(List.of(claim), remaining())
         .thenCompose(outcomes -> refused(decision));
   }
 
@@ -207,7 +219,7 @@ final class PaymentFlow {
 
   private CompletableFuture<Receipt> fallBack(boolean edgeAnswered) {
     return edge.transfers
-        .create(List.of(transfer), remainingNanos())
+        .create(List.of(transfer), remaining())
         .whenComplete(
             (outcomes, error) -> payment.maybeOnLedger |= error instanceof UnknownOutcomeException)
         .thenCompose(
@@ -271,7 +283,11 @@ final class PaymentFlow {
 
   /** A stale read could miss a cap or a settled payment. */
   private Reads reads(long timeoutNanos) {
-    return new Reads(edge.cluster, timeoutNanos, Reads.LINEARIZABLE);
+    return new Reads(edge.cluster, edge.options.withTimeout(timeoutNanos), Reads.LINEARIZABLE);
+  }
+
+  private Options remaining() {
+    return edge.options.withTimeout(remainingNanos());
   }
 
   private long remainingNanos() {

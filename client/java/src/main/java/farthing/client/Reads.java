@@ -13,6 +13,7 @@ import farthing.v1.BillingOuterClass.TotalsPage;
 import farthing.v1.BillingOuterClass.TransactionResults;
 import farthing.v1.BillingOuterClass.TransferPage;
 import farthing.v1.Common.Consistency;
+import farthing.v1.Decoded.DecodedEventPage;
 import farthing.v1.LedgersOuterClass.LookedUpLedger;
 import farthing.v1.LedgersOuterClass.LookupLedgersReply;
 import farthing.v1.LedgersOuterClass.LookupLedgersRequest;
@@ -37,7 +38,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The read calls of one view of a client. */
-record Reads(Route route, long timeoutNanos, Consistency consistency) {
+record Reads(Route route, Options options, Consistency consistency) {
   static final Consistency LINEARIZABLE = Consistency.getDefaultInstance();
   private static final int ID_BYTES = 16;
 
@@ -46,8 +47,7 @@ record Reads(Route route, long timeoutNanos, Consistency consistency) {
       Supplier<MessageLite.Builder> request,
       Parser<R> parser,
       Function<R, T> decode) {
-    Call.Spec<R, T> spec =
-        new Call.Spec<>(timeoutNanos, null, (reply, doubt) -> decode.apply(reply));
+    Call.Spec<R, T> spec = new Call.Spec<>(options, null, (reply, doubt) -> decode.apply(reply));
     return Futures.checked(
         () ->
             new SingleCall<R, T>(
@@ -199,6 +199,18 @@ record Reads(Route route, long timeoutNanos, Consistency consistency) {
         .thenApply(done -> List.copyOf(groups.values()));
   }
 
+  CompletableFuture<DecodedEvent.Page> pollDecodedEvents(DecodedEventQuery query, long after) {
+    return call(
+        "DecodedEvents/PollDecodedEvents",
+        () ->
+            query.wire.toBuilder().setAfterSequence(Check.range("sequence", after, Long.MAX_VALUE)),
+        DecodedEventPage.parser(),
+        reply ->
+            new DecodedEvent.Page(
+                Decode.each(reply.getEventsList(), DecodedEvent::from),
+                Math.max(after, reply.getLastSequence())));
+  }
+
   CompletableFuture<Event.Page> pollEvents(EventQuery query, long after) {
     return call(
         "Billing/PollEvents",
@@ -249,7 +261,7 @@ record Reads(Route route, long timeoutNanos, Consistency consistency) {
     return List.copyOf(items);
   }
 
-  private <R, T> CompletableFuture<List<T>> get(
+  <R, T> CompletableFuture<List<T>> get(
       String method, List<?> references, Parser<R> parser, Function<R, List<T>> decode) {
     int count = references.size();
     return call(
@@ -265,7 +277,7 @@ record Reads(Route route, long timeoutNanos, Consistency consistency) {
         reply -> Decode.exactly(count, decode.apply(reply)));
   }
 
-  private <R, T> Pager<T> pager(
+  <R, T> Pager<T> pager(
       String method,
       Function<PageRequest, MessageLite.Builder> request,
       Parser<R> parser,
@@ -275,7 +287,7 @@ record Reads(Route route, long timeoutNanos, Consistency consistency) {
         PageRequest.getDefaultInstance());
   }
 
-  private static <R, T> Pager.Page<T> page(List<R> rows, Function<R, T> decode, String nextToken) {
+  static <R, T> Pager.Page<T> page(List<R> rows, Function<R, T> decode, String nextToken) {
     return new Pager.Page<>(Decode.each(rows, decode), nextToken);
   }
 

@@ -9,6 +9,7 @@ class SingleCall<R, T> extends Call<R, T> {
 
   private static final int MAX_BYTES = 4 << 20;
 
+  private final Route route;
   private final Connection.Request<R> request;
 
   SingleCall(
@@ -18,16 +19,24 @@ class SingleCall<R, T> extends Call<R, T> {
       Connection.Reader<R> reader,
       Spec<R, T> spec) {
     super(
-        route,
+        route.loop,
         spec,
         Check.range("the size of the call in bytes", message.getSerializedSize(), MAX_BYTES)
             + OVERHEAD_BYTES);
-    request = new Connection.Request<>(method, message.toByteArray(), reader);
+    this.route = route;
+    request =
+        new Connection.Request<>(method, message.toByteArray(), reader)
+            .withTraceparent(traceparent());
   }
 
   /** Returns the request for the next attempt. */
   Connection.Request<R> request() {
     return request;
+  }
+
+  @Override
+  Failure delay() {
+    return route.delay();
   }
 
   @Override

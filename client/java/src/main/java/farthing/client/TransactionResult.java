@@ -1,5 +1,7 @@
 package farthing.client;
 
+import com.google.gson.annotations.JsonAdapter;
+import farthing.v1.BillingOuterClass;
 import farthing.v1.BillingOuterClass.TransactionResults;
 import java.util.List;
 import java.util.Optional;
@@ -14,13 +16,16 @@ import java.util.UUID;
  *     call
  * @param refusal with "refused": what is invalid or not permitted
  * @param failedLeg the index of the declined leg
- * @param transferIds with "ok": one for each leg
+ * @param transferIds with "ok": one for each leg, followed by those of its fallback accounts or its
+ *     overrun
  */
+@JsonAdapter(ResultAdapters.class)
 public record TransactionResult(
     String status,
     boolean replayed,
-    Optional<FarthingException> refusal,
-    OptionalInt failedLeg,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+        Optional<FarthingException> refusal,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false) OptionalInt failedLeg,
     List<UUID> transferIds,
     long timestamp,
     long logIndex) {
@@ -37,6 +42,51 @@ public record TransactionResult(
     return this;
   }
 
+  /**
+   * Returns the balances after the transaction, if a leg has {@link Leg#withBalances}. A decline
+   * has the debit account of its leg.
+   */
+  public List<AccountBalance> balances() {
+    return Extras.of(this).balances();
+  }
+
+  /**
+   * Returns what each transfer moved, if a leg settles or has balances, fallbacks or a shortfall
+   * policy.
+   */
+  public List<Movement> movements() {
+    return Extras.of(this).movements();
+  }
+
+  /** Returns the spending limit that caused "exceeds_credits", if one did. */
+  public Optional<SpendingLimit> exceededLimit() {
+    return Optional.ofNullable(Extras.of(this).exceededLimit());
+  }
+
+  TransactionResult with(Extras.OfResult extras) {
+    return new TransactionResult(
+        status,
+        replayed,
+        refusal,
+        failedLeg,
+        new Extras.TransferIds(transferIds, extras),
+        timestamp,
+        logIndex);
+  }
+
+  private static List<UUID> transferIds(BillingOuterClass.TransactionResult wire) {
+    List<UUID> ids = Decode.each(wire.getTransferIdsList(), UUID::fromString);
+    if (wire.getBalancesCount() == 0 && wire.getMovementsCount() == 0 && !wire.hasExceededLimit()) {
+      return ids;
+    }
+    return new Extras.TransferIds(
+        ids,
+        new Extras.OfResult(
+            Decode.each(wire.getBalancesList(), AccountBalance::from),
+            Decode.each(wire.getMovementsList(), Movement::from),
+            wire.hasExceededLimit() ? SpendingLimit.from(wire.getExceededLimit()) : null));
+  }
+
   static List<TransactionResult> from(TransactionResults reply) {
     return Decode.each(
         reply.getResultsList(),
@@ -46,7 +96,7 @@ public record TransactionResult(
                 wire.getReplayed(),
                 Decode.refusal(wire.getStatus(), wire.getRefusal()),
                 wire.hasFailedLeg() ? OptionalInt.of(wire.getFailedLeg()) : OptionalInt.empty(),
-                Decode.each(wire.getTransferIdsList(), UUID::fromString),
+                transferIds(wire),
                 wire.getTimestamp(),
                 reply.getLogIndex()));
   }

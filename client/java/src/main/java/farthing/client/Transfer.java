@@ -1,10 +1,12 @@
 package farthing.client;
 
+import com.google.gson.annotations.JsonAdapter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.UUID;
 
 /** Moves minor units between two accounts of a ledger. An id is applied at most once. */
+@JsonAdapter(ResultAdapters.class)
 public final class Transfer extends PackedItem<Transfer> {
   private static final int DEBIT = 16;
   private static final int CREDIT = 32;

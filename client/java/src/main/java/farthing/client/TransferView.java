@@ -1,5 +1,6 @@
 package farthing.client;
 
+import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BillingOuterClass;
 import java.math.BigDecimal;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.UUID;
  * @param originalId what a capture, void or refund refers to
  * @param refunded the total of its refunds so far
  */
+@JsonAdapter(ResultAdapters.class)
 public record TransferView(
     Transfer transfer,
     Leg.Kind kind,
@@ -21,8 +23,9 @@ public record TransferView(
     String key,
     String description,
     Map<String, String> metadata,
-    Optional<Hold> hold,
-    Optional<UUID> originalId,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false) Optional<Hold> hold,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+        Optional<UUID> originalId,
     BigDecimal refunded,
     String currency,
     int scale) {
@@ -33,7 +36,12 @@ public record TransferView(
    * @param expiresAt a timestamp, or 0 for never
    */
   public record Hold(
-      State state, Optional<UUID> resolvedBy, Optional<BigDecimal> postedAmount, long expiresAt) {
+      State state,
+      @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+          Optional<UUID> resolvedBy,
+      @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
+          Optional<BigDecimal> postedAmount,
+      long expiresAt) {
     /** Hold states, in the order of the wire format. */
     public enum State {
       UNKNOWN,
@@ -60,11 +68,47 @@ public record TransferView(
     return transfer.units().toDecimal(scale);
   }
 
+  /** Returns its credit, shortfall and debt. It is empty if only cash moved, and in full. */
+  public Optional<Draw> draw() {
+    return Optional.ofNullable(Extras.of(this).draw());
+  }
+
+  /** Whether it is a hold that only its payee can capture or void. */
+  public boolean payeeControls() {
+    return Extras.of(this).payeeControls();
+  }
+
+  /** Whether it has a key, shown or not. It is empty if the node is too old to say. */
+  public Optional<Boolean> hasKey() {
+    return Optional.ofNullable(Extras.of(this).hasKey());
+  }
+
+  TransferView with(Extras.OfTransfer extras) {
+    return new TransferView(
+        transfer,
+        kind,
+        debitName,
+        creditName,
+        key,
+        description,
+        new Extras.Pairs(metadata, extras),
+        hold,
+        originalId,
+        refunded,
+        currency,
+        scale);
+  }
+
   static Optional<TransferView> from(BillingOuterClass.TransferView wire) {
     if (!wire.hasTransfer()) {
       return Optional.empty();
     }
     int scale = wire.getScale();
+    var extras =
+        new Extras.OfTransfer(
+            wire.hasDraw() ? Draw.from(wire.getDraw()) : null,
+            wire.getHold().getPayeeControls(),
+            wire.hasHasKey() ? wire.getHasKey() : null);
     return Optional.of(
         new TransferView(
             Decode.transfer(wire.getTransfer(), scale),
@@ -73,7 +117,7 @@ public record TransferView(
             wire.getCreditAccountName(),
             wire.getKey(),
             wire.getDescription(),
-            wire.getMetadataMap(),
+            new Extras.Pairs(wire.getMetadataMap(), extras),
             wire.hasHold() ? Optional.of(Hold.from(wire.getHold(), scale)) : Optional.empty(),
             Decode.optionalId(wire.getOriginalId()),
             Decode.amount(wire.getRefunded(), scale),

@@ -10,6 +10,9 @@ import farthing.v1.LedgersOuterClass.CreateLedgerResult;
 import farthing.v1.LedgersOuterClass.CreateLedgerStatus;
 import farthing.v1.LedgersOuterClass.CreateLedgersReply;
 import farthing.v1.LedgersOuterClass.CreateLedgersRequest;
+import farthing.v1.StreamsOuterClass.ChangeStreamsRequest;
+import farthing.v1.StreamsOuterClass.StreamResults;
+import farthing.v1.WalletsOuterClass.ChangeWalletsRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,13 +39,13 @@ final class Writes {
                     response -> TransactionResult.from(TransactionResults.parseFrom(response))));
   }
 
-  CompletableFuture<List<Outcome>> createLedgers(List<Ledger> given, long timeoutNanos) {
+  CompletableFuture<List<Outcome>> createLedgers(List<Ledger> given, Options options) {
     List<Ledger> ledgers = Check.items(given, Check.MAX_ITEMS);
     var request =
         CreateLedgersRequest.newBuilder().addAllLedgers(Decode.each(ledgers, Ledger::wire)).build();
     Call.Spec<CreateLedgersReply, List<Outcome>> spec =
         new Call.Spec<>(
-            timeoutNanos,
+            options,
             () -> Decode.each(ledgers, Ledger::number),
             (reply, doubt) ->
                 Decode.each(
@@ -56,7 +59,7 @@ final class Writes {
         .start();
   }
 
-  CompletableFuture<List<AccountResult>> openAccounts(List<NewAccount> given, long timeoutNanos) {
+  CompletableFuture<List<AccountResult>> openAccounts(List<NewAccount> given, Options options) {
     List<NewAccount> items = Check.items(given, Check.MAX_BILLING_ITEMS);
     var request =
         OpenAccountsRequest.newBuilder()
@@ -66,22 +69,22 @@ final class Writes {
         "OpenAccounts",
         request,
         Decode.each(items, item -> item.name().isEmpty() ? item.wire.getId() : item.name()),
-        timeoutNanos);
+        options);
   }
 
   CompletableFuture<List<AccountResult>> updateAccounts(
-      List<AccountUpdate> given, long timeoutNanos) {
+      List<AccountUpdate> given, Options options) {
     List<AccountUpdate> items = Check.items(given, Check.MAX_BILLING_ITEMS);
     var request =
         UpdateAccountsRequest.newBuilder()
             .addAllUpdates(Decode.each(items, item -> item.wire))
             .build();
     return writeAccounts(
-        "UpdateAccounts", request, Decode.each(items, AccountUpdate::key), timeoutNanos);
+        "UpdateAccounts", request, Decode.each(items, AccountUpdate::key), options);
   }
 
   CompletableFuture<List<TransactionResult>> createTransactions(
-      List<Transaction> given, long timeoutNanos) {
+      List<Transaction> given, Options options) {
     var builder = CreateTransactionsRequest.newBuilder();
     int items = 0;
     for (Transaction transaction : given) {
@@ -96,26 +99,72 @@ final class Writes {
     List<String> keys = Decode.each(given, Transaction::key);
     return transactions.submit(
         new Batcher.Part(request.toByteArray(), keys.size(), items, false),
-        billing(timeoutNanos, keys, TransactionResult::refusal));
+        billing(options, keys, TransactionResult::refusal));
   }
 
   private CompletableFuture<List<AccountResult>> writeAccounts(
-      String method, MessageLite request, List<String> references, long timeoutNanos) {
+      String method, MessageLite request, List<String> references, Options options) {
     return new SingleCall<>(
             route,
             "farthing.v1.Billing/" + method,
             request,
             response -> AccountResult.from(AccountResults.parseFrom(response)),
-            billing(timeoutNanos, references, AccountResult::refusal))
+            billing(options, references, AccountResult::refusal))
+        .start();
+  }
+
+  /** Makes a keyed write whose response has one transaction result. */
+  CompletableFuture<TransactionResult> one(
+      String method, MessageLite request, String key, Options options) {
+    return Futures.checked(
+            () ->
+                new SingleCall<>(
+                        route,
+                        "farthing.v1." + method,
+                        request,
+                        response -> TransactionResult.from(TransactionResults.parseFrom(response)),
+                        billing(options, List.of(key), TransactionResult::refusal))
+                    .start())
+        .thenApply(results -> results.get(0));
+  }
+
+  CompletableFuture<List<TransactionResult>> changeWallets(
+      List<WalletChange> given, Options options) {
+    List<WalletChange> items = Check.items(given, Check.MAX_BILLING_ITEMS);
+    var request =
+        ChangeWalletsRequest.newBuilder().addAllChanges(Decode.each(items, item -> item.wire));
+    return new SingleCall<>(
+            route,
+            "farthing.v1.Wallets/ChangeWallets",
+            request.build(),
+            response -> TransactionResult.from(TransactionResults.parseFrom(response)),
+            billing(options, Decode.each(items, WalletChange::key), TransactionResult::refusal))
+        .start();
+  }
+
+  CompletableFuture<List<StreamResult>> changeStreams(List<StreamChange> given, Options options) {
+    List<StreamChange> items = Check.items(given, Check.MAX_BILLING_ITEMS);
+    var request =
+        ChangeStreamsRequest.newBuilder().addAllChanges(Decode.each(items, item -> item.wire));
+    return new SingleCall<>(
+            route,
+            "farthing.v1.Streams/ChangeStreams",
+            request.build(),
+            response -> {
+              var reply = StreamResults.parseFrom(response);
+              return Decode.each(
+                  reply.getResultsList(), result -> StreamResult.from(result, reply.getLogIndex()));
+            },
+            billing(options, Decode.each(items, StreamChange::key), StreamResult::refusal))
         .start();
   }
 
   private static <R> Call.Spec<List<R>, List<R>> billing(
-      long timeoutNanos,
+      Options options,
       List<String> references,
       Function<R, Optional<FarthingException>> refusalOf) {
     return new Call.Spec<>(
-        timeoutNanos,
+        options,
         () -> references,
         (results, doubt) -> {
           for (R result : Decode.exactly(references.size(), results)) {

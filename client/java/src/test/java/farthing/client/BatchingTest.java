@@ -1,6 +1,7 @@
 package farthing.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import farthing.client.FarthingException.Kind;
@@ -73,5 +74,20 @@ class BatchingTest extends ServerFixture {
         assertTrue(admitted.get().get(0).ok());
       }
     }
+  }
+
+  @Test
+  void aSharedRequestPrefersASampledTrace() throws Exception {
+    String prefix = "00-" + "a".repeat(32) + "-" + "b".repeat(16);
+    var held = occupy();
+    for (String flags : List.of("-00", "-01", "-00", "-01\r\n")) {
+      send(client.withTraceparent(prefix + flags));
+    }
+    held.results(0);
+    var shared = server.next("Submit");
+    assertEquals(prefix + "-01", shared.header("traceparent"));
+    shared.results(0, 0, 0, 0);
+    send(client);
+    assertNull(server.next("Submit").header("traceparent"));
   }
 }

@@ -2,20 +2,29 @@ package farthing.client;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import farthing.client.FarthingException.Kind;
 import farthing.v1.BillingOuterClass.EventPage;
+import farthing.v1.BillingOuterClass.TransactionResults;
 import farthing.v1.LedgersOuterClass.LookedUpLedger;
 import farthing.v1.LedgersOuterClass.LookupLedgersReply;
 import farthing.v1.LedgersOuterClass.LookupLedgersRequest;
 import farthing.v1.PackedOuterClass.SubmitReply;
 import farthing.v1.TransfersOuterClass.CreateTransferStatus;
+import farthing.v1.WalletsOuterClass.GetWalletReply;
+import farthing.v1.WalletsOuterClass.GetWalletRequest;
+import java.math.BigDecimal;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -98,5 +107,68 @@ class CallTest extends ServerFixture {
     var page = client.pollEvents(EventQuery.all(), 9);
     server.next("PollEvents").reply(EventPage.newBuilder().setLastSequence(4));
     assertEquals(9, page.get().lastSequence());
+  }
+
+  @Test
+  void blockedCallbacksHoldUpNoOtherCall() throws Exception {
+    // Unlike a future, a semaphore blocks a fork-join thread without the pool noticing.
+    var release = new Semaphore(0);
+    int count = Runtime.getRuntime().availableProcessors() + 8;
+    var blocked = new CountDownLatch(count);
+    try (Client other = server.client().build()) {
+      for (int i = 0; i < count; i++) {
+        send(client)
+            .thenRun(
+                () -> {
+                  blocked.countDown();
+                  release.acquireUninterruptibly();
+                });
+        server.next("Submit").results(0);
+      }
+      blocked.await();
+      var call = send(other);
+      server.next("Submit").results(0);
+      assertTrue(call.get().get(0).ok());
+      assertFails(Kind.DEADLINE, client.withTimeout(Duration.ofMillis(1)).identify());
+    } finally {
+      release.release(count);
+    }
+  }
+
+  @Test
+  void aKeyConflictIsADistinctDecline() throws Exception {
+    var call = client.transact(Transaction.of("order", Leg.transfer("a", "b", BigDecimal.ONE)));
+    var reply = TransactionResults.newBuilder();
+    reply.addResultsBuilder().setStatus("key_conflict");
+    server.next("CreateTransactions").reply(reply);
+    assertInstanceOf(KeyConflictException.class, assertFails(Kind.DECLINED, call));
+  }
+
+  @Test
+  void anApiKeyGoesOnlyToNodesThatCheckIt() throws Exception {
+    try (Client keyed = server.client().apiKey(API_KEY).build()) {
+      server.featureLevelMax = 1;
+      assertEquals("UNSUPPORTED", assertFails(Kind.REFUSED, send(keyed)).reason());
+      server.featureLevelMax = 2;
+      send(keyed);
+      assertEquals(API_KEY, server.next("Submit").header("farthing-api-key"));
+      assertThrows(FarthingException.class, () -> keyed.edge(server.address()));
+    }
+  }
+
+  @Test
+  void aWalletHasTheLimitsOfAllPages() throws Exception {
+    var call = client.wallets().get("a");
+    var reply = GetWalletReply.newBuilder();
+    var page = reply.getWalletBuilder().setAccountId(Ids.next().toString()).setNextSpender("next");
+    page.addGrantsBuilder().setId(Ids.next().toString());
+    page.addLimitsBuilder().setPeriod("day");
+    server.next("GetWallet").reply(reply);
+    var second = server.next("GetWallet");
+    assertEquals("next", GetWalletRequest.parseFrom(second.body()).getFromSpender());
+    page.clearNextSpender();
+    second.reply(reply);
+    WalletView wallet = call.get().orElseThrow();
+    assertEquals(List.of(1, 2), List.of(wallet.grants().size(), wallet.limits().size()));
   }
 }

@@ -8,9 +8,13 @@ import farthing.client.FarthingException.Kind;
 import farthing.edge.v1.EdgeOuterClass.Answer;
 import farthing.edge.v1.EdgeOuterClass.AuthoriseReply;
 import farthing.edge.v1.EdgeOuterClass.Decision;
+import farthing.edge.v1.RiskOuterClass.PayReply;
 import farthing.v1.PackedOuterClass.LookupReply;
+import java.math.BigDecimal;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -130,5 +134,29 @@ class EdgeTest extends ServerFixture {
     edge.close();
     assertFails(Kind.UNKNOWN_OUTCOME, edge.pay(payment));
     assertFails(Kind.CLOSED, edge.pay(new Payment(transfer())));
+  }
+
+  @Test
+  void aFailedFallbackOfARepeatedKeyIsAnUnknownOutcome() throws Exception {
+    for (boolean replayed : List.of(false, true)) {
+      var call = edge.payKeyed("order", NamedPayment.of("a", "b", BigDecimal.ONE));
+      server
+          .next("Pay")
+          .reply(
+              PayReply.newBuilder()
+                  .setDecision(Decision.newBuilder().setAnswer(Answer.ANSWER_EXHAUSTED))
+                  .setTransfer(ByteString.copyFrom(transfer().bytes.array()))
+                  .setFallBack(true)
+                  .setReplayed(replayed));
+      server.next("Submit").refuse("PERMISSION_DENIED");
+      assertFails(replayed ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED, call);
+    }
+  }
+
+  @Test
+  void anObservationIsNotResent() throws Exception {
+    var call = edge.observe(Map.of(Ids.next(), RiskContext.empty()));
+    server.next("Observe").lose();
+    assertFails(Kind.UNKNOWN_OUTCOME, call);
   }
 }

@@ -31,7 +31,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 final class ScriptedServer implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(3);
 
-  record Exchange(ServerCall<byte[], byte[]> call, byte[] body) {
+  record Exchange(ServerCall<byte[], byte[]> call, Metadata headers, byte[] body) {
+    String header(String name) {
+      return headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
+    }
+
     void reply(MessageLite.Builder message) {
       call.sendHeaders(new Metadata());
       call.sendMessage(message.build().toByteArray());
@@ -68,6 +72,7 @@ final class ScriptedServer implements AutoCloseable {
 
   private final BlockingQueue<Exchange> requests = new LinkedBlockingQueue<>();
   private final Server server;
+  volatile int featureLevelMax = 3;
 
   ScriptedServer() {
     var registry =
@@ -75,7 +80,7 @@ final class ScriptedServer implements AutoCloseable {
           @Override
           public ServerMethodDefinition<?, ?> lookupMethod(String name, String authority) {
             return ServerMethodDefinition.create(
-                Connection.method(name), (call, headers) -> listen(call));
+                Connection.method(name), ScriptedServer.this::listen);
           }
         };
     try {
@@ -89,17 +94,18 @@ final class ScriptedServer implements AutoCloseable {
     }
   }
 
-  private ServerCall.Listener<byte[]> listen(ServerCall<byte[], byte[]> call) {
+  private ServerCall.Listener<byte[]> listen(ServerCall<byte[], byte[]> call, Metadata headers) {
     call.request(2);
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(byte[] body) {
-        var exchange = new Exchange(call, body);
+        var exchange = new Exchange(call, headers, body);
         if ("Status".equals(call.getMethodDescriptor().getBareMethodName())) {
           exchange.reply(
               StatusReply.newBuilder()
                   .setClusterId(new UUID(0, 1).toString())
                   .setRole(Role.ROLE_LEADER)
+                  .setFeatureLevelMax(featureLevelMax)
                   .setLeaderId(1));
         } else {
           requests.add(exchange);

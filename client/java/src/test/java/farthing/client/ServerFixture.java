@@ -21,6 +21,8 @@ abstract class ServerFixture {
     Timeouts.refusalLookupNanos = ScriptedServer.PATIENCE.toNanos();
   }
 
+  static final String API_KEY = "fk_" + "a".repeat(16) + "_" + "b".repeat(64);
+
   final ScriptedServer server = new ScriptedServer();
   final Client client = server.client().build();
 

@@ -1,6 +1,7 @@
 package farthing.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,6 +12,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -36,6 +38,13 @@ class ValuesTest {
   void aMissingAmountDoesNotMeanEverything() {
     assertThrows(NullPointerException.class, () -> Leg.refund(Ids.next(), null));
     assertEquals("0", Leg.refund(Ids.next(), BigDecimal.ZERO).wire.getAmount());
+  }
+
+  @Test
+  void aRiskDeclineLeavesAnOlderNodeNoAmountToBook() {
+    var wire = Leg.transfer("a", "b", BigDecimal.TEN).withRiskDecline("risk_denied").wire;
+    assertFalse(wire.hasAmount());
+    assertEquals("10", wire.getRiskDecline().getAmount());
   }
 
   @Test
@@ -76,5 +85,13 @@ class ValuesTest {
     for (String endpoint : List.of("", "node", "node:65536", "a:1,b:2")) {
       assertInvalid(() -> Address.parse(endpoint));
     }
+  }
+
+  @Test
+  void onlyLiteralLoopbackHostsMayGetAKeyInClearText() {
+    assertTrue(Stream.of("localhost", "127.8.0.255", "[::1]").allMatch(Address::isLoopback));
+    assertTrue(
+        Stream.of("127.0.0.1.invalid", "localhost.invalid", "127.0.0.256")
+            .noneMatch(Address::isLoopback));
   }
 }

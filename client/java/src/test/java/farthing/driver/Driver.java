@@ -1,10 +1,10 @@
 package farthing.driver;
 
-import com.google.gson.Gson;
 import com.google.gson.JsonParser;
 import farthing.client.Account;
 import farthing.client.Amounts;
 import farthing.client.Client;
+import farthing.client.DecodedEventQuery;
 import farthing.client.Edge;
 import farthing.client.EventQuery;
 import farthing.client.Ids;
@@ -17,14 +17,17 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The driver of client/conformance/README.md. It has its own package, so it can use only the public
@@ -39,12 +42,11 @@ public final class Driver {
 
   public static void main(String[] arguments) {
     var driver = new Driver();
-    var gson = new Gson();
     var output = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
         .lines()
         .map(line -> new Input(JsonParser.parseString(line).getAsJsonObject()))
-        .forEach(request -> output.println(gson.toJson(driver.respond(request).join())));
+        .forEach(request -> output.println(Output.GSON.toJson(driver.respond(request).join())));
   }
 
   private CompletableFuture<Object> respond(Input request) {
@@ -54,7 +56,10 @@ public final class Driver {
   }
 
   private CompletableFuture<?> run(Input in) {
-    Client client = connected == null ? null : connected.withTimeout(in.deadline());
+    Client client =
+        connected == null
+            ? null
+            : connected.withTimeout(in.deadline()).withTraceparent(in.text("traceparent"));
     return switch (in.text("op")) {
       case "parse_id" -> CompletableFuture.completedFuture(Ids.parse(in.text("text")));
       case "parse_amount" -> parseAmount(in.text("text"), in.integer("scale"));
@@ -94,12 +99,16 @@ public final class Driver {
               row -> row.balances().balance().toPlainString());
       case "totals" -> each(client.totals(in.totalsQuery()), Output::total);
       case "events" -> events(client, in);
+      case "decoded_events" -> decodedEvents(client, in);
       case "pay" -> pay(in);
       case "concurrent" ->
           CompletableFuture.completedFuture(
               in.objects("calls", this::respond).stream().map(CompletableFuture::join).toList());
       case "load" -> new Load(client, in).run(in.integer("callers"));
-      default -> throw new IllegalArgumentException("unknown op " + in.text("op"));
+      case "pay_keyed", "assess", "observe", "report" -> RiskOperations.run(edge(in), in);
+      case "payouts_create", "payouts_get", "payouts_cancel", "payouts_list" ->
+          PayoutOperations.run(in);
+      default -> BillingOperations.run(client, in);
     };
   }
 
@@ -112,6 +121,13 @@ public final class Driver {
     var builder = Client.builder(in.texts("endpoints", it -> it).toArray(String[]::new));
     if (in.has("identity")) {
       builder.identity(Path.of(in.text("identity")));
+    }
+    if (in.has("pem")) {
+      Input pem = in.object("pem");
+      builder.identity(pem.text("ca"), pem.text("certificate"), pem.text("key"));
+    }
+    if (in.has("api_key")) {
+      builder.apiKey(in.text("api_key"));
     }
     if (in.has("cluster_id")) {
       builder.clusterId(in.id("cluster_id"));
@@ -127,12 +143,17 @@ public final class Driver {
     Transfer transfer = new Input(in.json().getAsJsonObject("item")).transfer();
     Payment payment =
         in.text("resumed").equals("true") ? Payment.resumed(transfer) : new Payment(transfer);
+    return edge(in)
+        .pay(payments.computeIfAbsent(transfer.id(), id -> payment))
+        .thenApply(Output::receipt);
+  }
+
+  private Edge edge(Input in) {
     return edges
         .computeIfAbsent(in.text("edge"), connected::edge)
         .withToken(HexFormat.of().parseHex(in.text("token")))
         .withTimeout(in.deadline())
-        .pay(payments.computeIfAbsent(transfer.id(), id -> payment))
-        .thenApply(Output::receipt);
+        .withTraceparent(in.text("traceparent"));
   }
 
   private static CompletableFuture<?> parseAmount(String text, int scale) {
@@ -141,16 +162,38 @@ public final class Driver {
         Map.of("units", units.toString(), "text", units.toDecimal(scale).toPlainString()));
   }
 
+  private static CompletableFuture<?> decodedEvents(Client client, Input in) {
+    var any =
+        DecodedEventQuery.all()
+            .withKinds(in.texts("kinds", text -> text))
+            .withNamePrefixes(in.texts("name_prefixes", text -> text));
+    var query = in.has("account") ? any.withAccount(in.text("account")) : any;
+    return CompletableFuture.supplyAsync(
+        () ->
+            take(
+                in,
+                client.decodedEvents(query, in.number("after")),
+                event -> JsonParser.parseString(event.json())));
+  }
+
   private static CompletableFuture<?> events(Client client, Input in) {
     EventQuery query =
         in.has("account") ? EventQuery.all().withAccount(in.text("account")) : EventQuery.all();
     return CompletableFuture.supplyAsync(
-        () ->
-            client
-                .events(query, in.number("after"))
-                .limit(in.number("count"))
-                .map(Output::event)
-                .toList());
+        () -> take(in, client.events(query, in.number("after")), Output::event));
+  }
+
+  private static <T> List<Object> take(Input in, Stream<T> events, Function<T, Object> show) {
+    List<Object> shown = new ArrayList<>();
+    Iterator<T> iterator = events.iterator();
+    while (shown.size() < in.number("count")) {
+      shown.add(show.apply(iterator.next()));
+    }
+    events.close();
+    if (in.flag("cancel")) {
+      iterator.forEachRemaining(event -> shown.add(show.apply(event)));
+    }
+    return shown;
   }
 
   private static <T> CompletableFuture<?> each(
@@ -163,7 +206,7 @@ public final class Driver {
     return each(call, item -> item.map(show).orElse(null));
   }
 
-  private static <T> CompletableFuture<?> rows(Input in, Pager<T> pager, Function<T, Object> show) {
+  static <T> CompletableFuture<?> rows(Input in, Pager<T> pager, Function<T, Object> show) {
     Pager<T> ordered = in.text("reversed").equals("true") ? pager.reversed() : pager;
     return CompletableFuture.supplyAsync(
         () -> ordered.withPageSize(in.integer("size")).stream().map(show).toList());

@@ -49,6 +49,18 @@ record Input(JsonObject json) {
     return has(name) ? Ids.parse(text(name)) : Ids.NONE;
   }
 
+  boolean flag(String name) {
+    return text(name).equals("true");
+  }
+
+  BigDecimal amount(String name) {
+    return Amounts.parse(text(name));
+  }
+
+  Input object(String name) {
+    return new Input(has(name) ? json.getAsJsonObject(name) : new JsonObject());
+  }
+
   <T> List<T> texts(String name, Function<String, T> convert) {
     return array(name).map(JsonElement::getAsString).map(convert).toList();
   }
@@ -132,15 +144,29 @@ record Input(JsonObject json) {
     Leg leg =
         switch (text("kind")) {
           case "", "transfer" -> Leg.transfer(text("debit"), text("credit"), amount());
-          case "hold" -> Leg.hold(text("debit"), text("credit"), amount());
+          case "hold" ->
+              has("controlling_payee")
+                  ? Leg.payeeHold(text("debit"), text("controlling_payee"), amount())
+                  : Leg.hold(text("debit"), text("credit"), amount());
           case "capture" ->
-              has("amount") ? Leg.capture(original, amount()) : Leg.captureAll(original);
+              flag("settle")
+                  ? Leg.settle(original, amount())
+                  : has("amount") ? Leg.capture(original, amount()) : Leg.captureAll(original);
           case "refund" ->
               has("amount") ? Leg.refund(original, amount()) : Leg.refundRest(original);
           case "void" -> Leg.voidHold(original);
           default -> throw new IllegalArgumentException("unknown kind " + text("kind"));
         };
-    return leg.withTimeout(Duration.ofSeconds(number("timeout_s")));
+    if (has("on_shortfall")) {
+      leg =
+          leg.withOnShortfall(
+              Leg.OnShortfall.valueOf(text("on_shortfall").toUpperCase(Locale.ROOT)));
+    }
+    leg = flag("cash_only") ? leg.withCashOnly() : leg;
+    leg = flag("include_balances") ? leg.withBalances() : leg;
+    return leg.withSpender(text("spender"))
+        .withFallbackAccounts(texts("fallback_accounts", name -> name))
+        .withTimeout(Duration.ofSeconds(number("timeout_s")));
   }
 
   Filter filter() {

@@ -1,17 +1,26 @@
 package farthing.driver;
 
+import com.google.gson.FieldNamingPolicy;
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonPrimitive;
+import com.google.gson.JsonSerializer;
 import farthing.client.Account;
 import farthing.client.AccountResult;
 import farthing.client.AccountView;
+import farthing.client.Balances;
 import farthing.client.Event;
 import farthing.client.FarthingException;
 import farthing.client.Ids;
+import farthing.client.KeyConflictException;
+import farthing.client.OptionalAdapters;
 import farthing.client.Outcome;
 import farthing.client.Receipt;
 import farthing.client.Total;
 import farthing.client.TransactionResult;
 import farthing.client.Transfer;
 import farthing.client.TransferView;
+import java.math.BigDecimal;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -20,15 +29,33 @@ import java.util.concurrent.CompletionException;
 
 /** Converts SDK types to the shapes of the driver protocol. */
 final class Output {
+  /** Records have the protocol's field names, so most need no conversion. */
+  static final Gson GSON =
+      new GsonBuilder()
+          .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES)
+          .registerTypeAdapterFactory(new OptionalAdapters())
+          .registerTypeAdapter(
+              BigDecimal.class,
+              (JsonSerializer<BigDecimal>)
+                  (amount, type, context) -> new JsonPrimitive(amount.toPlainString()))
+          .create();
+
   private Output() {}
 
   static Object error(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause instanceof FarthingException error) {
       return Map.of(
-          "error", name(error.kind()), "reason", error.reason(), "message", error.getMessage());
+          "error",
+          name(error.kind()),
+          "reason",
+          error.reason(),
+          "message",
+          error.getMessage(),
+          "key_conflict",
+          error instanceof KeyConflictException);
     }
-    if (cause instanceof NumberFormatException || cause instanceof ArithmeticException) {
+    if (cause instanceof IllegalArgumentException || cause instanceof ArithmeticException) {
       return Map.of("error", "invalid", "message", cause.toString());
     }
     throw new CompletionException(cause);
@@ -44,6 +71,14 @@ final class Output {
         "debits_posted", it.debitsPosted().toString(),
         "credits_pending", it.creditsPending().toString(),
         "credits_posted", it.creditsPosted().toString());
+  }
+
+  static Object minorUnits(Balances balances) {
+    return Map.of(
+        "debits_pending", balances.debitsPending().unscaledValue().toString(),
+        "debits_posted", balances.debitsPosted().unscaledValue().toString(),
+        "credits_pending", balances.creditsPending().unscaledValue().toString(),
+        "credits_posted", balances.creditsPosted().unscaledValue().toString());
   }
 
   static Object transfer(Transfer it) {
@@ -65,6 +100,9 @@ final class Output {
                 "transfer_ids",
                 it.transferIds()));
     it.failedLeg().ifPresent(leg -> shown.put("failed_leg", leg));
+    shown.put("balances", it.balances());
+    shown.put("movements", it.movements());
+    shown.put("exceeded_limit", it.exceededLimit());
     return shown;
   }
 
@@ -72,6 +110,8 @@ final class Output {
     return Map.of(
         "id", it.id(),
         "name", it.name(),
+        "credit", it.credit(),
+        "state", it.state(),
         "balance", it.balance().toPlainString(),
         "available", it.available().toPlainString(),
         "metadata", it.metadata());
@@ -83,6 +123,7 @@ final class Output {
         "kind", name(it.kind()),
         "amount", it.amount().toPlainString(),
         "key", it.key(),
+        "draw", it.draw(),
         "description", it.description(),
         "metadata", it.metadata(),
         "refunded", it.refunded().toPlainString(),

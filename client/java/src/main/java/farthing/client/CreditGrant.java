@@ -1,0 +1,45 @@
+package farthing.client;
+
+import farthing.v1.WalletsOuterClass;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * The terms of a credit grant, which by default never expires. Each {@code with} method returns a
+ * copy.
+ */
+public final class CreditGrant {
+  final WalletsOuterClass.NewCreditGrant wire;
+
+  private CreditGrant(WalletsOuterClass.NewCreditGrant.Builder builder) {
+    wire = builder.build();
+  }
+
+  /** Takes the account that pays for the credit and gets back what is not used. */
+  public static CreditGrant of(String fromAccount, BigDecimal amount) {
+    return new CreditGrant(
+        WalletsOuterClass.NewCreditGrant.newBuilder()
+            .setFromAccount(Check.account(fromAccount))
+            .setAmount(Amounts.format(amount)));
+  }
+
+  public CreditGrant withExpiresAt(Instant time) {
+    return new CreditGrant(wire.toBuilder().setExpiresAt(Check.timestamp(time)));
+  }
+
+  /** Sets the lifetime, in whole seconds. */
+  public CreditGrant withExpiresIn(Duration lifetime) {
+    return new CreditGrant(wire.toBuilder().setExpiresInS(Check.seconds(lifetime)));
+  }
+
+  /** Sets the spending order: 0 to 100, lowest first, and 50 by default. */
+  public CreditGrant withPriority(int priority) {
+    return new CreditGrant(wire.toBuilder().setPriority(Check.unsigned32("priority", priority)));
+  }
+
+  /** Sets the only account that the credit may pay. */
+  public CreditGrant withPayee(String account) {
+    return new CreditGrant(wire.toBuilder().setPayee(Check.account(account)));
+  }
+}

@@ -1,0 +1,21 @@
+package farthing.client;
+
+import farthing.v1.BillingOuterClass;
+import java.math.BigDecimal;
+
+/**
+ * What a transfer did beyond moving cash.
+ *
+ * @param creditAmount the part of its amount that is granted credit
+ * @param shortfall how much less it moved than was asked for
+ * @param debt the part of its amount that became debt
+ */
+public record Draw(BigDecimal creditAmount, BigDecimal shortfall, BigDecimal debt) {
+
+  static Draw from(BillingOuterClass.Draw wire) {
+    return new Draw(
+        Decode.decimal(wire.getCreditAmount()),
+        Decode.decimal(wire.getShortfall()),
+        Decode.decimal(wire.getDebt()));
+  }
+}

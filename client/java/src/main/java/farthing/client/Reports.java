@@ -1,0 +1,108 @@
+package farthing.client;
+
+import farthing.v1.LifecycleOuterClass;
+import farthing.v1.LifecycleOuterClass.ListStatementRequest;
+import farthing.v1.LifecycleOuterClass.PayoutPage;
+import farthing.v1.QueriesOuterClass.BalanceAtReply;
+import farthing.v1.QueriesOuterClass.BalanceAtRequest;
+import farthing.v1.QueriesOuterClass.SumTransfersReply;
+import farthing.v1.QueriesOuterClass.SumTransfersRequest;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Statements, past balances, sums and payout lists, from {@link Client#reports}. */
+public final class Reports {
+  private final Reads reads;
+
+  Reports(Reads reads) {
+    this.reads = reads;
+  }
+
+  /**
+   * Lists the pages of a statement. An account that is unknown or not readable has none.
+   *
+   * @param query has an account; its timestamps set the period, and the rest only selects rows
+   * @param postedOnly leaves out holds, voids and expiries
+   */
+  public Pager<StatementPage> statement(TransferQuery query, boolean postedOnly) {
+    return reads.pager(
+        "Lifecycle/ListStatement",
+        page ->
+            ListStatementRequest.newBuilder()
+                .setFilter(query.filterOnly())
+                .setPostedOnly(postedOnly)
+                .setPage(page)
+                .setConsistency(reads.consistency()),
+        LifecycleOuterClass.StatementPage.parser(),
+        reply ->
+            new Pager.Page<>(
+                reply.hasSummary() ? List.of(StatementPage.from(reply)) : List.of(),
+                reply.getNextPageToken()));
+  }
+
+  /** Returns the balances at a timestamp, or now with 0, if the account existed then. */
+  public CompletableFuture<Optional<Balances>> balanceAt(UUID account, long timestamp) {
+    return reads.call(
+        "Queries/BalanceAt",
+        () ->
+            BalanceAtRequest.newBuilder()
+                .setAccountId(account.toString())
+                .setTimestamp(Check.range("timestamp", timestamp, Long.MAX_VALUE))
+                .setConsistency(reads.consistency()),
+        BalanceAtReply.parser(),
+        reply ->
+            reply.hasBalances()
+                ? Optional.of(Balances.from(reply.getBalances(), reply.getScale().getScale()))
+                : Optional.empty());
+  }
+
+  /**
+   * Sums posted transfers, sorted by period and code.
+   *
+   * @param query has an account id
+   * @param period whole seconds, aligned to the Unix epoch; zero for a single period
+   */
+  public CompletableFuture<List<TransferSum>> sumTransfers(
+      TransferQuery query, Duration period, boolean byCode) {
+    Pager<TransferSum> rows =
+        reads.pager(
+            "Queries/SumTransfers",
+            page ->
+                SumTransfersRequest.newBuilder()
+                    .setFilter(query.filterOnly())
+                    .setPeriodS(Check.seconds(period))
+                    .setByCode(byCode)
+                    .setPage(page)
+                    .setConsistency(reads.consistency()),
+            SumTransfersReply.parser(),
+            reply ->
+                Reads.page(
+                    reply.getRowsList(),
+                    row -> TransferSum.from(row, reply.getScale().getScale()),
+                    reply.getNextPageToken()));
+    Map<TransferSum, TransferSum> sums =
+        new TreeMap<>(
+            Comparator.comparingLong(TransferSum::periodStart).thenComparingInt(TransferSum::code));
+    return rows.withPageSize(1000)
+        .forEachAsync(row -> sums.merge(row, row, TransferSum::plus))
+        .thenApply(done -> List.copyOf(sums.values()));
+  }
+
+  /**
+   * Lists the payouts that the caller may see, oldest first. The parts of a divided payout are
+   * listed too, so leave it out of sums.
+   */
+  public Pager<PayoutView> payouts(PayoutQuery query) {
+    return reads.pager(
+        "Lifecycle/ListPayouts",
+        page -> query.wire.toBuilder().setPage(page).setConsistency(reads.consistency()),
+        PayoutPage.parser(),
+        reply -> Reads.page(reply.getPayoutsList(), PayoutView::from, reply.getNextPageToken()));
+  }
+}
