@@ -1,12 +1,26 @@
 """Scenarios run once per driver on a shared single node, which has no elections, unless they test failover."""
 
+import os
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 
 import pytest
 from sdk_cluster import SMALL, Books, Cluster
-from sdk_driver import DRIVERS, Driver, started
+from sdk_driver import DRIVERS, ROOT, Driver, Json, started
+from sdk_http import HttpProxy
 from sdk_proxy import Proxy, channel, refusing_port
+from sdk_shop import Shop
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "oldest: runs only with FARTHING_SDK_OLDEST=1")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    if os.environ.get("FARTHING_SDK_OLDEST") != "1":
+        oldest = [it for it in items if it.get_closest_marker("oldest")]
+        config.hook.pytest_deselected(items=oldest)
+        items[:] = [it for it in items if it not in oldest]
 
 
 @pytest.fixture(scope="session")
@@ -68,4 +82,30 @@ def proxy(sdk: Driver, cluster: Cluster, books: Books) -> Iterator[Proxy]:
     with channel(cluster.endpoints[0], cluster.identity()) as upstream, closing(Proxy(upstream)) as proxy:
         sdk.ok("connect", endpoints=[proxy.address])
         sdk.ok("lookup_accounts", ids=[books.payer])
+        yield proxy
+
+
+@pytest.fixture
+def shop(sdk: Driver, books: Books) -> Shop:
+    return Shop(sdk, books.ledger)
+
+
+@pytest.fixture(scope="session")
+def scorer(cluster: Cluster) -> Iterator[str]:
+    """An edge whose model gives a payer's new device a fraud probability of 0.98, and a known one 0.02."""
+    with cluster.edge("--risk", "act", "--model", ROOT / "services/risk/tests/golden/new_device.onnx") as address:
+        yield address
+
+
+@pytest.fixture(scope="session")
+def gateway(cluster: Cluster) -> Iterator[Json]:
+    """The connection fields of a payouts request."""
+    identity = cluster.new_client("read,transfer,open_accounts,register_ledgers,follow,settle,manage_wallets")
+    with cluster.gateway() as url:
+        yield {"gateway": url, "api_key": cluster.new_api_key(identity)}
+
+
+@pytest.fixture
+def http_proxy(gateway: Json) -> Iterator[HttpProxy]:
+    with closing(HttpProxy(gateway["gateway"])) as proxy:
         yield proxy

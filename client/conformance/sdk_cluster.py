@@ -29,6 +29,10 @@ def new_id() -> str:
     return str(UUID(int=unique() << 96))
 
 
+def principal(identity: str) -> str:
+    return Path(identity).name.replace("-", "/", 1)
+
+
 def eventually(check: Callable[[], Any]) -> Any:
     until = time.monotonic() + 120
     while not (result := check()):
@@ -83,6 +87,37 @@ class Cluster:
         self.run("role", "set", name, grant)
         self.run("role", "assign", f"client/{name}", name, *options)
         return self.identity(name)
+
+    def new_api_key(self, identity: str) -> str:
+        return str(self.run("api-key", "create", principal(identity))["key"])
+
+    @contextlib.contextmanager
+    def edge(self, *options: object) -> Iterator[str]:
+        """The address of a new edge that trusts the admin."""
+        name = f"edge{unique()}"
+        self.run("cert", "edge", name)
+        self.run("role", "set", "edge", "transfer,open_accounts,read,reserve,follow")
+        self.run("role", "assign", f"edge/{name}", "edge")
+        command = [TOOL.with_name("farthing-edge"), "--dir", self.directory.parent / name, "--address", "127.0.0.1:0"]
+        command += ["--endpoints", ",".join(self.endpoints), "--certificates", self.directory / f"certs/edge-{name}"]
+        with self._service(*command, "--trust", "client/admin", *options) as line:
+            yield json.loads(line)["address"]
+
+    def gateway(self, *options: object) -> contextlib.AbstractContextManager[str]:
+        """The URL of a new gateway."""
+        return self._service(TOOL, "--dir", self.directory, "gateway", "--listen", "127.0.0.1:0", *options)
+
+    @contextlib.contextmanager
+    def _service(self, *command: object) -> Iterator[str]:
+        arguments = [str(it) for it in command]
+        with subprocess.Popen(arguments, stdout=subprocess.PIPE, text=True, env=self._environment) as process:
+            try:
+                assert process.stdout
+                line = process.stdout.readline().strip()
+                assert line, f"{arguments} did not start"
+                yield line
+            finally:
+                process.kill()
 
     def _status(self) -> Any:
         """None during an election."""
@@ -139,7 +174,11 @@ class Books:
 def matches(found: list[str], expected: list[str]) -> bool:
     """If a stall makes an SDK resend a declined transfer, the ledger reports only that its id has failed."""
     return all(
-        it == wanted or (it == "id_already_failed" and wanted in ("exceeds_credits", "debit_account_not_found"))
+        it == wanted
+        or (
+            it == "id_already_failed"
+            and wanted in ("exceeds_credits", "debit_account_not_found", "pending_transfer_not_found")
+        )
         for it, wanted in zip(found, expected, strict=True)
     )
 

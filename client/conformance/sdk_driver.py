@@ -9,7 +9,10 @@ import os
 import select
 import subprocess
 import sys
-from collections.abc import Iterator
+import threading
+import traceback
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -44,6 +47,7 @@ class Driver:
         assert process.stdin and process.stdout
         self.name = name
         self._input, self._output = process.stdin, process.stdout
+        self._lock = threading.Lock()
 
     def send(self, op: str, **fields: Any) -> None:
         if op == "concurrent":
@@ -57,8 +61,9 @@ class Driver:
         return dict(json.loads(line))
 
     def call(self, op: str, **fields: Any) -> Json:
-        self.send(op, **fields)
-        return self.receive()
+        with self._lock:
+            self.send(op, **fields)
+            return self.receive()
 
     def ok(self, op: str, **fields: Any) -> Any:
         response = self.call(op, **fields)
@@ -75,11 +80,23 @@ class Driver:
 
 
 @contextlib.contextmanager
-def started(name: str) -> Iterator[Driver]:
+def started(name: str, **environment: str) -> Iterator[Driver]:
     language, *options = name.split("-")
     command = [_executable(language), *(f"--{option}" for option in options)]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8") as process:
+    with subprocess.Popen(
+        command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8", env=os.environ | environment
+    ) as process:
         try:
             yield Driver(process, name)
         finally:
             process.kill()
+
+
+def together(drivers: Iterable[Driver], scenario: Callable[[Driver], None]) -> None:
+    """Takes all SDKs through a slow scenario at once, and reports each one that fails."""
+    with ThreadPoolExecutor(len(DRIVERS)) as pool:
+        runs = {driver.name: pool.submit(scenario, driver) for driver in drivers}
+    errors = {name: error for name, run in runs.items() if (error := run.exception())}
+    assert not errors, "".join(
+        f"\n{name}: {''.join(traceback.format_exception(it, limit=-2))}" for name, it in errors.items()
+    )

@@ -11,12 +11,21 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import grpc
 from farthing._proto import admin_pb2
 
-_WRITES = ("/Submit", "/Create", "/Open", "/Update", "/Authorise")
+_WRITES = ("/Submit", "/Create", "/Open", "/Update", "/Authorise", "/Change", "/Refund", "/Pay", "/Observe")
+_FORWARDED = ("farthing-in-doubt", "farthing-api-key")
+
+
+class Request(NamedTuple):
+    """What a proxy received."""
+
+    path: str
+    headers: dict[str, str]
+    body: bytes
 
 
 @contextlib.contextmanager
@@ -50,6 +59,7 @@ class Proxy(grpc.GenericRpcHandler):
         """The same, for one write."""
         self.withheld: list[tuple[str, bytes]] = []
         self._closed = threading.Event()
+        self.requests: list[Request] = []
         self.writes: list[bytes] = []
         options = [("grpc.http2.max_ping_strikes", 0), ("grpc.so_reuseport", 0)]
         self._server = grpc.server(ThreadPoolExecutor(64), [self], options=options)
@@ -81,12 +91,13 @@ class Proxy(grpc.GenericRpcHandler):
         return bytes(method(iter([request]), timeout=120, metadata=headers, wait_for_ready=True))
 
     def _forward(self, path: str, request: bytes, context: Any) -> bytes:
+        self.requests.append(Request(path, dict(context.invocation_metadata()), request))
         is_write = any(name in path for name in _WRITES)
         if is_write and (self.withhold or self.withhold_next):
             self.withhold_next = False
             self.withheld.append((path, request))
             context.abort(grpc.StatusCode.UNAVAILABLE, "the connection was lost")
-        headers = tuple((key, value) for key, value in context.invocation_metadata() if key == "farthing-in-doubt")
+        headers = tuple((key, value) for key, value in context.invocation_metadata() if key in _FORWARDED)
         try:
             reply = self._send(path, request, headers)
         except grpc.RpcError as error:

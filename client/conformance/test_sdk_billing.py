@@ -1,47 +1,12 @@
 """Names, keys, holds, refunds, metadata and pages."""
 
+import json
 from decimal import Decimal
-from typing import Any
 
 import pytest
-from sdk_cluster import Books, new_id
+from sdk_cluster import Books, matches, new_id, unique
 from sdk_driver import Driver, Json
-
-TEXT = 'Grüße, 世界 "🙂"'
-
-
-class Shop:
-    """A prepaid wallet with 20.00, a bank and a revenue account."""
-
-    def __init__(self, sdk: Driver, ledger: int) -> None:
-        self.sdk, self.prefix = sdk, f"shop{ledger}:"
-        self.bank, self.revenue, self.wallet = (self.prefix + it for it in ("bank", "revenue", "wallet"))
-        self.accounts = [{"name": it, "ledger": ledger} for it in (self.bank, self.revenue, self.wallet)]
-        self.accounts[2] |= {"overdraft_limit": "0", "metadata": {"owner": self.prefix + TEXT}}
-        assert sdk.statuses("open_accounts", *self.accounts) == ["ok"] * 3
-        self.top_up = self.book(
-            "top-up", {"kind": "transfer", "debit": self.bank, "credit": self.wallet, "amount": "20"}
-        )
-
-    def charge(self, amount: str, kind: str = "transfer") -> Json:
-        return {"kind": kind, "debit": self.wallet, "credit": self.revenue, "amount": amount}
-
-    def send(self, key: str, *legs: Json, **fields: Any) -> Json:
-        return self.sdk.ok("create_transactions", items=[{"key": self.prefix + key, "legs": legs, **fields}])[0]
-
-    def book(self, key: str, leg: Json, **fields: Any) -> str:
-        result = self.send(key, leg, **fields)
-        assert result["status"] == "ok", result
-        return result["transfer_ids"][0]
-
-    def funds(self) -> tuple[Decimal, Decimal]:
-        [view] = self.sdk.ok("get_accounts", references=[self.wallet])
-        return Decimal(view["balance"]), Decimal(view["available"])
-
-
-@pytest.fixture
-def shop(sdk: Driver, books: Books) -> Shop:
-    return Shop(sdk, books.ledger)
+from sdk_shop import TEXT, Shop
 
 
 def test_accounts(sdk: Driver, shop: Shop) -> None:
@@ -110,3 +75,66 @@ def test_totals_are_exact(sdk: Driver, shop: Shop, books: Books) -> None:
     shop.book("large", {"kind": "transfer", "debit": shop.bank, "credit": books.payee, "amount": large})
     [total] = sdk.ok("totals", ledger=books.ledger, name_prefix=shop.prefix, size=1)
     assert (total["account_count"], Decimal(total["balance"])) == (3, Decimal("-" + large))
+
+
+def test_decoded_events_are_filtered_and_resume(sdk: Driver, books: Books) -> None:
+    shop = Shop(sdk, books.ledger)
+    order = shop.send("order", shop.charge("9.70"), shop.charge("0.30"), metadata={"note": TEXT})
+    shop.book("hold", shop.charge("1", "hold"))
+    top_up, event = sdk.ok("decoded_events", kinds=["transaction"], name_prefixes=[shop.prefix], count=2)
+    assert top_up["transaction"]["id"] == shop.top_up
+    assert (event["transaction"]["key"], event["transaction"]["metadata"]) == (shop.prefix + "order", {"note": TEXT})
+    assert [leg["id"] for leg in event["legs"]] == order["transfer_ids"]
+    assert {it["name"]: it["balance"] for it in event["balances"]} == {shop.wallet: "10.00", shop.revenue: "10.00"}
+    opened, same = sdk.ok("decoded_events", account=shop.revenue, count=2)
+    assert (opened["account"]["name"], same) == (shop.revenue, event)
+    [held] = sdk.ok("decoded_events", after=event["sequence"], account=shop.wallet, count=1)
+    assert held["kind"] == "hold.created"
+    assert sdk.call("decoded_events", kinds=["holds"], count=1)["error"] == "invalid"
+
+
+def test_a_key_conflict_is_a_distinct_decline(sdk: Driver, shop: Shop) -> None:
+    def decline(item: Json) -> tuple[str, str, bool]:
+        response = sdk.call("transact", item=item)
+        return response.get("error"), response.get("reason"), bool(response.get("key_conflict"))
+
+    paid = {"key": shop.key(), "legs": [shop.charge("1")]}
+    assert sdk.ok("transact", item=paid)["status"] == "ok"
+    assert decline(paid | {"metadata": {"attempt": "2"}}) == ("declined", "key_conflict", True)
+    assert decline({"key": shop.key(), "legs": [shop.charge("50")]}) == ("declined", "exceeds_credits", False)
+    assert shop.funds() == (19, 19)
+
+
+def test_results_serialise_with_all_digits(sdk: Driver, books: Books) -> None:
+    units = 123456789012345678901234567
+    texts = sdk.ok("serialise", transaction=books.transaction(2), transfer=books.transfer(units))
+    assert all(isinstance(json.loads(text), dict) for text in texts)
+    result, outcome, transfer, account = (text.lower().replace(".", "") for text in texts)
+    assert "transfer" in result and "status" in outcome
+    assert str(units) in transfer and str(units + 2) in account
+
+
+@pytest.mark.parametrize("op", ["events", "decoded_events"])
+def test_a_cancelled_iterator_drops_its_buffer(sdk: Driver, books: Books, op: str) -> None:
+    sdk.ok(**books.call("transfers", count=50))
+    assert len(sdk.ok(op, account=books.payee, count=3, cancel=True)) == 3
+    assert len(sdk.ok(op, account=books.payee, count=51)) == 51
+
+
+def test_an_unknown_hold_fails_only_its_own_item(sdk: Driver, books: Books) -> None:
+    forms = [{"units": "5"}, {"units": "5", "ledger": books.ledger}, {"units": str(2**128 - 1)}]
+    posts = [{"id": new_id(), "pending": new_id(), "flags": ["post_pending_transfer"], **it} for it in forms]
+    found = sdk.statuses("create_transfers", books.transfer(1), *posts, books.transfer(2))
+    assert matches(found, ["created", *["pending_transfer_not_found"] * 3, "created"]), found
+    assert books.received() == 3
+
+
+def test_ledgers_balances_and_sums(sdk: Driver, books: Books) -> None:
+    missing, ledger = sdk.ok("lookup_ledgers", numbers=[unique(), books.ledger])
+    assert (missing, ledger["currency"], ledger["scale"]) == (None, "USD", 2)
+    back = books.transfer(30, debit=books.payee, credit=books.payer)
+    sdk.ok("create_transfers", items=[books.transfer(100), books.transfer(25), books.transfer(7, "pending"), back])
+    balances = sdk.ok("balance_at", account=books.payer)
+    assert [balances[it] for it in ("debits_posted", "debits_pending", "credits_posted")] == ["125", "7", "30"]
+    [row] = sdk.ok("sum_transfers", account=books.payer)
+    assert (row["debit_count"], row["credit_count"]) == (2, 1)

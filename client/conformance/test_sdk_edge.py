@@ -1,7 +1,5 @@
 """Paying at a real edge, and falling back to the ledger."""
 
-import json
-import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import closing
@@ -9,7 +7,7 @@ from typing import Any
 from uuid import UUID
 
 import pytest
-from sdk_cluster import TOOL, Books, Cluster, deadlines, eventually
+from sdk_cluster import Books, Cluster, deadlines, eventually
 from sdk_driver import Driver, Json
 from sdk_proxy import Proxy, channel
 
@@ -17,18 +15,9 @@ DECLINED = ("ledger exceeds_credits", "ledger id_already_failed")
 
 
 @pytest.fixture(scope="session")
-def edge(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    cluster.run("cert", "edge", "sdks")
-    cluster.run("role", "set", "edge", "transfer,open_accounts,read,reserve,follow")
-    cluster.run("role", "assign", "edge/sdks", "edge")
-    command = [TOOL.with_name("farthing-edge"), "--dir", tmp_path_factory.mktemp("edge"), "--address", "127.0.0.1:0"]
-    command += ["--endpoints", ",".join(cluster.endpoints), "--certificates", cluster.directory / "certs/edge-sdks"]
-    command += ["--trust", "client/admin"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
-        try:
-            yield json.loads(process.stdout.readline())["address"]
-        finally:
-            process.kill()
+def edge(cluster: Cluster) -> Iterator[str]:
+    with cluster.edge() as address:
+        yield address
 
 
 def allow(cluster: Cluster, edge: str, books: Books, *terms: str) -> str:

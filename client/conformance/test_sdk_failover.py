@@ -1,6 +1,7 @@
-"""Leader kills and load balancers, on three nodes. All SDKs go through each fault together."""
+"""Leader kills, partitions and load balancers, on three nodes. All SDKs go through each fault together."""
 
 import os
+import re
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -8,7 +9,8 @@ from contextlib import ExitStack, closing
 
 import pytest
 from sdk_cluster import SMALL, Books, Cluster, eventually, matches, succeeded
-from sdk_driver import Driver, started
+from sdk_driver import Driver, started, together
+from sdk_link import Link
 from sdk_proxy import Balancer, refusing_port
 from sdk_vectors import scenario
 
@@ -85,6 +87,45 @@ def test_events_resume_and_survive_failover(sdks: list[Driver], trio: Cluster, w
         witness.ok(**after)
         for sdk, rest in zip(sdks, rests, strict=True):
             assert [it["id"] for it in rest] == ids[1:], sdk.name
+
+
+def test_decoded_events_survive_failover(sdks: list[Driver], trio: Cluster, witness: Driver, books: Books) -> None:
+    before, after = books.call("transfers", count=150), books.call("transfers", count=150)
+    ids = [it["id"] for it in before["items"] + after["items"]]
+    assert succeeded(witness.call(**before))
+    with ThreadPoolExecutor(len(sdks)) as pool:
+        seen = pool.map(lambda it: it.ok("decoded_events", account=books.payee, kinds=["transaction"], count=300), sdks)
+        trio.kill_leader()
+        witness.ok(**after)
+        for sdk, events in zip(sdks, seen, strict=True):
+            assert [it["transaction"]["id"] for it in events] == ids, sdk.name
+
+
+def test_events_leave_a_node_that_is_cut_off(sdks: list[Driver], trio: Cluster, witness: Driver, books: Books) -> None:
+    before, after = books.call("transfers", count=5), books.call("transfers", count=5)
+    ids = [it["id"] for it in before["items"] + after["items"]]
+    assert succeeded(witness.call(**before))
+    node = trio.leader()
+    address = re.findall(r'^peer_address = "(.+)"', (trio.directory / f"node-{node}/node.toml").read_text(), re.M)[0]
+
+    def follow(sdk: Driver) -> None:
+        sdk.ok("connect", endpoints=[trio.endpoints[node - 1]], identity=trio.identity())
+        calls = [{"op": op, "account": books.payee, "count": 11} for op in ("events", "decoded_events")]
+        plain, decoded = sdk.ok("concurrent", calls=calls)
+        assert plain.get("ok") and decoded.get("ok"), (plain, decoded)
+        assert [it["id"] for it in plain["ok"][1:]] == ids
+        assert [it["transaction"]["id"] for it in decoded["ok"][1:]] == ids
+
+    with closing(Link(address)) as link, ThreadPoolExecutor(1) as pool, ExitStack() as stack:
+        trio.run("cluster", "set-address", node, "--peer-address", link.address)
+        stack.callback(trio.run, "cluster", "set-address", node, "--peer-address", address)
+        following = pool.submit(together, sdks, follow)
+        link.cut()
+        eventually(lambda: trio.leader() != node)
+        assert succeeded(witness.call(**after))
+        following.result()
+        applied = [it["applied_index"] for it in trio.run("cluster", "status", check=False)["nodes"]]
+        assert applied[node - 1] < max(applied), "the node was not cut off"
 
 
 def test_payments_apply_exactly_once_under_leader_kills(sdks: list[Driver], trio: Cluster, witness: Driver) -> None:
