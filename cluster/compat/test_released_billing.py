@@ -44,6 +44,8 @@ def test_backup_restores_to_the_same_answers(today):
 def test_keys_replay_and_refunds_and_streams_continue(today, known):
     with today.node():
         assert_same_answers(today)
+        for command in ["stream list", "stream list --account provider"]:
+            assert [stream["id"] for stream in today.run(command)] == [known["stream"]]
         today.run("cluster raise-level")
         today.run("transfer create --debit cash --credit users:1 --amount 5000.00")
         before = account(today, "users:1")

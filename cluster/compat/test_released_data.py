@@ -63,6 +63,18 @@ def test_imported_file_books_nothing_again(today):
         assert today.run("account list --limit 0") == before
 
 
+def test_imported_file_gets_names_and_new_rows_need_the_feature_level(today: Binaries) -> None:
+    flags = "--named-accounts --debit-prefix customers: --credit-prefix terminals:"
+    (today.directory / "new.csv").write_text("payment_id,time,customer_id,terminal_id,amount\nn,2024-03-01,0,9999,1\n")
+    with today.node():
+        assert today.run(f"import payments.csv {flags}")[0]["created"] == 0
+        with pytest.raises(RuntimeError, match="needs feature level 3"):
+            today.run(f"import new.csv {flags}")
+        today.run("cluster raise-level")
+        assert today.run(f"import payments.csv {flags} --original-times")[0]["created"] == 0
+        assert_contains(today.run(f"import new.csv {flags}")[0], {"created": 1, "accounts_created": 1}, "report")
+
+
 def test_open_hold_can_be_posted(today):
     with today.node():
         today.run("transfer create --post 12 --amount all")

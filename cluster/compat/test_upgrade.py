@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -129,6 +130,59 @@ def test_rolling_upgrade_applies_every_payment_once(tmp_path):
         today.run("cluster kill all")
 
 
+def test_released_proofs_verify_beside_dense_history(tmp_path):
+    environment = os.environ | {"FARTHING_NODE_RUN_TRANSFERS": "2"}
+    paths = [
+        Path(os.environ["FARTHING_RELEASED_BINARIES"]).resolve(),
+        Path(os.environ["FARTHING_BIN"]).resolve().parent,
+    ]
+    released, today = [Binaries(path, tmp_path, "--dir cluster", environment) for path in paths]
+    pay = "transfer create --debit 1 --credit 2 --amount 1 --ledger 1 --code 1"
+
+    def save(name, command):
+        words = [released.path / "farthing", "--dir", "cluster", *command.split()]
+        (tmp_path / name).write_bytes(subprocess.check_output(words, cwd=tmp_path))
+
+    def unsigned(command):
+        """A proof without the time at which its root was signed."""
+        [proof] = released.run(command)
+        return proof | {"checkpoint": proof["checkpoint"].splitlines()[:3]}
+
+    def checkpoint_with(transfer):
+        def size():
+            return released.run("events checkpoint")[0]["size"]
+
+        wait_until("a checkpoint", lambda: size() and transfer in str(released.run(f"events tail --until {size()}")))
+        return size()
+
+    try:
+        released.run("cluster up --nodes 1")
+        flag = "--key" if released.run("cluster raise-level")[0]["feature_level"] > 1 else "--id"
+        released.run("ledger create 1 --currency JPY --scale 0")
+        for account in (1, 2):
+            released.run(f"account create --id {account} --ledger 1 --code 1")
+        ids = [released.run(f"{pay} {flag} {number}")[0]["id"] for number in range(1, 6)]
+        size = checkpoint_with(ids[-1])
+        (tmp_path / "checkpoint").write_text(released.run(f"events prove 1 --size {size}")[0]["checkpoint"])
+        proofs = [f"events prove {sequence} --size {size}" for sequence in range(1, size + 1)]
+        before = list(map(unsigned, proofs))
+        save("old.json", proofs[-2])
+        today.run("cluster restart 1")
+        today.run("cluster raise-level")
+        size = checkpoint_with([today.run(f"{pay} --key new-{number}") for number in range(5)][-1][0]["id"])
+        assert [today.run(f"{pay} {flag} {number}")[0]["id"] for number in range(1, 6)] == ids
+        assert today.run("account get 2")[0]["credits_posted"] == "10"
+        assert list(map(unsigned, proofs)) == before
+        save("since.json", "events prove --since checkpoint")
+        released.run(f"events export --until {size} --out all.jsonl")
+        for tool in (released, today):
+            for name in ["old.json", "since.json", "all.jsonl"]:
+                assert tool.run(f"verify --proof {name}")[0]["files"][0]["verdict"] == "verified"
+        today.run("verify")
+    finally:
+        today.run("cluster kill all")
+
+
 def test_risk_verdicts_replay_across_an_upgrade(tmp_path: Path) -> None:
     released = Binaries(Path(os.environ["FARTHING_RELEASED_BINARIES"]).resolve(), tmp_path)
     today = Binaries(Path(os.environ["FARTHING_BIN"]).resolve().parent, tmp_path)
@@ -187,3 +241,51 @@ def test_the_gateway_keeps_each_key_to_its_role_on_released_nodes(tmp_path):
                 gateway.kill()
     finally:
         released.run("cluster kill all")
+
+
+RELEASED_SDK_PROGRAM = """
+import sys
+from farthing import Client, Declined, Leg
+
+with Client([sys.argv[1]], identity="cluster/certs/client-admin") as client:
+    hold = client.transact("hold", Leg.hold("wallet", "house", "9"))
+    client.transact("capture", Leg.capture(hold.transfer_ids[0], "4"))
+    try:
+        client.transact("over the limit", Leg.transfer("wallet", "house", "50"))
+    except Declined as decline:
+        print(decline.status, list(client.list_balances("wallet"))[-1].balance)
+"""
+
+
+def test_released_clients_work_with_grants_and_limits(tmp_path):
+    paths = [
+        Path(os.environ["FARTHING_RELEASED_BINARIES"]).resolve(),
+        Path(os.environ["FARTHING_BIN"]).resolve().parent,
+    ]
+    released, today = [Binaries(path, tmp_path, "--dir cluster") for path in paths]
+    archive = subprocess.check_output(["git", "archive", "db213702:client/python/src"], cwd=Path(__file__).parents[2])
+    subprocess.run(["tar", "-x"], input=archive, cwd=tmp_path, check=True)
+    try:
+        today.run("cluster up --nodes 1")
+        today.run("ledger create 1 --currency JPY --scale 0")
+        today.run("account create --id 1 --name house --ledger 1")
+        today.run("account create --id 2 --name wallet --ledger 1 --overdraft-limit 0")
+        today.run("credit grant wallet --from house --amount 10")
+        today.run("limit set wallet --amount 30 --per lifetime")
+        released.run("transfer create --debit 1 --credit 2 --amount 100 --ledger 1 --code 1")
+        pay = "transfer create --debit 2 --credit 1 --amount 20 --ledger 1 --code 1"
+        released.run(pay)
+        with pytest.raises(RuntimeError, match="exceeds_credits"):
+            released.run(pay)
+        address = today.run("cluster status")[0]["nodes"][0]["client_address"]
+        # With -c, the released package in the working directory comes first.
+        printed = subprocess.check_output(
+            [sys.executable, "-c", RELEASED_SDK_PROGRAM, address], cwd=tmp_path, text=True
+        )
+        assert printed == "exceeds_credits 86\n"
+        assert today.run("credit list wallet")[0]["credit"] == "6"
+        assert released.run("account get 2")[0]["debits_posted"] == "24"
+        assert len(released.run("events tail --until 15")) == 15
+        released.run("verify")
+    finally:
+        today.run("cluster kill all")
