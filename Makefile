@@ -4,15 +4,16 @@ SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-s3 python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
+.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-s3 python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
 
 # Where the local cluster lives, how many nodes a new one has (three if nobody says), and what `make up` imports.
 DIR ?= farthing-data
 NODES ?=
 SAMPLE := cluster/sample/payments.csv
 FARTHING_PAYMENTS ?= $(SAMPLE)
-# The sample keeps to ids of its own, so that a real file can be imported beside it.
-IMPORT_ARGS ?= $(if $(filter $(SAMPLE),$(FARTHING_PAYMENTS)),--namespace sample)
+# The sample has its own ids and names, so that a real file can be imported beside it.
+SAMPLE_ARGS := --namespace sample --named-accounts --debit-prefix sample:customers: --credit-prefix sample:terminals:
+IMPORT_ARGS ?= $(if $(filter $(SAMPLE),$(FARTHING_PAYMENTS)),$(SAMPLE_ARGS))
 
 # `farthing cluster env` sets these. They override --dir, and would send the tests' commands to the user's cluster.
 unexport FARTHING_ENDPOINTS FARTHING_IDENTITY
@@ -79,6 +80,8 @@ test: $(if $(ONLY),test-rust,test-deps) ## run the tests, or the Rust tests whos
 test-full: export NEXTEST_PROFILE := full
 test-full: export FARTHING_SDK_PAYMENTS := 100000
 test-full: export FARTHING_SDK_INSTALL_RUST := 1
+test-full: export FARTHING_SDK_OLDEST := 1
+test-full: export FARTHING_EXAMPLE_CALLS := 100000
 test-full: test compat mixed otlp ## also run the long suites and those that need another build
 
 test-fresh: ## run `make up` and `make test` in a minimal Debian root (needs root)
@@ -112,7 +115,7 @@ python-env: $(PYTHON_ENV)/installed
 test-python: test-deps dev $(PYTHON_ENV)/installed ## test the Python SDK, deployment, packages, the console, the gateway and released data
 	PATH="$(PYTHON_ENV)/bin:$$PATH" client/python/generate.sh --check
 	$(PYTEST) --ignore deploy/otlp --ignore cluster/compat/test_upgrade.py \
-	  .ci/test_deps.py client/python/tests services/risk/training cluster/bench cluster/compat cluster/pgo deploy cluster/console/browser
+	  .ci/test_deps.py client/python/tests services/risk/training cluster/bench cluster/compat cluster/pgo deploy cluster/console/browser docs/example
 	$(PYTEST) services/gateway/tests
 
 sdk-tools:
@@ -164,6 +167,7 @@ fix: deps ## apply formatting and automatic lint fixes
 # TIGERBEETLE_BIN=FILE adds a comparison with that server.
 BENCH = "$(PYTHON_ENV)/bin/python" cluster/bench --farthing $(TUNED) --cargo "$(CARGO)" --out "$(BENCH_DIR)" $(if $(RUNS),--runs $(RUNS))
 bench: build ## run the main benchmarks in under 30 minutes, or ONLY="batches single-1"; resumes from target/bench
+	@.ci/deps bench
 	@$(PYTHON) -m venv "$(PYTHON_ENV)"
 	@"$(PYTHON_ENV)/bin/pip" install --quiet --disable-pip-version-check -r cluster/bench/requirements.txt
 	@$(if $(filter x86_64,$(shell uname -m)),RUSTFLAGS="$${RUSTFLAGS--Ctarget-cpu=x86-64-v3}") $(BENCH) $(if $(filter list,$(ONLY)),--list,$(ONLY))
@@ -201,6 +205,11 @@ chaos-partial: dev ## cut nodes off, skew clocks and hang a disk under billing, 
 	@rm -rf "$(CHAOS_DIR)-partial"
 	$(BIN)/jepsen run --workload transfer --rate 200 --billing --partial --nemesis partition,clock,slow-sync --time 100 \
 	  --seed $(CHAOS_SEED) --dir "$(CHAOS_DIR)-partial"
+
+chaos-wallets: dev ## race 64 callers on prepaid wallets while leaders are killed and their clocks skewed
+	@rm -rf "$(CHAOS_DIR)-wallets"
+	$(BIN)/jepsen run --workload transfer --rate 200 --wallets --nemesis kill,clock --target leader --time 60 \
+	  --seed $(CHAOS_SEED) --dir "$(CHAOS_DIR)-wallets"
 
 # A node that can have bugs planted is built, set apart under a name of its own, and the ordinary one built again.
 PLANTED_DIR ?= $(TARGET)/jepsen/planted

@@ -3,6 +3,7 @@
 import os
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,7 @@ def assert_complete(root, prefix):
         assert name in run(root / "bin" / name, "--help", env={})
     assert list(root.glob("share/man/man1/farthing-cluster-up.1*"))
     assert "farthing_risk_train/cli.py" in run("tar", "-tf", root / "share/farthing/risk-train.tar.gz")
+    assert (root / "share/farthing/example/metered/calls.py").is_file()
     for pattern in ["bash-completion/*/farthing", "zsh/*/_farthing", "fish/*/farthing.fish"]:
         assert "reconcile" in next((root / "share").glob(pattern)).read_text()
     for name in ["farthing-node", "farthing-edge"]:
@@ -53,6 +55,19 @@ def test_tarball_runs_a_cluster(packages, tmp_path):
         assert "20,000" in farthing("verify")
     finally:
         farthing("cluster", "down")
+
+
+def test_tarball_runs_the_example(packages, tmp_path):
+    run("tar", "-xf", next(packages.glob("*.tar.gz")), "--strip-components=1", cwd=tmp_path)
+    example = shutil.copytree(tmp_path / "share/farthing/example", tmp_path / "my example")
+    python, sdk = tmp_path / "venv/bin/python", tmp_path / "share/farthing/python-sdk.tar.gz"
+    run(sys.executable, "-m", "venv", tmp_path / "venv")
+    run(python, "-I", "-m", "pip", "install", "--quiet", "--no-compile", sdk, cwd=tmp_path)
+    # No timeout here: the simulation has its own, and must get to stop its processes.
+    output = subprocess.check_output(
+        [python, "-m", "simulation", "month"], cwd=example, env={"PATH": str(tmp_path / "bin")}, text=True
+    )
+    assert "and the bank agree" in output
 
 
 @pytest.mark.skipif(not shutil.which("dpkg-shlibdeps"), reason="needs dpkg-dev")

@@ -1,0 +1,31 @@
+"""The chart of accounts, the prices, and what the environment provides."""
+
+import hmac
+from decimal import Decimal
+from os import environ
+
+from farthing import Client, Party
+
+LEDGER = 978
+WALLET_CODE = 10  # Accounts with this code receive bank deposits; see rails.toml.
+CUSTOMERS = "customers:"
+PROMOTIONS = "platform:promotions"
+REVENUE = "platform:revenue"
+PROVIDER = "providers:lexicon"
+
+MICRO, CENT = Decimal("0.000001"), Decimal("0.01")
+KEYWORD_PRICE = Decimal("0.000737")
+PROVIDER_SHARE = Decimal("0.70")
+DEPOSIT_BONUS = Decimal("0.10")
+
+OUR_BANK_ACCOUNT = Party("Example BV", "NL91ABNA0417164300")
+PROVIDER_BANK_ACCOUNT = Party("Lexicon GmbH", "DE89370400440532013000")
+
+
+def connect(role: str) -> Client:
+    return Client(environ["METERED_ENDPOINTS"], identity=f"{environ['METERED_CERTIFICATES']}/client-{role}")
+
+
+def sign(text: str) -> str:
+    """A value that others cannot guess, and that the application need not store."""
+    return hmac.new(environ["METERED_SECRET"].encode(), text.encode(), "sha256").hexdigest()
