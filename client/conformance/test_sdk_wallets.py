@@ -1,6 +1,6 @@
 """Credit grants, spending limits, alerts and the options of legs."""
 
-from sdk_cluster import eventually
+from sdk_cluster import eventually, new_id
 from sdk_driver import Driver
 from sdk_shop import Shop, amounts
 
@@ -108,3 +108,11 @@ def test_a_hold_that_the_payee_controls(shop: Shop) -> None:
     shop.change("change_account_state", account=shop.wallet, action="freeze")
     shop.book("capture", {"kind": "capture", "original": hold})
     assert shop.funds()[0] == 17
+
+
+def test_fallback_accounts_and_settlements_count_towards_the_largest_call(sdk: Driver, shop: Shop) -> None:
+    settlement = {"kind": "capture", "original_id": new_id(), "amount": "1", "settle": True}
+    for leg in (shop.charge("1") | {"fallback_accounts": [shop.bank]}, settlement):
+        items = [{"key": f"large-{number}", "legs": [leg]} for number in range(8189 // 3 + 1)]
+        assert sdk.error("create_transactions", items=items) == "invalid"
+    assert shop.funds()[0] == 20

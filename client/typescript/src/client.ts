@@ -62,7 +62,10 @@ export class Client extends LedgerClient {
     const transactions = requests.transactions(items, "transactions");
     const count = transactions.length;
     if (count === 0) return [];
-    const weight = transactions.reduce((sum, { legs }) => sum + legs.length, count);
+    let weight = count;
+    for (const { legs } of transactions) {
+      for (const leg of legs) weight += 1 + leg.fallbackAccounts.length + Number(leg.settle);
+    }
     const bytes = CreateTransactionsRequest.encode({ transactions, includeTransfers: false }).finish();
     return await this.transport.call(methods.createTransactions, { bytes, count, weight, alone: false }, options);
   }

@@ -55,7 +55,8 @@ class BillingCalls(Core):
     ) -> list[TransactionResult]:
         """Applies transactions independently, each at most once. With their legs, they number at most 8,189."""
         items = list(transactions)
-        weight = sum(1 + len(it.legs) for it in items)
+        legs = [leg for it in items for leg in it.legs]
+        weight = len(items) + sum([1 + len(leg.fallback_accounts or ()) + (leg.kind == "settle") for leg in legs])
         check_size("transactions and legs", weight, ITEMS_MAX)
         request = pb.CreateTransactionsRequest(transactions=[wire.transaction_to(it) for it in items])
         return await self._write(

@@ -88,7 +88,10 @@ final class Writes {
     var builder = CreateTransactionsRequest.newBuilder();
     int items = 0;
     for (Transaction transaction : given) {
-      items += 1 + transaction.wire.getLegsCount();
+      items++;
+      for (var leg : transaction.wire.getLegsList()) {
+        items += 1 + leg.getFallbackAccountsCount() + (leg.getSettle() ? 1 : 0);
+      }
       Check.that(
           items <= Check.MAX_ITEMS, "a call has at most 8,189 transactions and legs together");
       builder.addTransactions(transaction.wire);
