@@ -1,6 +1,6 @@
 //! What a caller does on a good day: append, read, vote, truncate, purge, close and open again.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::disk::{Crash, MemoryDisk, Operation, Survival};
 
@@ -107,16 +107,7 @@ fn purging_gives_segments_back_and_they_are_used_again() {
     for round in 0..40u64 {
         append(&log, entries(1, round * 10 + 1..=round * 10 + 10, 1000));
         done(|callback| log.purge(id(1, round * 10 + 5), callback)).unwrap();
-        // The pool's thread gives them back when it gets to it, and nothing here is as slow as a disk.
-        let began = Instant::now();
-        while log.bytes_on_disk() > 10 * (16 << 10) {
-            assert!(
-                began.elapsed() < Duration::from_secs(20),
-                "round {round}: {} bytes for 15 entries of 1000",
-                log.bytes_on_disk()
-            );
-            std::thread::sleep(Duration::from_millis(1));
-        }
+        assert_shrinks_to(&log, 10);
     }
     let created = disk.history().into_iter();
     let created = created.filter(|operation| matches!(operation, Operation::Create { .. }));

@@ -38,6 +38,16 @@ pub(super) fn config() -> Config {
     }
 }
 
+/// Waits for the pool's thread, which recycles purged segments in the background.
+fn assert_shrinks_to(log: &Log, segments: u64) {
+    let began = std::time::Instant::now();
+    while log.bytes_on_disk() > segments * u64::from(config().segment_bytes) {
+        let bytes = log.bytes_on_disk();
+        assert!(began.elapsed() < Duration::from_secs(60), "{bytes} bytes");
+        std::thread::sleep(Duration::from_millis(1));
+    }
+}
+
 pub(super) fn open(disk: &(impl Disk + Clone)) -> Log {
     try_open(disk).unwrap()
 }

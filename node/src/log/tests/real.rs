@@ -49,7 +49,7 @@ fn a_log_on_the_real_disk_is_written_recycled_and_opened_again() {
     done(|callback| log.save_vote(vote(8), callback)).unwrap();
     let before = view(&log);
     assert_eq!(before.entries.len(), 8);
-    assert!(log.bytes_on_disk() < 20 * (16 << 10));
+    assert_shrinks_to(&log, 10);
     log.close();
     let log = open();
     assert_eq!(view(&log), before);

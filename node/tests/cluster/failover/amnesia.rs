@@ -11,7 +11,7 @@ use crate::support::{Cluster, Node, PATIENCE, eventually};
 /// What a node knows of the others is written within a second.
 const SPREAD: Duration = Duration::from_millis(1_500);
 
-pub(super) fn copy(from: &Path, to: &Path) {
+fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();
@@ -24,7 +24,7 @@ pub(super) fn copy(from: &Path, to: &Path) {
     }
 }
 
-pub(super) fn replace(dir: &Path, copied: &Path) {
+fn replace(dir: &Path, copied: &Path) {
     std::fs::remove_dir_all(dir).unwrap();
     copy(copied, dir);
 }

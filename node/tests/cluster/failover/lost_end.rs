@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::amnesia::{copy, log_file, replace};
+use super::amnesia::log_file;
 use crate::bank::Bank;
 use crate::support::{Cluster, Node, eventually};
 
@@ -117,15 +117,16 @@ async fn a_log_that_ends_too_early_is_refilled() {
     };
     bank.pay(&cluster, 5).await;
     cluster.converge().await;
-    let elsewhere = tempfile::tempdir().unwrap();
-    let older = elsewhere.path().join("log");
-    copy(&node.dir.join("log"), &older);
+    // Only the segment: the running node creates and renames spare files beside it.
+    let segment = log_file(node);
+    let older = std::fs::read(&segment).unwrap();
     bank.pay(&cluster, 5).await;
     cluster.converge().await;
     // What a node knows of the others is written within a second.
     tokio::time::sleep(Duration::from_secs(2)).await;
     cluster.nodes().iter().for_each(Node::kill);
-    replace(&node.dir.join("log"), &older);
+    assert_eq!(log_file(node), segment);
+    std::fs::write(segment, older).unwrap();
     for node in [node, leader, third] {
         node.start();
     }
