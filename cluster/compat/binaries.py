@@ -75,6 +75,10 @@ class Binaries:
                 yield
             finally:
                 process.kill()
+                process.wait()
+                # libfaketime removes these only on a normal exit, and a later process with this id would fail on them.
+                for name in (f"sem.faketime_sem_{process.pid}", f"faketime_shm_{process.pid}"):
+                    Path("/dev/shm", name).unlink(missing_ok=True)
 
     @contextmanager
     def node(self) -> Iterator[None]:
