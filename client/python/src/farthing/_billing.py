@@ -58,7 +58,7 @@ class BillingCalls(Core):
         legs = [leg for it in items for leg in it.legs]
         weight = len(items) + sum([1 + len(leg.fallback_accounts or ()) + (leg.kind == "settle") for leg in legs])
         check_size("transactions and legs", weight, ITEMS_MAX)
-        request = pb.CreateTransactionsRequest(transactions=[wire.transaction_to(it) for it in items])
+        request = wire.transactions_to(items)
         return await self._write(
             _CREATE, request, [it.key for it in items], weight, wire.transaction_result, deadline_s
         )

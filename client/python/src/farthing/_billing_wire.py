@@ -115,8 +115,8 @@ def update_to(it: AccountUpdate) -> pb.AccountUpdate:
     )
 
 
-def _leg_to(it: Leg) -> pb.Leg:
-    leg = pb.Leg(
+def _add_leg(it: Leg, transaction: pb.Transaction) -> None:
+    leg = transaction.legs.add(
         kind="LEG_KIND_CAPTURE" if it.kind == "settle" else f"LEG_KIND_{it.kind.upper()}",
         debit_account=reference(it.debit),
         credit_account=reference(it.credit),
@@ -141,12 +141,22 @@ def _leg_to(it: Leg) -> pb.Leg:
     if it.risk_decline:
         leg.risk_decline.status, leg.risk_decline.amount = it.risk_decline, leg.amount
         leg.ClearField("amount")
-    return leg
 
 
-def transaction_to(it: Transaction) -> pb.Transaction:
-    legs = [_leg_to(leg) for leg in it.legs]
-    return pb.Transaction(key=it.key, legs=legs, description=it.description, metadata=it.metadata)
+def transaction_to(it: Transaction, new: Callable[..., pb.Transaction] = pb.Transaction) -> pb.Transaction:
+    transaction = new(key=it.key, description=it.description, metadata=it.metadata or None)
+    for leg in it.legs:
+        _add_leg(leg, transaction)
+    return transaction
+
+
+def transactions_to(items: Iterable[Transaction]) -> pb.CreateTransactionsRequest:
+    # Built in place, because protobuf copies a message that is passed to its parent.
+    request = pb.CreateTransactionsRequest()
+    add = request.transactions.add
+    for it in items:
+        transaction_to(it, add)
+    return request
 
 
 def refusal(result: Any) -> errors.Refused | None:
