@@ -64,19 +64,23 @@ pub(super) struct Write<I> {
 
 impl<I: Item> Write<I> {
     pub(super) fn new(items: Vec<I>, include_transfers: bool) -> Result<Self, Error> {
-        let encoded: Vec<Bytes> = items
-            .iter()
-            .map(|item| item.encode_to_vec().into())
-            .collect();
+        let lengths: Vec<usize> = items.iter().map(I::encoded_len).collect();
+        let total: usize = lengths.iter().sum();
         let size = Size {
             items: items.iter().map(I::weight).sum(),
-            bytes: encoded.iter().map(|item| item.len() + FRAMING_BYTES).sum(),
+            bytes: total + items.len() * FRAMING_BYTES,
         };
         check_limit(I::WEIGHT_UNIT, size.items, I::WEIGHT_MAX)?;
         check_limit("bytes", size.bytes, MERGED_BYTES_MAX)?;
+        // The items share one allocation.
+        let mut encoded = Vec::with_capacity(total);
+        for item in &items {
+            item.encode_raw(&mut encoded);
+        }
+        let mut encoded = Bytes::from(encoded);
         Ok(Self {
             batch: Batch {
-                items: encoded,
+                items: lengths.iter().map(|it| encoded.split_to(*it)).collect(),
                 include_transfers: include_transfers && I::FIELD == "transactions",
             },
             size,
