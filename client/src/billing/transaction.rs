@@ -28,6 +28,10 @@ impl Transaction {
 
     /// Appends a leg.
     pub fn leg(mut self, leg: Leg) -> Self {
+        // Most transactions have one leg, and `push` would allocate room for four.
+        if self.message.legs.is_empty() {
+            self.message.legs.reserve_exact(1);
+        }
         self.message.legs.push(leg.0);
         self
     }
