@@ -80,9 +80,9 @@ class Driver:
 
 
 @contextlib.contextmanager
-def started(name: str, **environment: str) -> Iterator[Driver]:
+def started(name: str, executable: str = "", /, **environment: str) -> Iterator[Driver]:
     language, *options = name.split("-")
-    command = [_executable(language), *(f"--{option}" for option in options)]
+    command = [executable or _executable(language), *(f"--{option}" for option in options)]
     with subprocess.Popen(
         command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8", env=os.environ | environment
     ) as process:
