@@ -1,7 +1,8 @@
 """Credit grants, spending limits, alerts and the options of legs."""
 
-from sdk_cluster import eventually, new_id
+from sdk_cluster import Books, eventually, new_id
 from sdk_driver import Driver
+from sdk_proxy import Proxy
 from sdk_shop import Shop, amounts
 
 
@@ -110,9 +111,11 @@ def test_a_hold_that_the_payee_controls(shop: Shop) -> None:
     assert shop.funds()[0] == 17
 
 
-def test_fallback_accounts_and_settlements_count_towards_the_largest_call(sdk: Driver, shop: Shop) -> None:
+def test_fallbacks_and_settlements_count_towards_the_largest_call(sdk: Driver, proxy: Proxy, books: Books) -> None:
+    fallback = books.transaction()["legs"][0] | {"fallback_accounts": [new_id()]}
     settlement = {"kind": "capture", "original_id": new_id(), "amount": "1", "settle": True}
-    for leg in (shop.charge("1") | {"fallback_accounts": [shop.bank]}, settlement):
+    for leg in (fallback, settlement):
         items = [{"key": f"large-{number}", "legs": [leg]} for number in range(8189 // 3 + 1)]
         assert sdk.error("create_transactions", items=items) == "invalid"
-    assert shop.funds()[0] == 20
+    # The node would refuse it with the same error.
+    assert not any(path.endswith("/CreateTransactions") for path, _, _ in proxy.requests)
