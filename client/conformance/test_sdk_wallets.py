@@ -113,9 +113,10 @@ def test_a_hold_that_the_payee_controls(shop: Shop) -> None:
 
 def test_fallbacks_and_settlements_count_towards_the_largest_call(sdk: Driver, proxy: Proxy, books: Books) -> None:
     fallback = books.transaction()["legs"][0] | {"fallback_accounts": [new_id()]}
-    settlement = {"kind": "capture", "original_id": new_id(), "amount": "1", "settle": True}
+    settlement = {"kind": "capture", "original": new_id(), "amount": "1", "settle": True}
     for leg in (fallback, settlement):
         items = [{"key": f"large-{number}", "legs": [leg]} for number in range(8189 // 3 + 1)]
-        assert sdk.error("create_transactions", items=items) == "invalid"
+        response = sdk.call("create_transactions", items=items)
+        assert response["error"] == "invalid" and any(it in response["message"] for it in ("8190", "8,189")), response
     # The node would refuse it with the same error.
     assert not any(path.endswith("/CreateTransactions") for path, _, _ in proxy.requests)
