@@ -15,9 +15,6 @@ use farthing_node::{inspect, restore, telemetry};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 fn main() -> ExitCode {
     let matches = farthing_node::config::command()
         .version(farthing_version::version!())
