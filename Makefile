@@ -105,10 +105,14 @@ test-doc: deps
 test-sim: deps ## test the simulator with a few seeds and planted bugs; part of `make test`
 	.ci/nextest $(EVERYDAY) --test simulator
 
+# Editable installs point at one checkout, and several checkouts can share CARGO_TARGET_DIR.
+ifneq ($(shell cat "$(PYTHON_ENV)/installed" 2>/dev/null),$(CURDIR))
+.PHONY: $(PYTHON_ENV)/installed
+endif
 $(PYTHON_ENV)/installed: .ci/requirements.txt client/python/pyproject.toml services/risk/training/pyproject.toml | deps
 	$(PYTHON) -m venv "$(PYTHON_ENV)"
 	"$(PYTHON_ENV)/bin/pip" install --quiet --disable-pip-version-check --no-compile -e "./client/python[test,generate]" -e services/risk/training -r .ci/requirements.txt
-	@touch "$@"
+	@echo "$(CURDIR)" >"$@"
 
 python-env: $(PYTHON_ENV)/installed
 
