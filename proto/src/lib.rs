@@ -23,6 +23,8 @@ pub mod codec;
 pub mod convert;
 pub mod decoded;
 pub mod error;
+#[doc(hidden)]
+pub mod history;
 mod json;
 mod legs;
 pub mod limits;

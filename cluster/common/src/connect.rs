@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use farthing_client::{Builder, Client, Error};
+use farthing_client::{Builder, Client, Error, Reason};
 use serde::Serialize;
 use tokio::time::sleep;
 
@@ -112,6 +112,8 @@ pub fn failure(error: Error) -> Failure {
         Error::BrokenStream { .. } => Failure::new(Code::CheckFailed, text)
             .because("the node's state is inconsistent, or the server is not a node")
             .advise("run `farthing verify`; a retry uses another node"),
+        _ if error.reason() == Some(Reason::HistoryMismatch) => Failure::new(Code::CheckFailed, text)
+            .advise("stop the nodes, then mount their real disks or restore a backup; see \"Another history\" in docs/operating/backup.md"),
         _ => Failure::new(Code::RequestRefused, text),
     }
 }

@@ -66,6 +66,11 @@ fn words(reason: Reason) -> Text {
             "The address belongs to another cluster, or one reused its port.",
             "Correct the endpoints.",
         ),
+        Reason::HistoryMismatch => text(
+            "The cluster has the expected id but another history; nothing was done.",
+            "All nodes started on empty or rolled-back disks, so they lack changes that this backup, sink or worker has seen.",
+            "Stop the nodes. Mount their real disks, or restore a backup.",
+        ),
         Reason::ShuttingDown => text(
             "The node is shutting down; nothing was done.",
             "It was asked to stop.",

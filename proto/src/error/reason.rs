@@ -86,6 +86,8 @@ reasons! {
     PermissionDenied = "PERMISSION_DENIED", PermissionDenied, true;
     /// A fault of the server's own; a person must look.
     Internal = "INTERNAL", Internal, false;
+    /// The caller has seen changes that this cluster's history does not contain.
+    HistoryMismatch = "HISTORY_MISMATCH", FailedPrecondition, true;
 }
 
 impl Reason {
