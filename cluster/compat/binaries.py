@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import shlex
 import struct
 import subprocess
 import time
@@ -50,7 +51,7 @@ class Binaries:
 
     def run(self, command: str) -> list[Any]:
         """Runs `farthing` and returns the JSON values it printed."""
-        words = [str(self.path / "farthing"), "-o", "json", *self.connection.split(), *command.split()]
+        words = [str(self.path / "farthing"), "-o", "json", *self.connection.split(), *shlex.split(command)]
         done = subprocess.run(
             words, cwd=self.directory, env=self.environment, capture_output=True, text=True, timeout=180
         )

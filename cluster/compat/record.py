@@ -12,6 +12,7 @@ from pathlib import Path
 
 import interfaces
 import record_billing
+import record_wallets
 from binaries import EDGE, RECORDED_AT, RELEASES, Binaries, environment_at, pay_at_edge, wait_until
 
 PAYOUT = "workflow start --from 3 --currency EUR --to Payee --to-account DE89370400440532013000"
@@ -86,7 +87,8 @@ def main(checkout: Path, binaries: Path) -> None:
     commit = subprocess.check_output(["git", "-C", checkout, "rev-parse", "--short=8", "HEAD"], text=True).strip()
     output = RELEASES / commit
     output.mkdir(parents=True)
-    for fixture, record in {"data": record_data, "billing": record_billing.record}.items():
+    recorders = {"data": record_data, "billing": record_billing.record, "wallets": record_wallets.record}
+    for fixture, record in recorders.items():
         with tempfile.TemporaryDirectory() as name:
             directory = Path(name)
             shutil.copytree(Path(__file__).parent / "inputs", directory, dirs_exist_ok=True)

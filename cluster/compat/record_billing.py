@@ -61,8 +61,7 @@ def fill_billing(release: Binaries) -> None:
 def fill_bank(release: Binaries) -> None:
     """Leaves payouts 51 to 56: paid, collected, in the outbox, uploaded but not renamed, queued, and ready."""
     directory = release.directory
-    for name in ["in", "out", "staging", "taken"]:
-        (directory / "bank" / name).mkdir(parents=True)
+    spool_bank.create(directory)
     outbox = directory / "bank/out"
 
     def start(payout: int) -> None:

@@ -4,6 +4,11 @@ import re
 from pathlib import Path
 
 
+def create(directory: Path) -> None:
+    for name in ["in", "out", "staging", "taken"]:
+        (directory / "bank" / name).mkdir(parents=True)
+
+
 def entry(side: str, reference: str, amount: str, details: str) -> str:
     return (
         f'<Ntry><Amt Ccy="EUR">{amount}</Amt><CdtDbtInd>{side}</CdtDbtInd><Sts><Cd>BOOK</Cd></Sts>'

@@ -11,7 +11,7 @@ import pytest
 import spool_bank
 from binaries import RECORDED_AT, RELEASES, Binaries, call_gateway, environment_at, wait_until
 from record_billing import CREDITS, DECLINED, HTTP_CHARGE, KEYED, OPEN_STREAM
-from test_released_data import account, assert_contains, assert_same_answers
+from test_released_data import BELOW_LEVEL_3, account, assert_contains, assert_same_answers
 
 
 @pytest.fixture(params=sorted(RELEASES.glob("*/billing.tar.xz")), ids=lambda path: path.parent.name)
@@ -91,9 +91,12 @@ def test_open_payouts_finish_once_and_deposits_are_not_repeated(today, raises_le
         today.run("verify")
 
 
-def test_the_first_proof_takes_earlier_bookings_as_its_opening_balance(today):
+def test_the_first_proof_takes_earlier_bookings_as_its_opening_balance(today, archive):
+    # A release with the proof of cash has tracked its bookings, so the statement must list them.
+    booked = [*CREDITS, spool_bank.debit(*spool_bank.collect(today.directory)[0])]
+    entries = [] if archive.parent.name in BELOW_LEVEL_3 else booked
     with today.node(), today.worker("files.toml"):
-        spool_bank.report(today.directory, "statement.xml", [], closing="248.00")
+        spool_bank.report(today.directory, "statement.xml", entries, closing="248.00")
 
         def is_proven():
             with contextlib.suppress(RuntimeError):

@@ -8,10 +8,17 @@ from pathlib import Path
 import pytest
 from binaries import EDGE, RECORDED_AT, RELEASES, Binaries, environment_at, pay_at_edge
 
+BELOW_LEVEL_3 = ["4567548", "db213702"]
+
 
 @pytest.fixture(params=sorted(RELEASES.iterdir()), ids=lambda path: path.name)
-def today(request, tmp_path):
-    subprocess.run(["tar", "-xf", request.param / "data.tar.xz", "-C", tmp_path], check=True)
+def release(request):
+    return request.param
+
+
+@pytest.fixture
+def today(release, tmp_path):
+    subprocess.run(["tar", "-xf", release / "data.tar.xz", "-C", tmp_path], check=True)
     return Binaries(Path(os.environ["FARTHING_BIN"]).parent, tmp_path, environment=environment_at(RECORDED_AT + 600))
 
 
@@ -63,13 +70,14 @@ def test_imported_file_books_nothing_again(today):
         assert today.run("account list --limit 0") == before
 
 
-def test_imported_file_gets_names_and_new_rows_need_the_feature_level(today: Binaries) -> None:
+def test_imported_file_gets_names_and_new_rows_need_the_feature_level(today: Binaries, release: Path) -> None:
     flags = "--named-accounts --debit-prefix customers: --credit-prefix terminals:"
     (today.directory / "new.csv").write_text("payment_id,time,customer_id,terminal_id,amount\nn,2024-03-01,0,9999,1\n")
     with today.node():
         assert today.run(f"import payments.csv {flags}")[0]["created"] == 0
-        with pytest.raises(RuntimeError, match="needs feature level 3"):
-            today.run(f"import new.csv {flags}")
+        if release.name in BELOW_LEVEL_3:
+            with pytest.raises(RuntimeError, match="needs feature level 3"):
+                today.run(f"import new.csv {flags}")
         today.run("cluster raise-level")
         assert today.run(f"import payments.csv {flags} --original-times")[0]["created"] == 0
         assert_contains(today.run(f"import new.csv {flags}")[0], {"created": 1, "accounts_created": 1}, "report")

@@ -1,0 +1,133 @@
+"""Today's binaries replay and open what a release stored at feature level 3, and finish the work it left open."""
+
+import contextlib
+import json
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+import spool_bank
+from binaries import EDGE, RECORDED_AT, RELEASES, Binaries, environment_at, wait_until
+from record_wallets import CHARGE, EDGE_PAY, IMPORT, KEYED_CHARGE, SINKS, book, decline
+from test_released_data import account, assert_contains, assert_same_answers
+
+at_both_levels = pytest.mark.parametrize("raises_level", [False, True])
+
+
+@pytest.fixture(params=sorted(RELEASES.glob("*/wallets.tar.xz")), ids=lambda path: path.parent.name)
+def today(request, tmp_path):
+    subprocess.run(["tar", "-xf", request.param, "-C", tmp_path], check=True)
+    return Binaries(Path(os.environ["FARTHING_BIN"]).parent, tmp_path, environment=environment_at(RECORDED_AT + 600))
+
+
+@pytest.fixture
+def known(today):
+    return json.loads((today.directory / "known.json").read_text())
+
+
+def delivered(directory):
+    return [json.loads(line) for file in sorted(directory.glob("*.ndjson")) for line in file.read_text().splitlines()]
+
+
+def sequence(today):
+    return today.run("events checkpoint")[0]["size"]
+
+
+@pytest.mark.parametrize("backup", ["backup", "late-backup"])
+def test_restore_gives_the_released_digests(today, known, backup):
+    assert known["backup"]["restored"]["digests_compared"] > 50
+    # Each restore chooses a new one.
+    del known[backup]["restored"]["cluster_id"]
+    assert_contains(today.run(f"backup verify {backup}")[0], known[backup], backup)
+
+
+def test_sinks_and_the_backup_resume_across_the_raise(today, known):
+    released = {name: delivered(today.directory / name) for name in SINKS}
+    with today.node():
+        assert_same_answers(today)
+        today.run("cluster raise-level")
+        assert today.run(IMPORT)[0]["created"] == 0
+        charge = book(today, f"{CHARGE} --key alert --amount 63.00")
+        wait_until("a checkpoint", lambda: charge in str(today.run(f"events tail --until {sequence(today)}")))
+        last = sequence(today)
+        for name, flags in SINKS.items():
+            for destination in [name, f"{name}-again"]:
+                today.run(f"sink run file --to {destination} {flags} --until {last}")
+            resumed = delivered(today.directory / name)
+            assert resumed[: len(released[name])] == released[name]
+            assert_contains(delivered(today.directory / f"{name}-again"), resumed, name)
+        added = delivered(today.directory / "decoded")[len(released["decoded"]) :]
+        assert [event["type"].split(".v1.")[1] for event in added] == ["transaction.created", "wallet.low_balance"]
+
+        def saved():
+            return max(int(path.name.split("-")[2]) for path in today.directory.glob("backup/log/*.zst"))
+
+        with today.running("farthing", f"{today.connection} backup follow backup --every 1s"):
+            wait_until("the backup", lambda: saved() >= last)
+    restored = today.run("backup verify backup")[0]["restored"]
+    assert restored["transfer_count"] == known["backup"]["restored"]["transfer_count"] + 1
+
+
+@at_both_levels
+def test_credit_limits_debt_and_freezes_still_apply(today, known, raises_level):
+    with today.node():
+        if raises_level:
+            today.run("cluster raise-level")
+        assert book(today, KEYED_CHARGE) == known["charge"]
+        decline(today, f"{CHARGE} --key spender --amount 2.01 --spender agent", "exceeds_credits")
+        decline(today, f"{CHARGE} --key month --amount 63.01", "exceeds_credits")
+        today.run(f"transfer settle {known['hold']} --amount 7.00")
+        today.run(f"transfer refund {known['charge']}")
+        assert_contains(today.run("credit list users:prepaid")[0], {"cash": "100.00", "credit": "13.00"}, "wallet")
+
+        decline(today, "transfer create --debit users:frozen --credit cash --amount 1.00", "already_closed")
+        today.run(f"transfer create --key late --post {known['payee_hold']}")
+        today.run("account unfreeze users:frozen")
+        assert_contains(account(today, "users:frozen"), {"state": "open", "debits_posted": "18.00"}, "frozen")
+
+        today.run("account reopen users:debtor")
+        today.run("limit remove users:debtor --per lifetime")
+        for amount in ["0.01", "25.99"]:
+            today.run(f"transfer create --debit cash --credit users:debtor --amount {amount}")
+        decline(today, "transfer create --debit users:debtor --credit cash --amount 1.01", "exceeds_credits")
+        today.run("transfer create --debit users:debtor --credit cash --amount 1.00")
+        today.run("verify")
+
+
+@at_both_levels
+def test_a_frozen_payers_payouts_finish_and_the_proof_continues(today, raises_level):
+    with today.node():
+        if raises_level:
+            today.run("cluster raise-level")
+        parts = today.run("workflow show 63")[0]["phase"]["parts"]
+        decline(today, f"transfer create --void {parts[0]}", "pending_transfer_not_pending")
+        orders = spool_bank.collect(today.directory)
+        (exception,) = today.run("bank exceptions")
+        today.run(f"bank resolve {exception['id']} --fee")
+
+        def proof():
+            with contextlib.suppress(RuntimeError):
+                return today.run("bank proof sepa")[0]
+            return {}
+
+        with today.worker("files.toml"):
+            debits = [spool_bank.debit(*order) for order in orders if order[1] == "3000.00"]
+            spool_bank.report(today.directory, "parts.xml", debits)
+            wait_until("the payouts", lambda: [today.phase(part) for part in parts] == ["paid", "paid"])
+            wait_until("a clean proof", lambda: proof().get("our_balance") == "3082.00")
+        assert_contains(proof(), {"bank_balance": "9062.00", "exceptions": [], "remainder": "0.00"}, "proof")
+        assert spool_bank.collect(today.directory) == orders
+        expected = {"credits_posted": "120.00", "debits_posted": "6030.00", "debits_pending": "0.00"}
+        assert_contains(account(today, "users:payer"), expected, "payer")
+        today.run("verify")
+
+
+def test_edge_keys_replay_and_are_paid_once(today):
+    with today.node(), today.edge():
+        today.run("cluster raise-level")
+        for key, amount in [("settled", "1.00"), ("offline", "2.50")]:
+            assert today.run(f"{EDGE_PAY} --key {key} --amount {amount}")[0]["replayed"]
+            decline(today, f"{EDGE_PAY} --key {key} --amount 9.00", "key_conflict")
+        today.run(f"edge settle --edge {EDGE}")
+        assert account(today, "till")["credits_posted"] == "3.50"
