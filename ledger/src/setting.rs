@@ -8,9 +8,11 @@ pub const SETTING_FEATURE_LEVEL: u32 = 1;
 /// The feature level of a new cluster, and of entries that need nothing newer.
 pub const FEATURE_LEVEL_FIRST: u16 = 1;
 
+/// From this feature level on, an exemption or restriction of one leg does not extend to the others in its chain.
+pub(crate) const POLICY_FEATURE_LEVEL: u16 = 4;
+
 /// The highest feature level this code can apply. A newer one comes into the log only when every node knows it.
-pub const FEATURE_LEVEL_MAX: u16 =
-    crate::custody::FEATURE_LEVEL + cfg!(feature = "next-level") as u16;
+pub const FEATURE_LEVEL_MAX: u16 = POLICY_FEATURE_LEVEL + cfg!(feature = "next-level") as u16;
 
 /// One item of a configuration section.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
