@@ -21,6 +21,7 @@
 //! 1 to 5, 7 and 8 follow the accounting model of double entry; their numbers are those of [`crate::Broken`].
 
 mod billing;
+mod limits;
 mod replay;
 mod wallets;
 
@@ -38,6 +39,7 @@ use crate::state::View as _;
 use crate::transfer::TransferFlags;
 
 pub use billing::{BillingAudit, Rows};
+pub use limits::LimitAudit;
 pub use replay::replay_agrees;
 
 /// An invariant that does not hold.
@@ -74,7 +76,18 @@ pub fn check_all(state: &MemoryState) -> Result<(), Violation> {
             AccountDetails::from_bytes(&row.value).is_some_and(|it| it.covers(account))
         })
     };
-    limits_hold(state.accounts().iter().filter(|it| !is_covered(it)))?;
+    let mut limits = LimitAudit::default();
+    for account in state.accounts().iter().filter(|it| !is_covered(it)) {
+        limits.account(account);
+    }
+    let mut events = state.events().iter().peekable();
+    for row in state.transfers() {
+        while let Some(event) = events.next_if(|event| event.sequence < row.sequence) {
+            limits.event(event);
+        }
+        let Ok(()) = limits.transfer(row, state);
+    }
+    limits.finish()?;
     ids_are_unique(
         state.transfers().iter().map(|row| row.transfer.id),
         state.refused().iter().copied(),

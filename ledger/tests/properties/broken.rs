@@ -74,7 +74,10 @@ fn a_broken_state_stops_instead_of_going_on() {
             ..state.account(id)?
         })
     };
-    assert_eq!(broken(beyond), Broken::LimitExceeded { account: 1 });
+    assert!(
+        apply(&Lying(&state, beyond, |due| due), &reader).is_ok(),
+        "a void does not worsen the account"
+    );
 
     let elsewhere = |state: &MemoryState, id| {
         let account = state.account(id)?;

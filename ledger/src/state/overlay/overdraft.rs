@@ -40,7 +40,6 @@ impl<V: View> Overlay<'_, V> {
             return overdrawn > 0;
         }
         overdrawn > 0
-            && (self.written(Row::Overdrafts).is_some() || self.had_overdrafts())
             && (overdrawn <= self.account(slot).overdrawn()
                 || overdrawn <= self.overdraft_limit(after.id))
     }

@@ -133,7 +133,7 @@ fn small_rows(reader: &Reader, pace: Pace<'_>, digest: &mut Digest) -> Result<()
 struct Books {
     ledgers: BTreeMap<u32, Account>,
     unfit: Option<Violation>,
-    beyond: Option<Violation>,
+    limits: invariants::LimitAudit,
 }
 
 impl Books {
@@ -141,8 +141,8 @@ impl Books {
         if self.unfit.is_none() {
             self.unfit = invariants::balances_fit([account]).err();
         }
-        if self.beyond.is_none() && !has_overdraft {
-            self.beyond = invariants::limits_hold([account]).err();
+        if !has_overdraft {
+            self.limits.account(account);
         }
         let empty = Account {
             ledger: account.ledger,
@@ -237,6 +237,7 @@ pub(crate) fn verify_holding(
                 digest.add(digest::transfer(row.sequence, &row.to_bytes()));
                 ids.add_id(row.transfer.id.0, row.sequence, offset);
                 touches.add_transfer(&row, offset);
+                books.limits.transfer(&row, reader)?;
                 if complete {
                     rows.push(row);
                 }
@@ -246,6 +247,7 @@ pub(crate) fn verify_holding(
                 digest.add(digest::event(&event));
                 touches.add_event(&event);
                 catalog.add(&event);
+                books.limits.event(&event);
                 audit.event(&event, reader)?;
                 if complete {
                     events.push(event);
@@ -290,7 +292,15 @@ pub(crate) fn verify_holding(
     places::check_account_times(reader, &mut report, &created)?;
 
     report.invariant(invariants::ledgers_balance(books.ledgers.values()));
-    let wrong = [books.unfit, books.beyond].into_iter().flatten();
+    let debtors = books.limits.finish();
+    for account in debtors.iter().flatten() {
+        tracing::warn!(
+            account = %account.id,
+            minor_units = %account.overdrawn(),
+            "a payout overdrew this account at feature level 3; credit it or give it an overdraft limit"
+        );
+    }
+    let wrong = [books.unfit, debtors.err()].into_iter().flatten();
     let wrong = wrong.map(|violation| violation.to_string());
     report.findings.extend(wrong);
     if complete {
