@@ -3,12 +3,26 @@
 use crate::TIMESTAMP_MAX;
 use crate::result::ItemResult;
 
+use super::custody::Step;
+use super::wallet::holds::Carry;
 use super::{Broken, Overlay, View};
 
 /// The same number in every kind of status that can be part of a chain.
 pub(super) const LINKED_EVENT_FAILED: u32 = 1;
 /// The same number in every kind of status that can be part of a chain.
 pub(super) const LINKED_EVENT_CHAIN_OPEN: u32 = 2;
+
+/// What an item knows of its request and its chain. A transfer derives its policy from this.
+#[derive(Default)]
+pub(super) struct Scope<'a> {
+    pub(super) principal: &'a str,
+    /// The imported mode of the request.
+    pub(super) is_imported: bool,
+    /// Set once the chain has changed a payout's record.
+    pub(super) step: Option<Step>,
+    /// The rest of the last wallet hold that the chain has voided.
+    pub(super) carry: Option<Box<Carry>>,
+}
 
 /// An item that can be part of a chain.
 pub(super) trait Command {
@@ -18,11 +32,11 @@ pub(super) trait Command {
     /// The imported flag; `None` for kinds that have none and take no part in the imported mode.
     fn imported(&self) -> Option<bool>;
 
-    /// Refuses or applies the item. `now` (ns) is its own tick of the clock, `mode` the imported mode of its request.
+    /// Refuses or applies the item. `now` (ns) is its own tick of the clock.
     fn execute<V: View>(
         &self,
         overlay: &mut Overlay<'_, V>,
-        mode: bool,
+        scope: &mut Scope<'_>,
         now: u64,
     ) -> Result<ItemResult, Broken>;
 }

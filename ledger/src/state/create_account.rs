@@ -7,7 +7,7 @@ use crate::ledger::Ledger;
 use crate::result::ItemResult;
 use crate::status::CreateAccountStatus as Status;
 
-use super::command::{Command, TimeStatuses, item_timestamp};
+use super::command::{Command, Scope, TimeStatuses, item_timestamp};
 use super::exists::compare_account;
 use super::{Broken, Overlay, View};
 
@@ -23,10 +23,10 @@ impl Command for Account {
     fn execute<V: View>(
         &self,
         overlay: &mut Overlay<'_, V>,
-        mode: bool,
+        scope: &mut Scope<'_>,
         now: u64,
     ) -> Result<ItemResult, Broken> {
-        let timestamp = match check(self, overlay, mode, now) {
+        let timestamp = match check(self, overlay, scope.is_imported, now) {
             Ok(timestamp) => timestamp,
             Err(refusal) => return Ok(refusal),
         };

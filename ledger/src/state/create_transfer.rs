@@ -9,9 +9,10 @@ use crate::status::CreateTransferStatus as Status;
 use crate::transfer::{Transfer, TransferFlags};
 
 use super::billing::holds::ignores_limit;
-use super::command::{Command, TimeStatuses, item_timestamp};
+use super::command::{Command, Scope, TimeStatuses, item_timestamp};
 use super::exists::compare_transfer;
 use super::movement_rules::{balanced_amount, check_accounts, check_amount, check_fields};
+use super::policy::{LegResult, Policy, Time};
 use super::resolve_pending::resolve_pending;
 use super::{Broken, Overlay, Seen, View};
 
@@ -29,47 +30,73 @@ impl Command for Transfer {
     fn execute<V: View>(
         &self,
         overlay: &mut Overlay<'_, V>,
-        mode: bool,
+        scope: &mut Scope<'_>,
         now: u64,
     ) -> Result<ItemResult, Broken> {
-        let timestamp = match check_identity(self, mode, now) {
-            Ok(timestamp) => timestamp,
-            Err(status) => return Ok(status.at(now)),
-        };
-        match overlay.seen(self.id) {
-            None => {}
-            Some(Seen::Refused) => return Ok(Status::IdAlreadyFailed.at(now)),
-            Some(Seen::Applied {
-                transfer: existing, ..
-            }) if !planted("exists-moves-again") => {
-                return Ok(match compare_transfer(self, &existing, overlay)? {
-                    Ok(()) => Status::Exists.at(existing.timestamp),
-                    Err(status) => status.at(now),
-                });
-            }
-            Some(Seen::Applied { .. }) => {}
-        }
-        let execute = |overlay: &mut Overlay<'_, V>| {
-            if self.flags.resolves_pending() {
-                resolve_pending(self, overlay, timestamp, now)
+        let mut policy = Policy {
+            principal: scope.principal,
+            time: if scope.is_imported {
+                Time::Imported
             } else {
-                move_amount(self, overlay, timestamp, now)
-            }
+                Time::Clock
+            },
+            carry: scope.carry.as_deref(),
+            ..Policy::default()
         };
-        let outcome = match overlay.step {
-            None => execute(overlay)?,
-            Some(step) => super::custody::in_step(self, step, overlay, execute)?,
-        };
-        match outcome {
-            Ok(()) => Ok(Status::Created.at(timestamp)),
-            Err(status) => {
-                if status.is_transient() && !planted("refused-id-forgotten") {
-                    overlay.refuse(self.id)?;
-                }
-                Ok(status.at(now))
-            }
+        if let Some(step) = &mut scope.step {
+            policy = step.policy(overlay, self, policy)?;
         }
+        let result = create_transfer(overlay, self, &policy, now)?;
+        if result.carry.is_some() {
+            scope.carry = result.carry;
+        }
+        Ok(ItemResult {
+            timestamp: result.timestamp.unwrap_or(now),
+            status: result.status,
+        })
     }
+}
+
+/// Books or declines one leg of any command. `now` (ns) is its tick of the clock.
+pub(super) fn create_transfer<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    item: &Transfer,
+    policy: &Policy<'_>,
+    now: u64,
+) -> Result<LegResult, Broken> {
+    let timestamp = match check_identity(item, policy.time != Time::Clock, now) {
+        Ok(timestamp) => timestamp,
+        Err(status) => return Ok(status.into()),
+    };
+    match overlay.seen(item.id) {
+        None => {}
+        Some(Seen::Refused) => return Ok(Status::IdAlreadyFailed.into()),
+        Some(Seen::Applied {
+            transfer: existing, ..
+        }) if !planted("exists-moves-again") => {
+            return Ok(match compare_transfer(item, &existing, overlay)? {
+                Ok(()) => LegResult {
+                    timestamp: Some(existing.timestamp),
+                    ..Status::Exists.into()
+                },
+                Err(status) => status.into(),
+            });
+        }
+        Some(Seen::Applied { .. }) => {}
+    }
+    let mut result = if item.flags.resolves_pending() {
+        resolve_pending(item, overlay, policy, timestamp, now)?
+    } else {
+        move_amount(item, overlay, policy, timestamp, now)?
+    };
+    if result.is_booked() {
+        result.timestamp = Some(timestamp);
+    } else if Status::from_code(result.status).is_some_and(Status::is_transient)
+        && !planted("refused-id-forgotten")
+    {
+        overlay.refuse(item.id)?;
+    }
+    Ok(result)
 }
 
 /// What can be said without looking at the state: the transfer's timestamp, or why there will be no transfer.
@@ -100,37 +127,45 @@ fn check_identity(item: &Transfer, mode: bool, now: u64) -> Result<u64, Status> 
 fn move_amount<V: View>(
     item: &Transfer,
     overlay: &mut Overlay<'_, V>,
+    policy: &Policy<'_>,
     timestamp: u64,
     now: u64,
-) -> Result<Result<(), Status>, Broken> {
+) -> Result<LegResult, Broken> {
     if let Err(status) = check_fields(item) {
-        return Ok(Err(status));
+        return Ok(status.into());
     }
     let Some(debit_slot) = overlay.find_account(item.debit_account_id) else {
-        return Ok(Err(Status::DebitAccountNotFound));
+        return Ok(Status::DebitAccountNotFound.into());
     };
     let Some(credit_slot) = overlay.find_account(item.credit_account_id) else {
-        return Ok(Err(Status::CreditAccountNotFound));
+        return Ok(Status::CreditAccountNotFound.into());
     };
     let debit = overlay.account(debit_slot);
     let credit = overlay.account(credit_slot);
-    if let Err(status) = check_accounts(item, debit, credit, overlay, timestamp) {
-        return Ok(Err(status));
+    if let Err(status) = check_accounts(item, debit, credit, overlay, policy, timestamp) {
+        return Ok(status.into());
     }
-    let admitted = if debit.has_wallet() || credit.has_wallet() || overlay.wallets.terms.always {
-        super::wallet::debit::admit(overlay, item, [debit_slot, credit_slot], timestamp, now)
+    let (amount, result) = if debit.has_wallet() || credit.has_wallet() || policy.wallet.always {
+        match super::wallet::debit::admit(
+            overlay,
+            item,
+            [debit_slot, credit_slot],
+            policy,
+            timestamp,
+            now,
+        ) {
+            Ok(admitted) => admitted,
+            Err(declined) => return Ok(declined),
+        }
     } else {
         let amount = balanced_amount(item, debit, credit);
-        match check_amount(item, amount, debit, credit, timestamp, || {
-            overlay.overdraft_limit(debit.id)
-        }) {
-            Err(Status::ExceedsCredits) if ignores_limit(overlay, item, amount) => Ok(amount),
-            checked => checked.map(|()| amount),
+        let overdraft = || policy.funds.overdraft(|| overlay.overdraft_limit(debit.id));
+        match check_amount(item, amount, debit, credit, timestamp, overdraft) {
+            Ok(()) => {}
+            Err(Status::ExceedsCredits) if ignores_limit(overlay, item, amount) => {}
+            Err(status) => return Ok(status.into()),
         }
-    };
-    let amount = match admitted {
-        Ok(amount) => amount,
-        Err(status) => return Ok(Err(status)),
+        (amount, LegResult::default())
     };
 
     // The line of no return: from here on the transfer is created.
@@ -149,7 +184,7 @@ fn move_amount<V: View>(
     if item.flags.contains(TransferFlags::CLOSING_CREDIT) {
         credit.flags = credit.flags.with(AccountFlags::CLOSED);
     }
-    change_accounts(overlay, (debit_slot, debit), (credit_slot, credit))?;
+    change_accounts(overlay, policy, (debit_slot, debit), (credit_slot, credit))?;
     let transfer = Transfer {
         amount,
         timestamp,
@@ -177,7 +212,7 @@ fn move_amount<V: View>(
             sequence,
         })?;
     }
-    Ok(Ok(()))
+    Ok(result)
 }
 
 /// A balance plus an amount that was checked to fit.
@@ -192,15 +227,16 @@ pub(super) fn sum(balance: u128, amount: u128, account: &Account) -> Result<u128
 #[inline]
 pub(super) fn change_accounts<V: View>(
     overlay: &mut Overlay<'_, V>,
+    policy: &Policy<'_>,
     (debit_slot, debit): (usize, Account),
     (credit_slot, credit): (usize, Account),
 ) -> Result<(), Broken> {
-    if !debit.limits_hold() && !overlay.is_within_overdraft(debit_slot, &debit) {
+    if !debit.limits_hold() && !may_exceed_limit(overlay, policy, debit_slot, &debit) {
         return Err(Broken::LimitExceeded {
             account: debit.id.0,
         });
     }
-    if !credit.limits_hold() && !overlay.is_within_overdraft(credit_slot, &credit) {
+    if !credit.limits_hold() && !may_exceed_limit(overlay, policy, credit_slot, &credit) {
         return Err(Broken::LimitExceeded {
             account: credit.id.0,
         });
@@ -208,4 +244,34 @@ pub(super) fn change_accounts<V: View>(
     overlay.set_account(debit_slot, debit);
     overlay.set_account(credit_slot, credit);
     Ok(())
+}
+
+/// Whether the account in `slot` may become `after`, which is beyond its limit. A change that does not worsen it always may.
+#[cold]
+fn may_exceed_limit<V: View>(
+    overlay: &Overlay<'_, V>,
+    policy: &Policy<'_>,
+    slot: usize,
+    after: &Account,
+) -> bool {
+    let excess_credits = |account: &Account| {
+        let credits = account
+            .credits_pending
+            .saturating_add(account.credits_posted);
+        credits.saturating_sub(account.debits_posted)
+    };
+    let before = overlay.account(slot);
+    if crate::invariants::balances_fit([after]).is_err() {
+        return false;
+    }
+    if after
+        .flags
+        .contains(AccountFlags::CREDITS_MUST_NOT_EXCEED_DEBITS)
+    {
+        return excess_credits(after) <= excess_credits(before);
+    }
+    // A wallet in debt may still spend its credit, so invariant 15 bounds its cash instead.
+    after.has_wallet()
+        || after.overdrawn() <= before.overdrawn()
+        || after.overdrawn() <= policy.funds.overdraft(|| overlay.overdraft_limit(after.id))
 }

@@ -20,6 +20,7 @@ mod exists;
 mod keys;
 mod movement_rules;
 mod overlay;
+mod policy;
 mod pulse;
 mod register_ledger;
 mod resolve_pending;
@@ -38,7 +39,7 @@ use crate::changes::Changes;
 use crate::entry::{EntryReader, Request, Section, SectionKind};
 use crate::result::{ItemResult, RequestResults};
 
-use command::{Command, LINKED_EVENT_CHAIN_OPEN, LINKED_EVENT_FAILED};
+use command::{Command, LINKED_EVENT_CHAIN_OPEN, LINKED_EVENT_FAILED, Scope};
 use overlay::{Overlay, Places, WARM_TRANSFERS};
 
 /// What an entry did.
@@ -102,14 +103,12 @@ impl Applier {
         let mut results = Vec::with_capacity(entry.request_count());
         for request in entry.requests() {
             let sequence = overlay.clock.sequence;
-            str::from_utf8(request.principal())
-                .unwrap_or_default()
-                .clone_into(&mut overlay.wallets.principal);
+            let principal = str::from_utf8(request.principal()).unwrap_or_default();
             results.push(match request.is_billing() {
-                true => billing::apply(&mut overlay, &request)?,
-                false => Walk::new(&mut overlay, due).request(&request)?,
+                true => billing::apply(&mut overlay, &request, principal)?,
+                false => Walk::new(&mut overlay, principal, due).request(&request)?,
             });
-            billing::holds::record_closers(&mut overlay, sequence, request.principal());
+            billing::holds::record_closers(&mut overlay, sequence, principal);
         }
         if entry.item_count() == 0 {
             overlay.clock.timestamp = before.timestamp;
@@ -130,6 +129,7 @@ struct Walk<'w, 'a, V> {
     /// Decided by the first account or transfer.
     imported: Option<bool>,
     chain: Option<Chain>,
+    scope: Scope<'w>,
     results: Vec<Vec<ItemResult>>,
 }
 
@@ -143,12 +143,16 @@ struct Chain {
 }
 
 impl<'w, 'a, V: View> Walk<'w, 'a, V> {
-    fn new(overlay: &'w mut Overlay<'a, V>, due: Option<Due>) -> Self {
+    fn new(overlay: &'w mut Overlay<'a, V>, principal: &'w str, due: Option<Due>) -> Self {
         Self {
             overlay,
             due,
             imported: None,
             chain: None,
+            scope: Scope {
+                principal,
+                ..Scope::default()
+            },
             results: Vec::new(),
         }
     }
@@ -209,6 +213,8 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
                 self.end_chain();
             }
             if self.chain.is_none() {
+                self.scope.step = None;
+                self.scope.carry = None;
                 wallet::finish(self.overlay)?;
             }
         }
@@ -237,7 +243,8 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
                 status: LINKED_EVENT_FAILED,
             });
         }
-        item.execute(self.overlay, mode.unwrap_or(false), now)
+        self.scope.is_imported = mode.unwrap_or(false);
+        item.execute(self.overlay, &mut self.scope, now)
     }
 
     fn begin_chain(&mut self, now: u64) {

@@ -7,6 +7,7 @@ use crate::status::CreateTransferStatus as Status;
 use crate::transfer::{Transfer, TransferFlags};
 use crate::{NS_PER_S, TIMESTAMP_MAX};
 
+use super::policy::{Policy, Time};
 use super::{Overlay, View};
 
 #[inline]
@@ -55,6 +56,7 @@ pub(super) fn check_accounts<V: View>(
     debit: &Account,
     credit: &Account,
     overlay: &Overlay<'_, V>,
+    policy: &Policy<'_>,
     timestamp: u64,
 ) -> Result<(), Status> {
     if debit.ledger != credit.ledger {
@@ -65,20 +67,29 @@ pub(super) fn check_accounts<V: View>(
     }
     if item.flags.contains(TransferFlags::IMPORTED) {
         check_imported_timestamp(overlay, timestamp)?;
-        if timestamp <= debit.timestamp && !overlay.may_predate_accounts {
+        if timestamp <= debit.timestamp && policy.time != Time::Backdated {
             return Err(Status::ImportedEventTimestampMustPostdateDebitAccount);
         }
-        if timestamp <= credit.timestamp && !overlay.may_predate_accounts {
+        if timestamp <= credit.timestamp && policy.time != Time::Backdated {
             return Err(Status::ImportedEventTimestampMustPostdateCreditAccount);
         }
         if item.timeout != 0 {
             return Err(Status::ImportedEventTimeoutMustBeZero);
         }
     }
-    if debit.flags.contains(AccountFlags::CLOSED) {
+    check_access(debit, credit, policy)
+}
+
+#[inline]
+pub(super) fn check_access(
+    debit: &Account,
+    credit: &Account,
+    policy: &Policy<'_>,
+) -> Result<(), Status> {
+    if !policy.debit_access.permits(debit) {
         return Err(Status::DebitAccountAlreadyClosed);
     }
-    if credit.flags.contains(AccountFlags::CLOSED) {
+    if !policy.credit_access.permits(credit) {
         return Err(Status::CreditAccountAlreadyClosed);
     }
     Ok(())

@@ -7,6 +7,7 @@ use crate::result::ItemResult;
 
 use super::create_transfer::change_accounts;
 use super::overlay::next;
+use super::policy::Policy;
 use super::resolve_pending::{find_accounts, release};
 use super::{Broken, Due, Overlay, View};
 
@@ -41,7 +42,12 @@ pub(super) fn pulse<V: View>(overlay: &mut Overlay<'_, V>, due: Due) -> Result<I
         let timestamp = first.checked_add(ticks).ok_or(Broken::CounterExhausted)?;
         let (debit_slot, credit_slot) = find_accounts(overlay, &pending.transfer)?;
         let (debit, credit) = release(overlay, &pending, slot, PendingStatus::Expired)?;
-        change_accounts(overlay, (debit_slot, debit), (credit_slot, credit))?;
+        change_accounts(
+            overlay,
+            &Policy::default(),
+            (debit_slot, debit),
+            (credit_slot, credit),
+        )?;
         let body = EventBody::TransferExpired {
             transfer: pending.transfer,
             debit_after: debit.balances(),

@@ -5,7 +5,7 @@ use crate::ledger::{Ledger, LedgerFlags, SCALE_MAX};
 use crate::result::ItemResult;
 use crate::status::CreateLedgerStatus as Status;
 
-use super::command::Command;
+use super::command::{Command, Scope};
 use super::exists::compare_ledger;
 use super::{Broken, Overlay, View};
 
@@ -21,7 +21,7 @@ impl Command for Ledger {
     fn execute<V: View>(
         &self,
         overlay: &mut Overlay<'_, V>,
-        _mode: bool,
+        _scope: &mut Scope<'_>,
         now: u64,
     ) -> Result<ItemResult, Broken> {
         if let Err(status) = check(self) {

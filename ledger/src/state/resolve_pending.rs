@@ -9,7 +9,8 @@ use crate::status::CreateTransferStatus as Status;
 use crate::transfer::{Transfer, TransferFlags};
 
 use super::create_transfer::{change_accounts, sum};
-use super::movement_rules::check_imported_timestamp;
+use super::movement_rules::{check_access, check_imported_timestamp};
+use super::policy::{LegResult, Policy};
 use super::{Broken, Overlay, View};
 
 /// A post or void with an id not seen before. `timestamp` is what it would be stored with, `now` its tick of the
@@ -17,18 +18,19 @@ use super::{Broken, Overlay, View};
 pub(super) fn resolve_pending<V: View>(
     item: &Transfer,
     overlay: &mut Overlay<'_, V>,
+    policy: &Policy<'_>,
     timestamp: u64,
     now: u64,
-) -> Result<Result<(), Status>, Broken> {
+) -> Result<LegResult, Broken> {
     if let Err(status) = check_fields(item) {
-        return Ok(Err(status));
+        return Ok(status.into());
     }
     let Some(pending_slot) = overlay.find_pending(item.pending_id) else {
         let known = matches!(
             overlay.seen(item.pending_id),
             Some(super::Seen::Applied { .. })
         );
-        return Ok(Err(if known {
+        return Ok(LegResult::from(if known {
             Status::PendingTransferNotPending
         } else {
             Status::PendingTransferNotFound
@@ -37,40 +39,34 @@ pub(super) fn resolve_pending<V: View>(
     let pending = *overlay.pending(pending_slot);
     let meant = inherit(item, &pending.transfer);
     // A settlement takes funds that are still reserved, even if the hold is due.
-    let judged_at = if overlay.wallets.terms.settles.is_some() {
-        0
-    } else {
-        now
-    };
+    let judged_at = if policy.settles.is_some() { 0 } else { now };
     if let Err(status) = check_against_pending(&meant, &pending, judged_at) {
-        return Ok(Err(status));
+        return Ok(status.into());
     }
     if item.flags.contains(TransferFlags::IMPORTED)
         && let Err(status) = check_imported_timestamp(overlay, timestamp)
     {
-        return Ok(Err(status));
+        return Ok(status.into());
     }
     let (debit_slot, credit_slot) = find_accounts(overlay, &pending.transfer)?;
-    if super::custody::is_protected(overlay, &pending.transfer, [debit_slot, credit_slot]) {
-        return Ok(Err(Status::PendingTransferNotPending));
+    if super::custody::is_protected(
+        overlay,
+        &pending.transfer,
+        [debit_slot, credit_slot],
+        policy,
+    ) {
+        return Ok(Status::PendingTransferNotPending.into());
     }
     let posts = item.flags.contains(TransferFlags::POST_PENDING_TRANSFER);
     // The only movement a closed account takes is the voiding of what is pending.
     if posts
-        && overlay
-            .account(debit_slot)
-            .flags
-            .contains(AccountFlags::CLOSED)
+        && let Err(status) = check_access(
+            overlay.account(debit_slot),
+            overlay.account(credit_slot),
+            policy,
+        )
     {
-        return Ok(Err(Status::DebitAccountAlreadyClosed));
-    }
-    if posts
-        && overlay
-            .account(credit_slot)
-            .flags
-            .contains(AccountFlags::CLOSED)
-    {
-        return Ok(Err(Status::CreditAccountAlreadyClosed));
+        return Ok(status.into());
     }
 
     // The line of no return: from here on the transfer is created.
@@ -84,17 +80,20 @@ pub(super) fn resolve_pending<V: View>(
         debit.debits_posted = sum(debit.debits_posted, meant.amount, &debit)?;
         credit.credits_posted = sum(credit.credits_posted, meant.amount, &credit)?;
     }
-    change_accounts(overlay, (debit_slot, debit), (credit_slot, credit))?;
+    change_accounts(overlay, policy, (debit_slot, debit), (credit_slot, credit))?;
     let transfer = Transfer { timestamp, ..meant };
     overlay.add_transfer(transfer, debit_slot, credit_slot)?;
-    super::wallet::holds::release(
+    let carry = super::wallet::holds::release(
         overlay,
         &pending.transfer,
         Some(&transfer),
         [debit_slot, credit_slot],
         now,
     );
-    Ok(Ok(()))
+    Ok(LegResult {
+        carry,
+        ..LegResult::default()
+    })
 }
 
 fn check_fields(item: &Transfer) -> Result<(), Status> {

@@ -8,7 +8,7 @@ use crate::record::{
 use crate::result::ItemResult;
 use crate::status::WriteRecordStatus as Status;
 
-use super::command::Command;
+use super::command::{Command, Scope};
 use super::overlay::next;
 use super::{Broken, Overlay, View, custody};
 
@@ -24,7 +24,7 @@ impl Command for RecordItem<'_> {
     fn execute<V: View>(
         &self,
         overlay: &mut Overlay<'_, V>,
-        _mode: bool,
+        scope: &mut Scope<'_>,
         now: u64,
     ) -> Result<ItemResult, Broken> {
         let key = match check(self) {
@@ -65,12 +65,9 @@ impl Command for RecordItem<'_> {
         if self.linked()
             && version > 1
             && let Some(payout) = crate::custody::payout_id(&key)
-            && custody::is_enforced(overlay)
+            && overlay.has_level(crate::custody::FEATURE_LEVEL)
         {
-            overlay.step = Some(custody::Step {
-                payout,
-                ..custody::Step::default()
-            });
+            scope.step = Some(custody::Step::new(payout));
         }
         overlay.set_namespace(self.namespace, totals_after);
         overlay.set_record(key, record.clone());

@@ -11,7 +11,7 @@ use crate::billing::{
 use crate::event::EventBody;
 use crate::ids::AccountId;
 use crate::record::Record;
-use crate::state::command::Command as _;
+use crate::state::command::{Command as _, Scope};
 use crate::state::overlay::next;
 use crate::state::{Broken, Overlay, View, wallet};
 use crate::status::CreateAccountStatus;
@@ -30,7 +30,7 @@ pub(super) fn open<V: View>(
     } = command;
     let opened_by = Some(fingerprint);
     overlay.begin_chain();
-    let status = match account.execute(overlay, false, now)?.status {
+    let status = match account.execute(overlay, &mut Scope::default(), now)?.status {
         0 => {
             let details = AccountDetails {
                 overdraft_limit,

@@ -2,16 +2,14 @@
 
 use super::put;
 use crate::billing::{
-    BillingStatus, CLOSE_CODE, HoldControl, OPTIONS_FEATURE_LEVEL, Options, Row, is_closing,
+    BillingStatus, CLOSE_CODE, HoldControl, OPTIONS_FEATURE_LEVEL, Row, is_closing,
 };
-use crate::state::{Broken, Overlay, View};
-use crate::{
-    Account, AccountFlags, AccountId, PendingStatus, SETTING_FEATURE_LEVEL, Transfer,
-    TransferFlags, TransferId,
-};
+use crate::state::policy::Access;
+use crate::state::{Overlay, View};
+use crate::{AccountFlags, AccountId, PendingStatus, Transfer, TransferFlags, TransferId};
 
 pub(super) fn is_enabled<V: View>(overlay: &mut Overlay<'_, V>) -> bool {
-    overlay.setting(SETTING_FEATURE_LEVEL) >= Some(OPTIONS_FEATURE_LEVEL.into())
+    overlay.has_level(OPTIONS_FEATURE_LEVEL)
 }
 
 /// Whether a transfer may debit an account that is beyond its limit. Closing or sweeping a debtor adds no debt.
@@ -30,14 +28,14 @@ pub(in crate::state) fn ignores_limit<V: View>(
 pub(in crate::state) fn record_closers<V: View>(
     overlay: &mut Overlay<'_, V>,
     after: u64,
-    principal: &[u8],
+    principal: &str,
 ) {
     let closing: Vec<Transfer> = overlay.holds_after(after).filter(is_closing).collect();
     if closing.is_empty() || !is_enabled(overlay) {
         return;
     }
     let control = HoldControl {
-        closed_by: Some(str::from_utf8(principal).unwrap_or_default()),
+        closed_by: Some(principal),
     };
     for hold in closing {
         put(
@@ -49,47 +47,10 @@ pub(in crate::state) fn record_closers<V: View>(
     }
 }
 
-/// Runs `execute` for leg `number` of a transaction as its options say, and returns the leg's status.
-pub(super) fn with_options<V: View>(
-    overlay: &mut Overlay<'_, V>,
-    leg: &Transfer,
-    number: u8,
-    options: &Options,
-    execute: impl FnOnce(&mut Overlay<'_, V>) -> Result<u32, Broken>,
-) -> Result<u32, Broken> {
-    let is_set = |mask: u64| (mask >> number) & 1 == 1;
-    let mut lifted = None;
-    if is_set(options.closed_debits) {
-        if let Some(status) = obstacle_to_closing(overlay, leg) {
-            return Ok(status.code());
-        }
-        lifted = closed_debit(overlay, leg);
-    }
-    change_closed(overlay, lifted, AccountFlags::without);
-    let status = execute(overlay)?;
-    change_closed(overlay, lifted, AccountFlags::with);
-    if status == 0 && is_set(options.payee_holds) {
-        let now = overlay.clock.transfer_timestamp;
-        put(
-            overlay,
-            Row::HoldControl(leg.id),
-            HoldControl { closed_by: None }.to_bytes(),
-            now,
-        );
-    }
-    Ok(status)
-}
-
-fn change_closed<V: View>(
-    overlay: &mut Overlay<'_, V>,
-    slot: Option<usize>,
-    change: fn(AccountFlags, AccountFlags) -> AccountFlags,
-) {
-    if let Some(slot) = slot {
-        let account = *overlay.account(slot);
-        let flags = change(account.flags, AccountFlags::CLOSED);
-        overlay.set_account(slot, Account { flags, ..account });
-    }
+/// Records that the payee controls a new hold.
+pub(super) fn give_to_payee<V: View>(overlay: &mut Overlay<'_, V>, hold: TransferId, now: u64) {
+    let control = HoldControl { closed_by: None };
+    put(overlay, Row::HoldControl(hold), control.to_bytes(), now);
 }
 
 fn find<V: View>(overlay: &mut Overlay<'_, V>, id: AccountId) -> Option<usize> {
@@ -102,20 +63,25 @@ fn is_closure(leg: &Transfer) -> bool {
             == TransferFlags::PENDING.with(TransferFlags::CLOSING_CREDIT)
 }
 
-/// The slot of the leg's debit account, if it is closed and the leg takes no unreserved funds from it.
-fn closed_debit<V: View>(overlay: &mut Overlay<'_, V>, leg: &Transfer) -> Option<usize> {
-    let debited = if leg.flags.contains(TransferFlags::POST_PENDING_TRANSFER)
+/// The access of a leg that asks to debit a closed account. It may do so only if it takes no unreserved funds.
+pub(super) fn debit_access<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    leg: &Transfer,
+) -> Result<Access, BillingStatus> {
+    if let Some(status) = obstacle_to_closing(overlay, leg) {
+        return Err(status);
+    }
+    let is_capture = leg.flags.contains(TransferFlags::POST_PENDING_TRANSFER)
         && leg.pending_id != TransferId::ZERO
-    {
-        let slot = overlay.find_pending(leg.pending_id)?;
-        let hold = overlay.pending(slot);
-        (hold.status == PendingStatus::Pending && !is_closing(&hold.transfer))
-            .then_some(hold.transfer)?
+        && overlay.find_pending(leg.pending_id).is_some_and(|slot| {
+            let hold = overlay.pending(slot);
+            hold.status == PendingStatus::Pending && !is_closing(&hold.transfer)
+        });
+    Ok(if is_capture || is_closure(leg) {
+        Access::Any
     } else {
-        Some(*leg).filter(is_closure)?
-    };
-    find(overlay, debited.debit_account_id)
-        .filter(|slot| overlay.account(*slot).flags.contains(AccountFlags::CLOSED))
+        Access::Open
+    })
 }
 
 /// A debt is no obstacle, and neither is an incoming hold, which any payer could place.

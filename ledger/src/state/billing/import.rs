@@ -5,7 +5,8 @@
 use super::record;
 use crate::billing::{BillingStatus, Row, Transaction, TransactionDetails};
 use crate::event::EventBody;
-use crate::state::command::Command as _;
+use crate::state::create_transfer::create_transfer;
+use crate::state::policy::{Policy, Time};
 use crate::state::{Broken, Overlay, View};
 use crate::transfer::TransferFlags;
 
@@ -41,9 +42,16 @@ pub(super) fn apply<V: View>(
             record: record(details.to_bytes(), time),
         },
     )?;
-    overlay.may_predate_accounts = true;
-    let status = transfer.execute(overlay, is_backdated, now + 1)?.status;
-    overlay.may_predate_accounts = false;
+    let policy = Policy {
+        principal,
+        time: if is_backdated {
+            Time::Backdated
+        } else {
+            Time::Clock
+        },
+        ..Policy::default()
+    };
+    let status = create_transfer(overlay, &transfer, &policy, now + 1)?.status;
     match status {
         0 => overlay.keep_chain(),
         _ => overlay.undo_chain(),

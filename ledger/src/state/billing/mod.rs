@@ -3,6 +3,7 @@
 mod accounts;
 pub(super) mod holds;
 mod import;
+mod leg;
 pub(super) mod reads;
 mod stream;
 mod transaction;
@@ -19,8 +20,8 @@ use crate::result::RequestResults;
 pub(super) fn apply<V: View>(
     overlay: &mut Overlay<'_, V>,
     request: &Request<'_>,
+    principal: &str,
 ) -> Result<RequestResults, Broken> {
-    let principal = str::from_utf8(request.principal()).unwrap_or_default();
     let mut results = Vec::with_capacity(request.item_count());
     overlay.reserve(request.item_count() / 2);
     let (mut rest, mut ahead) = (decode(request), VecDeque::new());
@@ -50,7 +51,7 @@ pub(super) fn apply<V: View>(
             Some(Command::Update(it)) => {
                 accounts::update(overlay, &it, &decoded.options, now)?.code()
             }
-            Some(Command::Stream(it)) => stream::apply(overlay, &it, now)?,
+            Some(Command::Stream(it)) => stream::apply(overlay, &it, principal, now)?,
             Some(Command::Transaction(it)) if decoded.options.imported => {
                 import::apply(overlay, it, principal, now)?
             }

@@ -1,7 +1,7 @@
 //! Opens, changes and settles payment streams.
 //!
 //! A stream's funding is in an escrow account that is created closed. The ordinary rules therefore refuse every transfer, hold
-//! and refund on it, and there is no closing hold whose void could reopen it. Only [`transfer`] lifts the flag.
+//! and refund on it, and there is no closing hold whose void could reopen it. Only [`transfer`] is exempt.
 //!
 //! The first tick of a command is for the new account or the payment, the second for the deposit or refund, the third for the event.
 
@@ -14,8 +14,10 @@ use crate::billing::{
 use crate::event::EventBody;
 use crate::ids::{AccountId, TransferId};
 use crate::record::Record;
-use crate::state::command::Command as _;
+use crate::state::command::{Command as _, Scope};
+use crate::state::create_transfer::create_transfer;
 use crate::state::overlay::next;
+use crate::state::policy::{Access, Policy};
 use crate::state::{Broken, Overlay, View};
 use crate::status::CreateTransferStatus;
 use crate::transfer::Transfer;
@@ -25,6 +27,7 @@ const OK: u32 = Status::Ok.code();
 pub(super) fn apply<V: View>(
     overlay: &mut Overlay<'_, V>,
     change: &StreamChange,
+    principal: &str,
     now: u64,
 ) -> Result<u32, Broken> {
     let row = Row::StreamReceipt(change.id);
@@ -34,7 +37,7 @@ pub(super) fn apply<V: View>(
     overlay.begin_chain();
     let receipt = StreamReceipt {
         fingerprint: change.fingerprint,
-        ..attempt(overlay, change, now)?
+        ..attempt(overlay, change, principal, now)?
     };
     match receipt.status {
         OK => overlay.keep_chain(),
@@ -47,6 +50,7 @@ pub(super) fn apply<V: View>(
 fn attempt<V: View>(
     overlay: &mut Overlay<'_, V>,
     change: &StreamChange,
+    principal: &str,
     now: u64,
 ) -> Result<StreamReceipt, Broken> {
     let declined = |status| {
@@ -71,7 +75,7 @@ fn attempt<V: View>(
         Err(status) => return declined(status),
     };
     let mut stream = before;
-    let status = act(overlay, change, &mut stream, now)?;
+    let status = act(overlay, change, principal, &mut stream, now)?;
     if status != OK {
         return declined(status);
     }
@@ -126,7 +130,7 @@ fn open<V: View>(
         ..Account::default()
     };
     // An existing account is never adopted: a hold could have closed it.
-    if escrow.execute(overlay, false, now)?.status != OK {
+    if escrow.execute(overlay, &mut Scope::default(), now)?.status != OK {
         return Ok(Err(CreateTransferStatus::IdAlreadyFailed.code()));
     }
     Ok(Ok(Stream {
@@ -148,14 +152,22 @@ fn open<V: View>(
 fn act<V: View>(
     overlay: &mut Overlay<'_, V>,
     change: &StreamChange,
+    principal: &str,
     stream: &mut Stream,
     now: u64,
 ) -> Result<u32, Broken> {
     match change.action {
-        Action::Settle => return settle(overlay, change, stream, now),
+        Action::Settle => return settle(overlay, change, principal, stream, now),
         _ if stream.state == State::Closed => return Ok(Status::StreamClosed.code()),
         Action::Open | Action::TopUp => {
-            let status = transfer(overlay, change, Flow::Deposit, change.amount, now)?;
+            let status = transfer(
+                overlay,
+                change,
+                principal,
+                Flow::Deposit,
+                change.amount,
+                now,
+            )?;
             if status != OK {
                 return Ok(status);
             }
@@ -171,7 +183,7 @@ fn act<V: View>(
             stream.earned = stream.accrued();
             stream.remainder = 0;
             // A share that cannot be delivered waits for a later settlement.
-            settle(overlay, change, stream, now)?;
+            settle(overlay, change, principal, stream, now)?;
         }
     }
     Ok(OK)
@@ -182,6 +194,7 @@ fn act<V: View>(
 fn settle<V: View>(
     overlay: &mut Overlay<'_, V>,
     change: &StreamChange,
+    principal: &str,
     stream: &mut Stream,
     now: u64,
 ) -> Result<u32, Broken> {
@@ -199,7 +212,7 @@ fn settle<V: View>(
         if amount == 0 {
             continue;
         }
-        match transfer(overlay, change, flow, amount, now)? {
+        match transfer(overlay, change, principal, flow, amount, now)? {
             OK => {
                 if crate::planted("stream-payment-forgotten") && *total > 0 {
                     continue;
@@ -220,10 +233,11 @@ enum Flow {
     Refund,
 }
 
-/// Executes one ordinary transfer, with the escrow account open for just that long.
+/// Books one transfer into or out of the escrow account. The other account must be open.
 fn transfer<V: View>(
     overlay: &mut Overlay<'_, V>,
     change: &StreamChange,
+    principal: &str,
     flow: Flow,
     amount: u128,
     now: u64,
@@ -242,27 +256,15 @@ fn transfer<V: View>(
         code: STREAM_CODE,
         ..Transfer::default()
     };
-    let slot = overlay
-        .find_account(AccountId(change.stream))
-        .ok_or(Broken::AccountMissing {
-            account: change.stream,
-        })?;
-    let before = *overlay.account(slot);
-    overlay.set_account(
-        slot,
-        Account {
-            flags: before.flags.without(AccountFlags::CLOSED),
-            ..before
-        },
-    );
-    let status = transfer.execute(overlay, false, now + tick)?.status;
-    let after = *overlay.account(slot);
-    overlay.set_account(
-        slot,
-        Account {
-            flags: before.flags,
-            ..after
-        },
-    );
-    Ok(status)
+    let (debit_access, credit_access) = match flow {
+        Flow::Deposit => (Access::Open, Access::Any),
+        Flow::Payment | Flow::Refund => (Access::Any, Access::Open),
+    };
+    let policy = Policy {
+        principal,
+        debit_access,
+        credit_access,
+        ..Policy::default()
+    };
+    Ok(create_transfer(overlay, &transfer, &policy, now + tick)?.status)
 }

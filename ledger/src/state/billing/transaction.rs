@@ -1,17 +1,18 @@
-//! Keyed transactions and refunds.
+//! Keyed transactions.
 //!
 //! The id of the first leg stands for the key: it is used up whatever the result, so the index of transfer ids finds repeats.
 
+use super::leg::Legs;
 use super::{holds, put, record};
-use crate::AMOUNT_MAX;
 use crate::billing::{
-    BillingStatus as Status, Leg, Options, Outcome, Refunds, Row, Transaction, TransactionDetails,
+    BillingStatus as Status, Leg, Options, Outcome, Row, Transaction, TransactionDetails,
 };
 use crate::event::EventBody;
 use crate::ids::TransferId;
 use crate::result::ItemResult;
-use crate::state::{Broken, Overlay, Seen, View, wallet};
-use crate::transfer::{Transfer, TransferFlags};
+use crate::state::policy::LegResult;
+use crate::state::{Broken, Overlay, View, wallet};
+use crate::transfer::TransferFlags;
 
 pub(super) fn apply<V: View>(
     overlay: &mut Overlay<'_, V>,
@@ -27,9 +28,14 @@ pub(super) fn apply<V: View>(
     if overlay.seen(TransferId(id)).is_some() {
         return Ok(Status::Repeated.code());
     }
-    overlay.wallets.exceeded = None;
     overlay.begin_chain();
-    let Some((leg, status)) = attempt(overlay, &mut transaction, options, principal, now)? else {
+    let Some((
+        leg,
+        LegResult {
+            status, exceeded, ..
+        },
+    )) = attempt(overlay, &mut transaction, options, principal, now)?
+    else {
         overlay.keep_chain();
         return Ok(Status::Ok.code());
     };
@@ -46,7 +52,7 @@ pub(super) fn apply<V: View>(
     if holds::is_enabled(overlay) {
         let tried = &transaction.legs[..=usize::from(leg)];
         row.extend(
-            wallet::legs::decline(overlay, tried, options, status, overlay.clock.timestamp)
+            wallet::legs::decline(overlay, tried, options, exceeded, overlay.clock.timestamp)
                 .to_bytes(),
         );
     }
@@ -55,14 +61,14 @@ pub(super) fn apply<V: View>(
     Ok(status)
 }
 
-/// Returns the first declined leg and its status.
+/// Returns the first declined leg and its result.
 fn attempt<V: View>(
     overlay: &mut Overlay<'_, V>,
     transaction: &mut Transaction<'_>,
     options: &Options,
     principal: &str,
     now: u64,
-) -> Result<Option<(u8, u32)>, Broken> {
+) -> Result<Option<(u8, LegResult)>, Broken> {
     let Transaction {
         id,
         fingerprint,
@@ -71,8 +77,14 @@ fn attempt<V: View>(
         ref legs,
         ref mut notes,
     } = *transaction;
-    if declined.is_some() {
-        return Ok(declined);
+    if let Some((leg, status)) = declined {
+        return Ok(Some((
+            leg,
+            LegResult {
+                status,
+                ..LegResult::default()
+            },
+        )));
     }
     let refunds = legs
         .iter()
@@ -92,6 +104,7 @@ fn attempt<V: View>(
             record: record(details.to_bytes(), now),
         },
     )?;
+    let mut booking = Legs::new(options, principal);
     for (
         number,
         &Leg {
@@ -106,85 +119,18 @@ fn attempt<V: View>(
             true => transfer.flags.with(TransferFlags::LINKED),
             false => transfer.flags.without(TransferFlags::LINKED),
         };
-        let status =
-            match refund_of.map(|original| count_refund(overlay, &mut transfer, original, now)) {
-                Some(Err(status)) => status.code(),
-                _ => holds::with_options(overlay, &transfer, number, options, |overlay| {
-                    wallet::legs::execute(
-                        overlay,
-                        Leg {
-                            transfer,
-                            refund_of,
-                        },
-                        number,
-                        options,
-                        now,
-                    )
-                })?,
-            };
-        if status != 0 {
-            return Ok(Some((number, status)));
-        }
-        if refund_of.is_some() {
-            put(
-                overlay,
-                Row::Refunds(transfer.id),
-                Refunds { total: None }.to_bytes(),
-                now,
-            );
+        let result = booking.book(
+            overlay,
+            Leg {
+                transfer,
+                refund_of,
+            },
+            number,
+            now,
+        )?;
+        if !result.is_booked() {
+            return Ok(Some((number, result)));
         }
     }
     Ok(None)
-}
-
-/// Fixes the amount of a refund and adds it to the original's total.
-fn count_refund<V: View>(
-    overlay: &mut Overlay<'_, V>,
-    refund: &mut Transfer,
-    id: TransferId,
-    now: u64,
-) -> Result<(), Status> {
-    let Some(Seen::Applied {
-        transfer: original, ..
-    }) = overlay.seen(id)
-    else {
-        return Err(Status::OriginalNotFound);
-    };
-    let moved_nothing = original
-        .flags
-        .intersects(TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER));
-    let reverses = refund.debit_account_id == original.credit_account_id
-        && refund.credit_account_id == original.debit_account_id
-        && TransferFlags::LINKED.contains(refund.flags);
-    if moved_nothing || !reverses {
-        return Err(Status::NotRefundable);
-    }
-    let refunded = match overlay.record(&Row::Refunds(id).key()) {
-        Some(row) => Refunds::from_bytes(&row.value)
-            .and_then(|it| it.total)
-            .ok_or(Status::NotRefundable)?,
-        None => 0,
-    };
-    let rest = original.amount.saturating_sub(refunded);
-    if refund.amount == AMOUNT_MAX && rest > 0 {
-        refund.amount = rest;
-    }
-    if refund.amount > rest {
-        return Err(Status::ExceedsRefundable);
-    }
-    let refunded = if crate::planted("refund-total-overwritten") {
-        0
-    } else {
-        refunded
-    };
-    put(
-        overlay,
-        Row::Refunds(id),
-        Refunds {
-            total: Some(refunded + refund.amount),
-        }
-        .to_bytes(),
-        now,
-    );
-    Ok(())
 }

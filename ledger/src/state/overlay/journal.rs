@@ -52,13 +52,11 @@ impl<V: View> Overlay<'_, V> {
 
     pub(in crate::state) fn keep_chain(&mut self) {
         self.chain = None;
-        self.step = None;
     }
 
     /// Undoes everything since the chain began, except the passing of time and the refusals.
     pub(in crate::state) fn undo_chain(&mut self) {
-        self.step = None;
-        self.wallets.undo();
+        self.touched.clear();
         let Some(mark) = self.chain.take() else {
             return;
         };

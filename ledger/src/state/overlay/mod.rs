@@ -80,11 +80,8 @@ pub(in crate::state) struct Overlay<'a, V> {
     events: Vec<Event>,
     journal: Vec<Undo>,
     chain: Option<Mark>,
-    pub(in crate::state) wallets: super::wallet::Context,
-    /// Set while the open chain is a step of a payout.
-    pub(in crate::state) step: Option<super::custody::Step>,
-    /// Set while an import applies a transfer, whose original time may precede the creation of its accounts.
-    pub(in crate::state) may_predate_accounts: bool,
+    /// Slots of the wallets whose funds may have changed since alerts were last evaluated.
+    touched: Vec<usize>,
 }
 
 impl<'a, V: View> Overlay<'a, V> {
@@ -113,9 +110,7 @@ impl<'a, V: View> Overlay<'a, V> {
             events: Vec::new(),
             journal: Vec::new(),
             chain: None,
-            wallets: Default::default(),
-            step: None,
-            may_predate_accounts: false,
+            touched: Vec::new(),
         }
     }
 

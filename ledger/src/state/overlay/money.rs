@@ -41,6 +41,19 @@ impl<V: View> Overlay<'_, V> {
         self.accounts[slot].after = account;
     }
 
+    /// Notes that a wallet's funds may have changed.
+    pub(in crate::state) fn touch(&mut self, slot: usize) {
+        if self.touched.last() != Some(&slot) {
+            self.touched.push(slot);
+        }
+    }
+
+    /// The slots that were touched since the last call, if any.
+    #[inline]
+    pub(in crate::state) fn take_touched(&mut self) -> Option<Vec<usize>> {
+        (!self.touched.is_empty()).then(|| std::mem::take(&mut self.touched))
+    }
+
     /// Adds an account that [`Self::find_account`] did not find.
     pub(in crate::state) fn add_account(&mut self, account: Account) -> Result<(), Broken> {
         if account.timestamp <= self.clock.account_timestamp {

@@ -1,7 +1,6 @@
 //! Overdraft limits, which are read only when an account would go below zero.
 
 use super::{Overlay, View};
-use crate::account::Account;
 use crate::billing::{AccountDetails, Row};
 use crate::ids::AccountId;
 use crate::record::Record;
@@ -29,18 +28,5 @@ impl<V: View> Overlay<'_, V> {
                 .map_or(0, limit),
             None => 0,
         }
-    }
-
-    /// Whether the account in `slot` may become `after`: no more overdrawn than before, or than its limit.
-    #[cold]
-    pub(in crate::state) fn is_within_overdraft(&self, slot: usize, after: &Account) -> bool {
-        let overdrawn = after.overdrawn();
-        // The wallet rules have decided, and `verify` compares the account with their row.
-        if after.has_wallet() {
-            return overdrawn > 0;
-        }
-        overdrawn > 0
-            && (overdrawn <= self.account(slot).overdrawn()
-                || overdrawn <= self.overdraft_limit(after.id))
     }
 }

@@ -55,6 +55,11 @@ impl<V: View> Overlay<'_, V> {
         pair.1
     }
 
+    /// Whether the cluster has reached a feature level above the first.
+    pub(in crate::state) fn has_level(&mut self, level: u16) -> bool {
+        self.setting(crate::SETTING_FEATURE_LEVEL) >= Some(level.into())
+    }
+
     /// Settings are never part of a chain, so there is nothing to undo.
     pub(in crate::state) fn set_setting(&mut self, setting: u32, value: u64) {
         self.settings.entry(setting).or_default().1 = Some(value);

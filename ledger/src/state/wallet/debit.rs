@@ -1,58 +1,39 @@
 //! How much a transfer or hold may take from a wallet, and from which of its funds: credit, then cash, then overdraft or debt.
 
+use super::holds::Carry;
 use super::limits::Limits;
 use super::{load, put, store};
 use crate::billing::Row;
 use crate::billing::wallet::{Draw, DrawKind, Grant, Part, SERVICE_CODES_FROM, Wallet};
 use crate::state::movement_rules::{balanced_amount, check_amount};
+use crate::state::policy::{Funds, LegResult, Policy};
 use crate::state::{Overlay, View};
 use crate::status::CreateTransferStatus as Status;
 use crate::{Account, AccountFlags, Transfer, TransferFlags, planted};
-
-/// How the current leg may draw. The default is that of a plain transfer.
-#[derive(Clone, Copy, Default)]
-pub(in crate::state) struct Terms {
-    /// The rules apply even if neither account has a wallet row.
-    pub(in crate::state) always: bool,
-    pub(super) spends_credit: bool,
-    /// The caller ruled out credit, which a hold passes on to its settlement.
-    pub(super) cash_only: bool,
-    pub(super) up_to: bool,
-    /// The next leg takes any shortfall.
-    pub(super) has_fallback: bool,
-    pub(super) debt: bool,
-    pub(super) unlimited: bool,
-    /// It returns credit that the caller has already taken from the wallet's row.
-    pub(super) returns_credit: bool,
-    /// The hold that it settles.
-    pub(in crate::state) settles: Option<u128>,
-}
 
 /// Decides the amount of a transfer or hold, and records what it draws. The caller must then book that amount.
 pub(in crate::state) fn admit<V: View>(
     overlay: &mut Overlay<'_, V>,
     item: &Transfer,
     [debit_slot, credit_slot]: [usize; 2],
+    policy: &Policy<'_>,
     timestamp: u64,
     now: u64,
-) -> Result<u128, Status> {
+) -> Result<(u128, LegResult), LegResult> {
     let (debit, credit) = (*overlay.account(debit_slot), *overlay.account(credit_slot));
-    let terms = overlay.wallets.terms;
+    let terms = policy.wallet;
     let check = |amount| check_amount(item, amount, &debit, &credit, timestamp, || u128::MAX);
     if credit.has_alert() {
-        overlay.wallets.touch(credit_slot);
+        overlay.touch(credit_slot);
     }
-    if terms.returns_credit {
-        return check(item.amount).map(|()| item.amount);
+    if policy.funds == Funds::ReturnedCredit {
+        check(item.amount)?;
+        return Ok((item.amount, LegResult::default()));
     }
     let is_hold = item.flags.contains(TransferFlags::PENDING);
     let is_balancing = item.flags.contains(TransferFlags::BALANCING_DEBIT);
-    let carry = overlay
-        .wallets
-        .carry
-        .clone()
-        .filter(|carry| carry.slot == debit_slot)
-        .unwrap_or_default();
+    let continued = policy.carry.filter(|carry| carry.slot == debit_slot);
+    let carry = continued.cloned().unwrap_or_default();
     let spends_credit = terms.spends_credit
         && !carry.cash_only
         && !is_balancing
@@ -64,7 +45,7 @@ pub(in crate::state) fn admit<V: View>(
     };
 
     let mut wallet = load(overlay, debit_slot);
-    let limits = Limits::of_debit(overlay, debit.id, &wallet, &carry, is_hold, now);
+    let limits = Limits::of_debit(overlay, debit.id, &wallet, policy, &carry, is_hold, now);
     let asked = balanced_amount(
         &Transfer {
             flags: item.flags.without(TransferFlags::BALANCING_DEBIT),
@@ -83,10 +64,16 @@ pub(in crate::state) fn admit<V: View>(
         true => debit
             .credits_posted
             .saturating_sub(wallet.committed(&debit)),
-        false => cash(overlay, &debit, &wallet, asked.saturating_sub(usable)),
+        false => cash(
+            overlay,
+            &debit,
+            &wallet,
+            policy.funds,
+            asked.saturating_sub(usable),
+        ),
     }
     .max(carry.cash);
-    let funds = match terms.debt {
+    let funds = match policy.funds == Funds::Debt {
         true => u128::MAX,
         false if planted("credit-or-cash") => usable.max(cash),
         false => usable.saturating_add(cash),
@@ -99,8 +86,11 @@ pub(in crate::state) fn admit<V: View>(
     };
     check(amount)?;
     if amount > most {
-        overlay.wallets.exceeded = limits.exceeded_by(amount).filter(|_| amount <= funds);
-        return Err(Status::ExceedsCredits);
+        let exceeded = limits.exceeded_by(amount).filter(|_| amount <= funds);
+        return Err(LegResult {
+            exceeded: exceeded.map(Box::new),
+            ..Status::ExceedsCredits.into()
+        });
     }
 
     // The line of no return.
@@ -110,28 +100,19 @@ pub(in crate::state) fn admit<V: View>(
         is_hold,
     );
     let from_cash = amount.saturating_sub(usable);
-    overlay.wallets.shortfall = asked - amount;
     let draw = Draw {
         parts,
         spenders: limits.count(overlay, &mut wallet, amount, now),
         shortfall: Some(asked - amount)
             .filter(|shortfall| *shortfall > 0 && terms.up_to && !terms.has_fallback),
         debt: from_cash.checked_sub(cash).filter(|debt| *debt > 0),
-        settlement: terms.settles,
+        settlement: policy.settles.map(|hold| hold.0),
         cash_only: is_hold && terms.cash_only,
         kind: DrawKind::default(),
     };
-    if let Some(carry) = overlay
-        .wallets
-        .carry
-        .as_mut()
-        .filter(|carry| carry.slot == debit_slot)
-    {
-        (carry.amount, carry.cash) = (
-            carry.amount.saturating_sub(amount),
-            carry.cash.saturating_sub(from_cash),
-        );
-    }
+    debug_assert_eq!(draw.credit() + from_cash, amount);
+    debug_assert!(draw.debt.is_none() || policy.funds == Funds::Debt);
+    debug_assert!(amount == asked || is_balancing || terms.up_to);
     if debit.has_wallet() || draw.debt.is_some() {
         let after = Account {
             debits_posted: debit.debits_posted + amount,
@@ -153,7 +134,17 @@ pub(in crate::state) fn admit<V: View>(
             now,
         );
     }
-    Ok(amount)
+    let rest = continued.map(|_| Carry {
+        amount: carry.amount.saturating_sub(amount),
+        cash: carry.cash.saturating_sub(from_cash),
+        ..carry
+    });
+    let result = LegResult {
+        shortfall: asked - amount,
+        carry: rest.map(Box::new),
+        ..LegResult::default()
+    };
+    Ok((amount, result))
 }
 
 /// The cash that the account may spend. Its overdraft limit is read only if `wanted` needs it.
@@ -161,11 +152,13 @@ fn cash<V: View>(
     overlay: &Overlay<'_, V>,
     account: &Account,
     wallet: &Wallet,
+    funds: Funds,
     wanted: u128,
 ) -> u128 {
     if !account
         .flags
         .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
+        || funds == Funds::Unchecked
     {
         return u128::MAX;
     }
@@ -178,7 +171,7 @@ fn cash<V: View>(
     with(if wanted <= with(0) {
         0
     } else {
-        overlay.overdraft_limit(account.id)
+        funds.overdraft(|| overlay.overdraft_limit(account.id))
     })
 }
 

@@ -6,10 +6,11 @@ use super::{load, notify, put, read, store};
 use crate::billing::wallet::{
     Draw, DrawKind, GRANTS_MAX, Grant, Lapse, NEVER, NewGrant, Notice, Part, Sweep, Wallet,
 };
-use crate::billing::{BillingStatus as Status, Row, STREAM_CODE, Transaction};
-use crate::state::command::Command as _;
+use crate::billing::{BillingStatus as Status, Row, Transaction};
+use crate::state::create_transfer::create_transfer;
+use crate::state::policy::{Access, Funds, LegResult, Policy};
 use crate::state::{Broken, Overlay, View};
-use crate::{Account, AccountFlags, AccountId, NS_PER_S, Transfer};
+use crate::{AccountFlags, AccountId, NS_PER_S, Transfer};
 
 /// When to try again if the funding account cannot take the credit back.
 const RETRY_NS: u64 = 3_600 * NS_PER_S;
@@ -73,33 +74,34 @@ pub(super) fn give_back<V: View>(
 }
 
 /// Books the transfer of a grant, and restricts its amount.
-pub(super) fn grant<V: View>(
+pub(in crate::state) fn grant<V: View>(
     overlay: &mut Overlay<'_, V>,
     transfer: &Transfer,
+    policy: &Policy<'_>,
     terms: NewGrant,
     now: u64,
-) -> Result<u32, Broken> {
+) -> Result<LegResult, Broken> {
     let expires_at = if terms.is_relative {
         now.saturating_add(terms.expiry)
     } else {
         terms.expiry
     };
     if expires_at <= now {
-        return Ok(Status::ExpiryInPast.code());
+        return Ok(Status::ExpiryInPast.into());
     }
     let account = transfer.credit_account_id;
     // Before the transfer, which would hide an overdraft.
     let found = find(overlay, account).map(|slot| (slot, load(overlay, slot)));
-    let status = transfer.execute(overlay, false, now)?.status;
-    let (0, Some((slot, mut wallet))) = (status, found) else {
-        return Ok(status);
+    let result = create_transfer(overlay, transfer, policy, now)?;
+    let (0, Some((slot, mut wallet))) = (result.status, found) else {
+        return Ok(result);
     };
     if !overlay
         .account(slot)
         .flags
         .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
     {
-        return Ok(Status::AccountHasNoLimit.code());
+        return Ok(Status::AccountHasNoLimit.into());
     }
     if wallet.grants.len() >= GRANTS_MAX {
         let expired = wallet
@@ -113,7 +115,7 @@ pub(super) fn grant<V: View>(
                 .position(|grant| grant.remaining == 0 && grant.held == 0)
         };
         let Some(position) = expired.or_else(spent) else {
-            return Ok(Status::TooManyGrants.code());
+            return Ok(Status::TooManyGrants.into());
         };
         let ended = wallet.grants.remove(position);
         give_back(
@@ -163,27 +165,29 @@ pub(super) fn grant<V: View>(
         now,
     );
     notify(overlay, slot, Notice::Granted(grant))?;
-    Ok(status)
+    Ok(result)
 }
 
 /// Ends a grant, and returns what is neither spent nor held.
-pub(super) fn revoke<V: View>(
+pub(in crate::state) fn revoke<V: View>(
     overlay: &mut Overlay<'_, V>,
     transfer: &Transfer,
+    policy: &Policy<'_>,
     id: u128,
     now: u64,
-) -> Result<u32, Broken> {
+) -> Result<LegResult, Broken> {
     let Some(slot) = find(overlay, transfer.debit_account_id) else {
-        return Ok(Status::GrantNotFound.code());
+        return Ok(Status::GrantNotFound.into());
     };
     let mut wallet = load(overlay, slot);
     let Some(grant) = wallet.grants.extract_if(.., |grant| grant.id == id).next() else {
-        return Ok(Status::GrantNotFound.code());
+        return Ok(Status::GrantNotFound.into());
     };
     store(overlay, slot, &wallet, now);
     book_return(
         overlay,
         transfer,
+        policy,
         grant.part(grant.remaining),
         Notice::Revoked,
         now,
@@ -248,45 +252,36 @@ pub(in crate::state) fn sweep<'a, V: View>(
     Ok(status)
 }
 
-pub(super) fn lapse<V: View>(overlay: &mut Overlay<'_, V>, sweep: Sweep) -> Option<Lapse> {
+pub(in crate::state) fn lapse<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    sweep: Sweep,
+) -> Option<Lapse> {
     read(overlay, Row::Lapse(sweep), |bytes| Lapse::from_bytes(bytes))
 }
 
 /// Moves credit back to the account that funded it, even if either account is frozen or closed.
-pub(super) fn book_return<V: View>(
+pub(in crate::state) fn book_return<V: View>(
     overlay: &mut Overlay<'_, V>,
     transfer: &Transfer,
+    policy: &Policy<'_>,
     part: Part,
     notice: fn(Part) -> Notice,
     now: u64,
-) -> Result<u32, Broken> {
-    let slots = [transfer.debit_account_id, transfer.credit_account_id].map(|id| find(overlay, id));
-    // A stream's escrow relies on being closed.
-    let flags = slots.map(|slot| {
-        slot.filter(|slot| overlay.account(*slot).code != STREAM_CODE)
-            .map(|slot| (slot, overlay.account(slot).flags))
-    });
-    let set_flags = |overlay: &mut Overlay<'_, V>, lifted| {
-        for (slot, flags) in flags.into_iter().flatten() {
-            overlay.set_account(
-                slot,
-                Account {
-                    flags: flags.without(lifted),
-                    ..*overlay.account(slot)
-                },
-            );
-        }
+) -> Result<LegResult, Broken> {
+    let policy = Policy {
+        debit_access: Access::ExceptEscrow,
+        credit_access: Access::ExceptEscrow,
+        funds: Funds::ReturnedCredit,
+        ..*policy
     };
-    overlay.wallets.terms.returns_credit = true;
-    set_flags(overlay, AccountFlags::CLOSED);
-    let status = Transfer {
+    let transfer = Transfer {
         amount: part.amount,
         ..*transfer
-    }
-    .execute(overlay, false, now)?
-    .status;
-    set_flags(overlay, AccountFlags::default());
-    if let (0, Some(slot)) = (status, slots[0]) {
+    };
+    let result = create_transfer(overlay, &transfer, &policy, now)?;
+    if result.is_booked()
+        && let Some(slot) = find(overlay, transfer.debit_account_id)
+    {
         put(
             overlay,
             Row::Draw(transfer.id),
@@ -300,5 +295,5 @@ pub(super) fn book_return<V: View>(
         );
         notify(overlay, slot, notice(part))?;
     }
-    Ok(status)
+    Ok(result)
 }

@@ -4,16 +4,18 @@ use super::{draw, grants, limits, load, put, store};
 use crate::billing::Row;
 use crate::billing::wallet::{Draw, DrawKind, Part, SpenderLimits};
 use crate::state::{Overlay, View};
-use crate::{Transfer, TransferFlags};
+use crate::{Transfer, TransferFlags, TransferId};
 
 /// Labels that a hold passes on. Each renewal could otherwise add two.
 const CARRIED_SPENDERS_MAX: usize = 6;
 
-/// A hold that the current chain has voided or settled. Later debits of that account in the chain continue it: an edge's
-/// payments and next reservation, the parts of a divided payout, or an overrun.
+/// A hold that the current chain has ended. Later debits of its account continue a voided hold: an edge's payments and next
+/// reservation, or the parts of a divided payout. Only its overrun continues a settled hold.
 #[derive(Clone, Default)]
-pub(super) struct Carry {
-    pub(super) slot: usize,
+pub(in crate::state) struct Carry {
+    pub(in crate::state) slot: usize,
+    /// The hold's id, if it was settled.
+    pub(in crate::state) settled: Option<TransferId>,
     /// ns. The hold's timestamp.
     pub(super) admitted_at: u64,
     /// What they may still take whatever the limits say.
@@ -26,15 +28,22 @@ pub(super) struct Carry {
 }
 
 impl Carry {
-    pub(super) fn begin<V: View>(mut self, overlay: &mut Overlay<'_, V>) {
-        self.spenders.truncate(CARRIED_SPENDERS_MAX);
-        // `finish` ends it.
-        overlay.wallets.touch(self.slot);
-        overlay.wallets.carry = Some(self);
+    /// Passes on the labels of a hold, and no funds.
+    pub(super) fn new(slot: usize, held: &Draw) -> Self {
+        Self {
+            slot,
+            spenders: held
+                .spenders
+                .iter()
+                .take(CARRIED_SPENDERS_MAX)
+                .cloned()
+                .collect(),
+            ..Self::default()
+        }
     }
 }
 
-/// After a hold was posted or voided by `end`, or has expired.
+/// After a hold was posted or voided by `end`, or has expired. Returns what the void of a wallet's hold passes on.
 #[inline]
 pub(in crate::state) fn release<V: View>(
     overlay: &mut Overlay<'_, V>,
@@ -42,13 +51,14 @@ pub(in crate::state) fn release<V: View>(
     end: Option<&Transfer>,
     [debit_slot, credit_slot]: [usize; 2],
     now: u64,
-) {
+) -> Option<Box<Carry>> {
     if overlay.account(credit_slot).has_wallet() {
-        overlay.wallets.touch(credit_slot);
+        overlay.touch(credit_slot);
     }
-    if overlay.account(debit_slot).has_wallet() {
-        release_wallet(overlay, hold, end, debit_slot, now);
+    if !overlay.account(debit_slot).has_wallet() {
+        return None;
     }
+    release_wallet(overlay, hold, end, debit_slot, now)
 }
 
 fn release_wallet<V: View>(
@@ -57,7 +67,7 @@ fn release_wallet<V: View>(
     end: Option<&Transfer>,
     slot: usize,
     now: u64,
-) {
+) -> Option<Box<Carry>> {
     let post = end.filter(|end| end.flags.contains(TransferFlags::POST_PENDING_TRANSFER));
     let (account, posted) = (hold.debit_account_id, post.map_or(0, |post| post.amount));
     let (mut wallet, held) = (
@@ -105,21 +115,17 @@ fn release_wallet<V: View>(
         }
     }
     store(overlay, slot, &wallet, now);
-    match post {
-        Some(post) if spent != Draw::default() => {
-            put(overlay, Row::Draw(post.id), spent.to_bytes(), now)
-        }
-        None if end.is_some() => Carry {
-            slot,
-            admitted_at: hold.timestamp,
-            amount: hold.amount,
-            cash: hold.amount - held.credit(),
-            spenders: spent.spenders,
-            cash_only: false,
-        }
-        .begin(overlay),
-        _ => {}
+    if let Some(post) = post
+        && spent != Draw::default()
+    {
+        put(overlay, Row::Draw(post.id), spent.to_bytes(), now);
     }
+    let carry = (end.is_some() && post.is_none()).then(|| Carry {
+        admitted_at: hold.timestamp,
+        amount: hold.amount,
+        cash: hold.amount - held.credit(),
+        ..Carry::new(slot, &held)
+    });
     if held != Draw::default() {
         put(
             overlay,
@@ -132,4 +138,5 @@ fn release_wallet<V: View>(
             now,
         );
     }
+    carry.map(Box::new)
 }

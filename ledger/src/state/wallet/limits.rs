@@ -4,6 +4,7 @@ use super::holds::Carry;
 use super::{put, read};
 use crate::billing::Row;
 use crate::billing::wallet::{Exceeded, Limit, SpenderLimits, Wallet, spender_of};
+use crate::state::policy::Policy;
 use crate::state::{Overlay, View};
 use crate::{AccountId, planted};
 
@@ -43,19 +44,19 @@ impl Limits {
         overlay: &mut Overlay<'_, V>,
         account: AccountId,
         wallet: &Wallet,
+        policy: &Policy<'_>,
         carry: &Carry,
         is_hold: bool,
         now: u64,
     ) -> Self {
-        let context = &overlay.wallets;
-        if context.terms.unlimited {
+        if policy.wallet.unlimited {
             return Self::default();
         }
         // An edge pays for any caller, so a spender could pass its limit there. It may only use up what it has reserved.
-        let cap = (wallet.spender_count > 0 && context.principal.starts_with("edge/"))
+        let cap = (wallet.spender_count > 0 && policy.principal.starts_with("edge/"))
             .then_some(carry.amount);
-        let client = spender_of(&context.principal).filter(|_| wallet.spender_count > 0);
-        let labels = ["", &context.spender]
+        let client = spender_of(policy.principal).filter(|_| wallet.spender_count > 0);
+        let labels = ["", policy.wallet.spender]
             .into_iter()
             .chain(carry.spenders.iter().map(String::as_str))
             .map(|label| (label, true));

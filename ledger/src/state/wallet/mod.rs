@@ -15,37 +15,8 @@ pub(super) use reads::announce;
 use super::billing::{put, record};
 use super::{Broken, Overlay, View};
 use crate::billing::Row;
-use crate::billing::wallet::{Draw, Exceeded, Notice, Wallet};
+use crate::billing::wallet::{Draw, Notice, Wallet};
 use crate::{Account, EventBody, TransferId};
-
-/// What the wallet rules know beyond the rows. It lasts for one chain or command, except for `principal`.
-#[derive(Default)]
-pub(super) struct Context {
-    pub(super) principal: String,
-    /// The transaction's label.
-    spender: String,
-    pub(super) terms: debit::Terms,
-    carry: Option<holds::Carry>,
-    /// What the last debit could not move.
-    shortfall: u128,
-    pub(super) exceeded: Option<Exceeded>,
-    /// Slots of the wallets whose funds may have changed.
-    touched: Vec<usize>,
-}
-
-impl Context {
-    /// After a chain was undone.
-    pub(super) fn undo(&mut self) {
-        self.carry = None;
-        self.touched.clear();
-    }
-
-    fn touch(&mut self, slot: usize) {
-        if self.touched.last() != Some(&slot) {
-            self.touched.push(slot);
-        }
-    }
-}
 
 /// Rows are checked when they are prefetched, so one that does not decode does not exist.
 fn read<V: View, T>(
@@ -86,7 +57,7 @@ fn store<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, wallet: &Wallet, no
         );
     }
     if wallet.alert.is_some() {
-        overlay.wallets.touch(slot);
+        overlay.touch(slot);
     }
     put(overlay, Row::Wallet(account.id), wallet.to_bytes(), now);
 }
@@ -112,14 +83,15 @@ fn notify<V: View>(
 /// Ends a transfer, chain, command or pulse. Alerts are evaluated only here, so that a dip within one causes no event.
 #[inline]
 pub(super) fn finish<V: View>(overlay: &mut Overlay<'_, V>) -> Result<(), Broken> {
-    if overlay.wallets.touched.is_empty() {
+    let Some(touched) = overlay.take_touched() else {
         return Ok(());
-    }
-    for slot in std::mem::take(&mut overlay.wallets.touched) {
+    };
+    for slot in touched {
         if overlay.account(slot).has_alert() {
             settings::check_alert(overlay, slot)?;
         }
     }
-    overlay.wallets.undo();
+    // Storing an alert touches its wallet again.
+    overlay.take_touched();
     Ok(())
 }

@@ -1,0 +1,192 @@
+//! One leg of a keyed transaction: its policy, and the command that its options select.
+
+use super::{holds, put};
+use crate::billing::wallet::{Notice, Sweep};
+use crate::billing::{BillingStatus as Status, Leg, Options, Refunds, Row};
+use crate::setting::POLICY_FEATURE_LEVEL;
+use crate::state::create_transfer::create_transfer;
+use crate::state::policy::{Funds, LegResult, Policy, WalletTerms};
+use crate::state::wallet::holds::Carry;
+use crate::state::wallet::{grants, legs};
+use crate::state::{Broken, Overlay, Seen, View};
+use crate::{AMOUNT_MAX, Transfer, TransferFlags, TransferId};
+
+/// Books the legs of one transaction in order. It holds everything that a leg can learn from earlier ones.
+pub(super) struct Legs<'a> {
+    options: &'a Options,
+    principal: &'a str,
+    /// What the previous leg could not move, for its fallback.
+    shortfall: u128,
+    /// The rest of the last voided hold. Below level 4, a settled hold also takes this place.
+    voided: Option<Box<Carry>>,
+    /// The last settled hold, for its overrun.
+    settled: Option<Box<Carry>>,
+}
+
+fn is_set(mask: u64, number: u8) -> bool {
+    (mask >> number) & 1 == 1
+}
+
+impl<'a> Legs<'a> {
+    pub(super) fn new(options: &'a Options, principal: &'a str) -> Self {
+        Self {
+            options,
+            principal,
+            shortfall: 0,
+            voided: None,
+            settled: None,
+        }
+    }
+
+    fn policy(&self, leg: &Leg, number: u8) -> Policy<'_> {
+        let options = self.options;
+        let is_refund = leg.refund_of.is_some();
+        let is_charge = !is_refund && !options.moves_credit();
+        let cash_only = is_set(options.cash_only, number);
+        let settles =
+            (is_charge && is_set(options.settles, number)).then_some(leg.transfer.pending_id);
+        let overrun = self
+            .settled
+            .as_deref()
+            .filter(|carry| carry.settled == settles);
+        Policy {
+            principal: self.principal,
+            funds: if is_set(options.debt, number) {
+                Funds::Debt
+            } else {
+                Funds::Available
+            },
+            settles,
+            carry: overrun.or(self.voided.as_deref()),
+            wallet: WalletTerms {
+                always: options.needs_wallets(),
+                spender: &options.spender,
+                spends_credit: is_charge && !cash_only,
+                cash_only,
+                up_to: is_set(options.up_to, number) && !options.moves_credit(),
+                has_fallback: is_set(options.takes_rest >> 1, number),
+                unlimited: is_refund && is_set(options.unlimited, number),
+            },
+            ..Policy::default()
+        }
+    }
+
+    /// Books or declines leg `number`. After a decline, the caller undoes the transaction.
+    pub(super) fn book<V: View>(
+        &mut self,
+        overlay: &mut Overlay<'_, V>,
+        leg: Leg,
+        number: u8,
+        now: u64,
+    ) -> Result<LegResult, Broken> {
+        let (options, mut transfer) = (self.options, leg.transfer);
+        if let Some(original) = leg.refund_of
+            && let Err(status) = count_refund(overlay, &mut transfer, original, now)
+        {
+            return Ok(status.into());
+        }
+        let mut policy = self.policy(&leg, number);
+        if is_set(options.closed_debits, number) {
+            policy.debit_access = match holds::debit_access(overlay, &transfer) {
+                Ok(access) => access,
+                Err(status) => return Ok(status.into()),
+            };
+        }
+        // While this row is absent, readers know that there are neither draws to show nor sweeps to make.
+        if policy.wallet.always && overlay.record(&Row::Swept.key()).is_none() {
+            put(overlay, Row::Swept, Sweep::default().to_bytes(), now);
+        }
+        if is_set(options.takes_rest, number) && number > 0 && leg.refund_of.is_none() {
+            transfer.amount = transfer.amount.min(self.shortfall);
+        }
+
+        let mut result = if let Some(original) = leg.refund_of {
+            legs::refund(overlay, &transfer, &policy, original, now)?
+        } else if let Some(sweep) = &options.sweep {
+            let part = grants::lapse(overlay, **sweep).unwrap_or_default().part;
+            grants::book_return(overlay, &transfer, &policy, part, Notice::Expired, now)?
+        } else if let Some(terms) = &options.grant {
+            grants::grant(overlay, &transfer, &policy, **terms, now)?
+        } else if let Some(id) = &options.revoke {
+            grants::revoke(overlay, &transfer, &policy, **id, now)?
+        } else if policy.settles.is_some() {
+            legs::settle(overlay, transfer, &policy, now)?
+        } else {
+            create_transfer(overlay, &transfer, &policy, now)?
+        };
+        if !result.is_booked() {
+            return Ok(result);
+        }
+
+        if is_set(options.payee_holds, number) {
+            holds::give_to_payee(overlay, transfer.id, now);
+        }
+        if leg.refund_of.is_some() {
+            let marker = Refunds { total: None };
+            put(overlay, Row::Refunds(transfer.id), marker.to_bytes(), now);
+        }
+        self.shortfall = result.shortfall;
+        if let Some(carry) = result.carry.take() {
+            if carry.settled.is_some() && overlay.has_level(POLICY_FEATURE_LEVEL) {
+                // An overrun may spend the funds of a hold that was voided earlier.
+                self.voided.take_if(|voided| voided.slot == carry.slot);
+                self.settled = Some(carry);
+            } else {
+                self.voided = Some(carry);
+            }
+        }
+        Ok(result)
+    }
+}
+
+/// Fixes the amount of a refund and adds it to the original's total.
+fn count_refund<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    refund: &mut Transfer,
+    id: TransferId,
+    now: u64,
+) -> Result<(), Status> {
+    let Some(Seen::Applied {
+        transfer: original, ..
+    }) = overlay.seen(id)
+    else {
+        return Err(Status::OriginalNotFound);
+    };
+    let moved_nothing = original
+        .flags
+        .intersects(TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER));
+    let reverses = refund.debit_account_id == original.credit_account_id
+        && refund.credit_account_id == original.debit_account_id
+        && TransferFlags::LINKED.contains(refund.flags);
+    if moved_nothing || !reverses {
+        return Err(Status::NotRefundable);
+    }
+    let refunded = match overlay.record(&Row::Refunds(id).key()) {
+        Some(row) => Refunds::from_bytes(&row.value)
+            .and_then(|it| it.total)
+            .ok_or(Status::NotRefundable)?,
+        None => 0,
+    };
+    let rest = original.amount.saturating_sub(refunded);
+    if refund.amount == AMOUNT_MAX && rest > 0 {
+        refund.amount = rest;
+    }
+    if refund.amount > rest {
+        return Err(Status::ExceedsRefundable);
+    }
+    let refunded = if crate::planted("refund-total-overwritten") {
+        0
+    } else {
+        refunded
+    };
+    put(
+        overlay,
+        Row::Refunds(id),
+        Refunds {
+            total: Some(refunded + refund.amount),
+        }
+        .to_bytes(),
+        now,
+    );
+    Ok(())
+}
