@@ -4,6 +4,7 @@
 
 pub mod bank_files;
 pub mod billing;
+pub mod commands;
 mod environment;
 pub mod golden;
 pub mod port;

@@ -3,10 +3,13 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod broken;
+mod commands;
 mod expiry;
 mod hostile_bytes;
 mod merging;
+mod policy;
 mod reader_and_writers;
+mod released;
 
 use crate::support;
 
