@@ -7,6 +7,7 @@ use farthing_ledger::{
 };
 use rocksdb::ReadOptions;
 
+use super::announced::Announced;
 use super::{Sources, due};
 use crate::storage::accounts::AccountCache;
 use crate::storage::error::Error;
@@ -14,18 +15,21 @@ use crate::storage::lookup::Lead;
 use crate::storage::rows::{current, u64_at};
 use crate::storage::window::KnownRow;
 
-/// The answers of both rounds; keys that are not here are absent from the state.
+/// The answers of all rounds. `None` is a row that was announced and does not exist.
 #[derive(Default)]
 pub(super) struct Gathered {
     pub(super) absent_accounts: HashSet<AccountId>,
     pub(super) transfers: HashMap<TransferId, Seen>,
-    pub(super) pendings: HashMap<TransferId, Pending>,
-    pub(super) ledgers: HashMap<u32, Ledger>,
-    pub(super) records: HashMap<RecordKey, Record>,
-    pub(super) namespaces: HashMap<u32, NamespaceTotals>,
-    pub(super) settings: HashMap<u32, u64>,
+    pub(super) pendings: HashMap<TransferId, Option<Pending>>,
+    pub(super) ledgers: HashMap<u32, Option<Ledger>>,
+    pub(super) records: HashMap<RecordKey, Option<Record>>,
+    pub(super) namespaces: HashMap<u32, Option<NamespaceTotals>>,
+    pub(super) settings: HashMap<u32, Option<u64>>,
     pub(super) account_times: HashSet<u64>,
     pub(super) transfer_times: HashSet<u64>,
+    pub(super) announced_transfers: Announced<TransferId>,
+    pub(super) announced_account_times: Announced<u64>,
+    pub(super) announced_transfer_times: Announced<u64>,
     pub(super) due: Option<(Due, Vec<Pending>)>,
 }
 
@@ -41,6 +45,9 @@ impl Gathered {
         self.add_transfers(sources, &keys.transfers)?;
         self.add_pendings(sources, &keys.pendings)?;
         self.add_small(sources, &keys)?;
+        self.announced_transfers.extend(&keys.transfers);
+        self.announced_account_times.extend(&keys.account_times);
+        self.announced_transfer_times.extend(&keys.transfer_times);
         self.add_times(sources, keys.account_times, keys.transfer_times)?;
         if let Some(due) = keys.due {
             self.due = Some((due, due::pendings(sources, due)?));
@@ -82,11 +89,8 @@ impl Gathered {
         let found = sources
             .lookup
             .pendings(sources.database, &ReadOptions::default(), &ids)?;
-        let found = ids
-            .into_iter()
-            .zip(found)
-            .filter_map(|(id, pending)| Some((TransferId(id), pending?)));
-        self.pendings.extend(found);
+        self.pendings
+            .extend(ids.into_iter().map(TransferId).zip(found));
         Ok(())
     }
 
@@ -201,7 +205,7 @@ fn gather<K: Clone + Eq + std::hash::Hash, V>(
     keys: &[K],
     encode: impl Fn(&K) -> Vec<u8>,
     decode: impl Fn(&[u8]) -> Option<V>,
-    into: &mut HashMap<K, V>,
+    into: &mut HashMap<K, Option<V>>,
 ) -> Result<(), Error> {
     if keys.is_empty() {
         return Ok(());
@@ -213,12 +217,11 @@ fn gather<K: Clone + Eq + std::hash::Hash, V>(
     let rows = sources
         .lookup
         .rows(sources.database, &ReadOptions::default(), &encoded)?;
-    into.reserve(rows.iter().flatten().count());
+    into.reserve(rows.len());
     for ((_, key), row) in keys.iter().zip(rows) {
-        if let Some(row) = row {
-            let value = decode(&row).ok_or_else(|| Error::damaged(what, "malformed row"))?;
-            into.insert((*key).clone(), value);
-        }
+        let value =
+            row.map(|row| decode(&row).ok_or_else(|| Error::damaged(what, "malformed row")));
+        into.insert((*key).clone(), value.transpose()?);
     }
     Ok(())
 }

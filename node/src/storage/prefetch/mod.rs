@@ -3,6 +3,7 @@
 //! `gather` looks up what the rounds name; `ids` searches for duplicates; `due` reads the expiry queue. Here is what the entry sees of it.
 
 mod accounts;
+mod announced;
 mod due;
 mod gather;
 mod ids;
@@ -27,7 +28,8 @@ pub struct Prefetched<'a> {
     clock: Clock,
     accounts: &'a AccountCache,
     gathered: Gathered,
-    unannounced: Cell<bool>,
+    /// The kind of a row that was read without being announced.
+    unannounced: Cell<Option<&'static str>>,
 }
 
 /// Where the answers come from.
@@ -54,16 +56,18 @@ pub(crate) fn prefetch<'a>(
     let ends_holds = !keys.pendings.is_empty() || keys.due.is_some();
     let names_wallets = WalletReads::are_needed(&keys);
     gathered.add(&mut sources, accounts, keys)?;
-    let has_second = ends_holds || gathered.records.contains_key(&Row::Overdrafts.key());
+    let has_second =
+        ends_holds || matches!(gathered.records.get(&Row::Overdrafts.key()), Some(Some(_)));
     // A later round only looks at what the earlier ones brought; most entries have none.
     let mut round = |accounts: &mut AccountCache, keys: &mut dyn FnMut(&Prefetched<'_>) -> Keys| {
         let view = Prefetched {
             clock,
             accounts,
             gathered: std::mem::take(&mut gathered),
-            unannounced: Cell::new(false),
+            unannounced: Cell::new(None),
         };
         let keys = keys(&view);
+        view.check()?;
         gathered = view.gathered;
         match keys.is_empty() {
             true => Ok(()),
@@ -86,6 +90,7 @@ pub(crate) fn prefetch<'a>(
     if let Some((key, _)) = gathered
         .records
         .iter()
+        .filter_map(|(key, record)| Some((key, record.as_ref()?)))
         .find(|(key, record)| !Row::is_readable(key, &record.value))
     {
         return Err(Error::damaged(
@@ -97,7 +102,7 @@ pub(crate) fn prefetch<'a>(
         clock,
         accounts,
         gathered,
-        unannounced: Cell::new(false),
+        unannounced: Cell::new(None),
     })
 }
 
@@ -108,11 +113,23 @@ impl Prefetched<'_> {
     /// [`Error::Broken`]: the rounds and `apply` disagree, and the node must stop before it pushes the changes.
     pub fn check(&self) -> Result<(), Error> {
         match self.unannounced.get() {
-            false => Ok(()),
-            true => Err(Error::Broken(
-                "apply read a row that was not prefetched".into(),
-            )),
+            None => Ok(()),
+            Some(kind) => Err(Error::Broken(format!(
+                "apply read a row that was not prefetched: {kind}"
+            ))),
         }
+    }
+
+    #[inline]
+    fn guard(&self, kind: &'static str, is_announced: bool) {
+        if !is_announced {
+            self.unannounced.set(Some(kind));
+        }
+    }
+
+    fn row<T: Clone>(&self, kind: &'static str, gathered: Option<&Option<T>>) -> Option<T> {
+        self.guard(kind, gathered.is_some());
+        gathered?.clone()
     }
 }
 
@@ -124,9 +141,10 @@ impl View for Prefetched<'_> {
     #[inline]
     fn account(&self, id: AccountId) -> Option<Account> {
         let account = self.accounts.get(id);
-        if account.is_none() && !self.gathered.absent_accounts.contains(&id) {
-            self.unannounced.set(true);
-        }
+        self.guard(
+            "account",
+            account.is_some() || self.gathered.absent_accounts.contains(&id),
+        );
         account
     }
 
@@ -136,6 +154,7 @@ impl View for Prefetched<'_> {
 
     #[inline]
     fn transfer(&self, id: TransferId) -> Option<Seen> {
+        self.guard("transfer", self.gathered.announced_transfers.contains(id));
         if self.gathered.transfers.is_empty() {
             return None;
         }
@@ -143,40 +162,48 @@ impl View for Prefetched<'_> {
     }
 
     fn pending(&self, id: TransferId) -> Option<Pending> {
-        self.gathered.pendings.get(&id).copied()
+        self.row("pending", self.gathered.pendings.get(&id))
     }
 
     fn ledger(&self, ledger: u32) -> Option<Ledger> {
-        self.gathered.ledgers.get(&ledger).copied()
+        self.row("ledger", self.gathered.ledgers.get(&ledger))
     }
 
     fn record(&self, key: &RecordKey) -> Option<Record> {
-        self.gathered.records.get(key).cloned()
+        self.row("record", self.gathered.records.get(key))
     }
 
     fn namespace(&self, namespace: u32) -> Option<NamespaceTotals> {
-        self.gathered.namespaces.get(&namespace).copied()
+        self.row("namespace", self.gathered.namespaces.get(&namespace))
     }
 
     fn setting(&self, setting: u32) -> Option<u64> {
-        self.gathered.settings.get(&setting).copied()
+        self.row("setting", self.gathered.settings.get(&setting))
     }
 
     fn due(&self, now: u64, limit: usize) -> Vec<Pending> {
         match &self.gathered.due {
             Some((due, pendings)) if due.now == now && due.limit == limit => pendings.clone(),
             _ => {
-                self.unannounced.set(true);
+                self.guard("expiry queue", false);
                 vec![]
             }
         }
     }
 
     fn account_at(&self, timestamp: u64) -> bool {
+        self.guard(
+            "account timestamp",
+            self.gathered.announced_account_times.contains(timestamp),
+        );
         self.gathered.account_times.contains(&timestamp)
     }
 
     fn transfer_at(&self, timestamp: u64) -> bool {
+        self.guard(
+            "transfer timestamp",
+            self.gathered.announced_transfer_times.contains(timestamp),
+        );
         self.gathered.transfer_times.contains(&timestamp)
     }
 }

@@ -10,6 +10,7 @@ mod install;
 #[cfg(feature = "failpoints")]
 mod kill;
 mod model;
+mod prefetch;
 mod queries;
 mod readers;
 mod tree;

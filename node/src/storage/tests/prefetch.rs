@@ -1,0 +1,62 @@
+//! The prefetch brings every row that apply reads, and its guard notices any other read.
+
+use farthing_ledger::billing::Row;
+use farthing_ledger::{AccountId, EntryBuilder, EntryReader, TransferId, View as _};
+use farthing_testkit::{commands, sized};
+
+use super::{Entry, config, open, replay};
+use crate::storage::Prefetched;
+use crate::storage::verify::verify;
+
+#[test]
+fn an_unannounced_read_of_any_kind_is_an_error() {
+    let reads: [fn(&Prefetched<'_>) -> bool; 11] = [
+        |view| view.account(AccountId(1)).is_some(),
+        |view| view.transfer(TransferId(1)).is_some(),
+        |view| view.pending(TransferId(1)).is_some(),
+        |view| view.ledger(1).is_some(),
+        |view| view.record(&Row::Wallet(AccountId(1)).key()).is_some(),
+        |view| {
+            view.record(&Row::Spender(AccountId(1), "a").key())
+                .is_some()
+        },
+        |view| view.namespace(1).is_some(),
+        |view| view.setting(1).is_some(),
+        |view| !view.due(1, 1).is_empty(),
+        |view| view.account_at(1),
+        |view| view.transfer_at(1),
+    ];
+    let dir = tempfile::tempdir().unwrap();
+    let (mut writer, handle) = open(config(dir.path(), 100));
+    let entry = EntryBuilder::new(1).finish();
+    for (number, read) in reads.iter().enumerate() {
+        let view = writer.prefetch(&EntryReader::new(&entry).unwrap()).unwrap();
+        view.check().unwrap();
+        assert!(!read(&view));
+        assert!(view.check().is_err(), "read {number} went unnoticed");
+    }
+    handle.shutdown();
+}
+
+#[test]
+fn arbitrary_commands_pass_the_guard_and_verify() {
+    for seed in 0..sized(12, 300) {
+        let (entries, state) = commands::run(&commands::seeded(seed));
+        let log: Vec<_> = entries.into_iter().map(Entry::Normal).collect();
+        let dir = tempfile::tempdir().unwrap();
+        let (mut writer, handle) = open(config(dir.path(), 60));
+        replay(&mut writer, &log).unwrap();
+        super::wait_for_runs(&handle);
+        let reader = handle.reader().unwrap();
+        for account in state.accounts() {
+            assert_eq!(
+                reader.account(account.id).unwrap(),
+                Some(*account),
+                "seed {seed}"
+            );
+        }
+        let report = verify(&reader, &mut |_| Ok(())).unwrap();
+        assert!(report.is_sound(), "seed {seed}: {:?}", report.findings);
+        handle.shutdown();
+    }
+}
