@@ -6,6 +6,7 @@ use std::time::Duration;
 use farthing_tls::Dialer;
 
 use crate::api_key::ApiKey;
+use crate::history::Seen;
 use crate::identity::Identity;
 
 /// Endpoints remembered at most: given ones and members learned from the cluster.
@@ -21,6 +22,7 @@ pub struct Builder {
     /// Speaks TLS; plaintext without it.
     pub(crate) dialer: Option<Dialer>,
     pub(crate) api_key: Option<ApiKey>,
+    pub(crate) history: Vec<Seen>,
     pub(crate) strict_amounts: bool,
     pub(crate) deadline: Duration,
     pub(crate) attempts_max: u32,
@@ -43,6 +45,7 @@ impl Default for Builder {
             identity: None,
             dialer: None,
             api_key: None,
+            history: Vec::new(),
             strict_amounts: false,
             deadline: Duration::from_secs(10),
             attempts_max: 256,

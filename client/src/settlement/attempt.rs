@@ -146,6 +146,7 @@ impl Attempts {
                 Step::Wait(later(wait), Why::Retry)
             }
             Error::ClusterMismatch { .. } | Error::Closed => Step::Fatal(error),
+            error if error.reason() == Some(crate::Reason::HistoryMismatch) => Step::Fatal(error),
             error => self.refused(open, RefusalCause::Error(error)).await,
         }
     }

@@ -14,6 +14,7 @@ mod forward;
 mod freshness;
 mod growth;
 mod health;
+mod history;
 mod keys;
 mod ledgers;
 mod level;
@@ -215,6 +216,11 @@ pub async fn serve(
             context
         ))
         .add_service(service!(
+            v1::time_server::TimeServer<admin::Service>,
+            admin::Service(context.clone()),
+            context
+        ))
+        .add_service(service!(
             MembersServer<admin::Service>,
             admin::Service(context.clone()),
             context
@@ -227,6 +233,7 @@ pub async fn serve(
             refuse: overloaded,
             until_answered: true,
         })
+        .layer(history::Guard::new(context.clone()))
         .layer(access::Gate(context.clone()))
         .add_routes(routes)
         .serve_with_incoming_shutdown(incoming, stop)
@@ -265,6 +272,7 @@ fn reflection() -> tonic_reflection::server::Builder<'static> {
         "Admin",
         "Backups",
         "Members",
+        "Time",
     ]
     .iter()
     .fold(builder, |builder, service| {
