@@ -1,11 +1,15 @@
 //! Starts the logs, probes and signal handlers of long-running commands.
 
-use clap::ArgMatches;
-use farthing_client::Client;
+use std::io::ErrorKind;
+use std::path::PathBuf;
+
+use clap::{ArgMatches, Args};
+use farthing_client::{Client, HistoryFile, Reason};
 use farthing_support::logs;
 pub(super) use farthing_support::service::Flags;
 use farthing_support::service::{Error, Runtime};
 
+use super::globals::Globals;
 use crate::failure::{Code, Failure};
 
 pub(super) fn start_logs(format: logs::Format) {
@@ -35,4 +39,49 @@ pub(super) async fn start_with(flags: &Flags, client: &Client) -> Result<Runtime
     let (monitor, client) = (runtime.monitor.clone(), client.clone());
     runtime.spawn(async move { monitor.watch("cluster", || client.check_ready()).await });
     Ok(runtime)
+}
+
+#[derive(Debug, Args)]
+pub(super) struct StateFlags {
+    /// Where the service remembers the cluster's history, so that it refuses another after a restart [default: systemd's
+    /// state directory, else the local cluster's directory, else the identity folder].
+    #[arg(long, env = "FARTHING_STATE_DIR", value_name = "DIR")]
+    state_dir: Option<PathBuf>,
+}
+
+impl StateFlags {
+    /// Connects a client that refuses another history. Keep the file for as long as the service runs.
+    pub(super) async fn connect(
+        &self,
+        globals: &Globals,
+    ) -> Result<(Client, Option<HistoryFile>), Failure> {
+        let client = globals.connect().await?;
+        let dir = self
+            .state_dir
+            .clone()
+            .or_else(|| std::env::split_paths(&std::env::var_os("STATE_DIRECTORY")?).next())
+            .or_else(|| globals.endpoints.is_empty().then(|| globals.dir.clone()))
+            .or(globals.way()?.identity);
+        let (client, file) = match dir.map(|dir| client.with_history_in(&dir)) {
+            Some(Ok((client, file))) => (client, Some(file)),
+            Some(Err(error))
+                if self.state_dir.is_some() || error.kind() == ErrorKind::InvalidData =>
+            {
+                return Err(Failure::new(Code::Io, error.to_string()));
+            }
+            _ => {
+                tracing::warn!(
+                    "no writable state directory: pass --state-dir, or this service accepts another history after a restart"
+                );
+                (client.with_history(0, 0), None)
+            }
+        };
+        match client.lookup_ledgers(&[1]).await {
+            Err(error) if error.reason() == Some(Reason::HistoryMismatch) => {
+                Err(crate::connect::failure(error))
+            }
+            // The service itself waits out an outage.
+            _ => Ok((client, file)),
+        }
+    }
 }

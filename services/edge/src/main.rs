@@ -292,6 +292,7 @@ async fn run(flags: Flags) -> Result<(), Failure> {
         };
     }
     let risk = flags.risk.settings()?;
+    let (client, _position) = client.with_history_in(&flags.dir)?;
     if let Some((_, _, time)) = &risk {
         if flags.risk.load_history {
             let start = WarmStart::new(flags.risk.history_codes, flags.risk.label_delay_days);

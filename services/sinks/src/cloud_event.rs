@@ -147,6 +147,7 @@ impl<'a> CloudEvent<'a> {
 pub(crate) struct Stored<'a> {
     pub(crate) id: &'a str,
     pub(crate) source: &'a str,
+    pub(crate) time: Option<&'a str>,
     /// That it is there, and is JSON.
     #[serde(rename = "data")]
     _data: IgnoredAny,
@@ -169,6 +170,15 @@ pub(crate) fn dotted(delivery: &Delivery) -> String {
         EventKind::Decoded => decoded::kind(&delivery.data).unwrap_or_default().to_owned(),
         kind => kind.name().replace('_', "."),
     }
+}
+
+/// Reads the `time` attribute as nanoseconds since 1970.
+pub(crate) fn parse_time(text: &str) -> Option<u64> {
+    DateTime::parse_from_rfc3339(text)
+        .ok()?
+        .timestamp_nanos_opt()?
+        .try_into()
+        .ok()
 }
 
 fn time(ns: u64) -> String {

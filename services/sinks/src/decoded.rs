@@ -28,6 +28,7 @@ pub struct Selection {
 /// The decoded events of a cluster. A node decodes the next page while the sink delivers the current one.
 #[derive(Debug)]
 pub struct Decoded {
+    client: Client,
     billing: Billing,
     origin: Origin,
     /// The poll that follows the events already returned.
@@ -75,6 +76,7 @@ impl Decoded {
         let newest = Arc::default();
         tokio::spawn(poll_newest(client.clone(), Arc::downgrade(&newest)));
         Ok(Self {
+            client: client.clone(),
             billing,
             origin,
             request,
@@ -101,6 +103,10 @@ impl Decoded {
 }
 
 impl Source for Decoded {
+    fn require(&mut self, sequence: u64, timestamp: u64) {
+        self.billing = self.client.with_history(sequence, timestamp).billing();
+    }
+
     fn begin(&mut self, after: u64) {
         self.polls = JoinSet::new();
         self.request.after_sequence = after;

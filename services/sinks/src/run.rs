@@ -146,6 +146,9 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
         self.ended = false;
         self.position = at;
         self.progress.last_sequence = at;
+        if let Some(timestamp) = self.sink.resumed_timestamp() {
+            self.source.require(at, timestamp);
+        }
         self.source.begin(at);
     }
 

@@ -17,6 +17,11 @@ pub trait Sink: Send {
     /// [`Error::Permanent`] when the place is not one for this sink: somebody else's, damaged, or unfit to keep events.
     fn resume(&mut self) -> impl Future<Output = Result<u64, Error>> + Send;
 
+    /// The timestamp, in nanoseconds, of the event that [`Sink::resume`] last found, if the destination has it.
+    fn resumed_timestamp(&self) -> Option<u64> {
+        None
+    }
+
     /// Delivers a batch, which is never empty and whose first event follows the last one that was delivered. When it
     /// answers with success all of it is durably there. After an error some of the first events may be, and never one without
     /// those before it.

@@ -17,6 +17,9 @@ pub trait Source: Send {
     /// Goes on right behind `sequence`; 0 is the beginning.
     fn begin(&mut self, after: u64);
 
+    /// From the next [`Source::begin`] on, fails unless the history has an event with this sequence and timestamp.
+    fn require(&mut self, _sequence: u64, _timestamp: u64) {}
+
     /// The next events, in order and with none left out; `None` behind the last one that was asked for. Giving up the call
     /// before it is answered loses nothing.
     ///
@@ -42,6 +45,8 @@ pub trait Source: Send {
 #[derive(Debug)]
 pub struct Events {
     client: Client,
+    /// The same client, bound to the history in the destination.
+    bound: Client,
     until: Option<u64>,
     events: Option<PackedSubscription>,
     begun: u64,
@@ -60,6 +65,7 @@ impl Events {
         Events {
             polled,
             client: client.clone(),
+            bound: client.clone(),
             until,
             events: None,
             begun: 0,
@@ -82,7 +88,7 @@ impl Events {
 
     fn subscription(&mut self) -> &mut PackedSubscription {
         self.events.get_or_insert_with(|| {
-            self.client.packed_events(EventsOptions {
+            self.bound.packed_events(EventsOptions {
                 from: self.begun.saturating_add(1),
                 until: self.until,
                 // The runner waits as long as it is told to; the subscription says what is wrong every few seconds.
@@ -104,6 +110,10 @@ pub(crate) async fn poll_newest(client: Client, newest: Weak<AtomicU64>) {
 }
 
 impl Source for Events {
+    fn require(&mut self, sequence: u64, timestamp: u64) {
+        self.bound = self.client.with_history(sequence, timestamp);
+    }
+
     fn begin(&mut self, after: u64) {
         self.events = None;
         self.begun = after;

@@ -44,6 +44,8 @@ pub(super) struct RunFlags {
     #[arg(long, default_value = "10s", value_parser = duration, value_name = "TIME")]
     progress: Duration,
     #[command(flatten)]
+    pub(super) state: crate::cli::service::StateFlags,
+    #[command(flatten)]
     pub(super) service: crate::cli::service::Flags,
 }
 

@@ -64,13 +64,13 @@ impl SinkCommand {
             Self::Run(kind) => *kind,
             Self::Replay(flags) => return flags.run(printer).await,
         };
-        let client = globals.connect().await?;
         let flags = match &kind {
             Kind::File(flags) => &flags.run,
             Kind::Webhook(flags) => &flags.run,
             Kind::Nats(flags) => &flags.run,
             Kind::Kafka(flags) => &flags.run,
         };
+        let (client, _position) = flags.state.connect(globals).await?;
         let (origin, decoded) = match flags.selection() {
             Some(selection) => {
                 let source = Decoded::open(&client, selection, flags.until)

@@ -104,6 +104,8 @@ pub(super) struct RunArgs {
     #[arg(long, conflicts_with = "metrics")]
     once: bool,
     #[command(flatten)]
+    state: super::service::StateFlags,
+    #[command(flatten)]
     service: super::service::Flags,
 }
 
@@ -124,7 +126,10 @@ impl TreasuryCommand {
         globals: &Globals,
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
-        let client = globals.connect().await?;
+        let (client, _position) = match &self {
+            Self::Run(args) => args.state.connect(globals).await?,
+            _ => (globals.connect().await?, None),
+        };
         let treasurer = Treasurer::new(&client);
         let clock = Arc::new(Clock::of_cluster());
         // Payments that it starts are due, and expire, by the cluster's time.

@@ -68,7 +68,10 @@ impl WorkflowCommand {
         globals: &Globals,
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
-        let client = globals.connect().await?;
+        let (client, _position) = match &self {
+            Self::Run(args) => args.state.connect(globals).await?,
+            _ => (globals.connect().await?, None),
+        };
         let desk = Desk::new(&client);
         let clock = Clock::of_cluster();
         // Only looking needs no right to write, and a wrong clock spoils nothing there.

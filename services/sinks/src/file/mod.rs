@@ -39,6 +39,7 @@ pub struct Files {
     /// The file that is being written; `None` before the place was read, and after an error.
     segment: Option<Segment>,
     buffer: Vec<u8>,
+    resumed_timestamp: Option<u64>,
 }
 
 impl Files {
@@ -53,6 +54,7 @@ impl Files {
             origin,
             segment: None,
             buffer: Vec::new(),
+            resumed_timestamp: None,
         })
     }
 
@@ -100,7 +102,12 @@ impl Sink for Files {
     async fn resume(&mut self) -> Result<u64, Error> {
         let found = read::read(&self.config.dir, &self.origin)?;
         self.segment = found.newest;
+        self.resumed_timestamp = found.timestamp;
         Ok(found.last)
+    }
+
+    fn resumed_timestamp(&self) -> Option<u64> {
+        self.resumed_timestamp
     }
 
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), Error> {

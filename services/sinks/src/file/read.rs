@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::append::{Lines, Segment};
 use super::io_error;
-use crate::cloud_event::{Origin, Stored};
+use crate::cloud_event::{Origin, Stored, parse_time};
 use crate::error::Error;
 
 const PREFIX: &str = "events-";
@@ -19,6 +19,7 @@ const LINE_BYTES_MAX: u64 = 1 << 20;
 pub(super) struct Found {
     /// The last sequence; 0 = none.
     pub(super) last: u64,
+    pub(super) timestamp: Option<u64>,
     pub(super) newest: Option<Segment>,
 }
 
@@ -43,6 +44,7 @@ pub(super) fn read(dir: &Path, origin: &Origin) -> Result<Found, Error> {
     let Some(first) = firsts.into_iter().max() else {
         return Ok(Found {
             last: 0,
+            timestamp: None,
             newest: None,
         });
     };
@@ -51,6 +53,7 @@ pub(super) fn read(dir: &Path, origin: &Origin) -> Result<Found, Error> {
     Ok(Found {
         // A file is made for an event that is about to be written: everything before it is in the files before.
         last: scanned.next - 1,
+        timestamp: scanned.timestamp,
         newest: Some(Segment {
             events: scanned.events,
             lines: Lines::open(&path, scanned.bytes)?,
@@ -61,6 +64,8 @@ pub(super) fn read(dir: &Path, origin: &Origin) -> Result<Found, Error> {
 struct Scanned {
     /// The lowest sequence that may come next.
     next: u64,
+    /// Of the last event.
+    timestamp: Option<u64>,
     events: u64,
     /// Bytes up to the end of the last good line.
     bytes: u64,
@@ -72,6 +77,7 @@ fn scan(path: &PathBuf, first: u64, origin: &Origin) -> Result<Scanned, Error> {
     let mut reader = BufReader::with_capacity(256 << 10, File::open(path).map_err(failed)?);
     let mut scanned = Scanned {
         next: first.max(1),
+        timestamp: None,
         events: 0,
         bytes: 0,
     };
@@ -98,6 +104,7 @@ fn scan(path: &PathBuf, first: u64, origin: &Origin) -> Result<Scanned, Error> {
             (Some(stored), None) if follows => {
                 origin.check(stored.source, &path.display().to_string())?;
                 scanned.next = sequence.saturating_add(1);
+                scanned.timestamp = stored.time.and_then(parse_time);
                 scanned.events += 1;
                 scanned.bytes += count as u64;
             }

@@ -56,6 +56,7 @@ pub struct Kafka {
     producer: Option<Producer>,
     /// The topic was seen.
     was_there: bool,
+    resumed_timestamp: Option<u64>,
 }
 
 impl Kafka {
@@ -68,6 +69,7 @@ impl Kafka {
             origin,
             producer: None,
             was_there: false,
+            resumed_timestamp: None,
             settings: Settings::default(),
         }
     }
@@ -100,12 +102,23 @@ impl Sink for Kafka {
         let client = self.settings.client(&self.config);
         let limits = Limits::read(&client, &self.config.topic).await;
         self.producer = Some(Producer::new(client, &self.config, limits)?);
+        self.resumed_timestamp = None;
         Ok(match tail {
-            tail::Tail::Event(sequence) => sequence,
+            tail::Tail::Event {
+                sequence,
+                timestamp,
+            } => {
+                self.resumed_timestamp = timestamp;
+                sequence
+            }
             tail::Tail::New => 0,
             // The topic's retention has dropped everything; what the ledger remembers was there.
             tail::Tail::Dropped => saved,
         })
+    }
+
+    fn resumed_timestamp(&self) -> Option<u64> {
+        self.resumed_timestamp
     }
 
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), Error> {

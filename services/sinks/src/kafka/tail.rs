@@ -13,7 +13,7 @@ use tokio::runtime::Handle;
 
 use super::connect::{Cause, Reader, connect};
 use super::{ANSWER, Config, misconfigured};
-use crate::cloud_event::Origin;
+use crate::cloud_event::{Origin, parse_time};
 use crate::error::Error;
 
 /// How far back the end is looked for at first; each further step is as many times larger.
@@ -22,7 +22,10 @@ const STEP: i64 = 16;
 /// What is at a partition's end.
 pub(super) enum Tail {
     /// The newest message is of the event with this sequence.
-    Event(u64),
+    Event {
+        sequence: u64,
+        timestamp: Option<u64>,
+    },
     /// There has never been a message.
     New,
     /// There were messages, and none is left.
@@ -61,8 +64,8 @@ pub(super) fn read(
     let mut back = STEP;
     loop {
         let from = high.saturating_sub(back).max(0);
-        if let Some(sequence) = last_behind(&consumer, config, origin, from, high)? {
-            return Ok(Tail::Event(sequence));
+        if let Some(tail) = last_behind(&consumer, config, origin, from, high)? {
+            return Ok(tail);
         }
         if from == 0 || from < low {
             return Ok(Tail::Dropped);
@@ -151,14 +154,14 @@ fn create(client: &ClientConfig, config: &Config) -> Result<(), Error> {
     }
 }
 
-/// The sequence of the last message from an offset on; `None` when there is no message.
+/// The last message from an offset on; `None` when there is no message.
 fn last_behind(
     consumer: &Reader,
     config: &Config,
     origin: &Origin,
     from: i64,
     high: i64,
-) -> Result<Option<u64>, Error> {
+) -> Result<Option<Tail>, Error> {
     let mut at = TopicPartitionList::new();
     at.add_partition_offset(&config.topic, config.partition, Offset::Offset(from))
         .and_then(|()| consumer.assign(&at))
@@ -177,7 +180,7 @@ fn last_behind(
             Some(Err(error)) => return Err(passing(error)),
             Some(Ok(message)) => {
                 heard = Instant::now();
-                last = Some(sequence(&message, config, origin)?);
+                last = Some(event(&message, config, origin)?);
             }
         }
     }
@@ -187,7 +190,7 @@ fn last_behind(
     )))
 }
 
-fn sequence(message: &BorrowedMessage<'_>, config: &Config, origin: &Origin) -> Result<u64, Error> {
+fn event(message: &BorrowedMessage<'_>, config: &Config, origin: &Origin) -> Result<Tail, Error> {
     let header = |name: &str| {
         let mut all = message.headers()?.iter();
         let value = all.find(|header| header.key == name)?.value?;
@@ -205,7 +208,10 @@ fn sequence(message: &BorrowedMessage<'_>, config: &Config, origin: &Origin) -> 
         ));
     };
     origin.check(source, &format!("topic {}", config.topic))?;
-    Ok(sequence)
+    Ok(Tail::Event {
+        sequence,
+        timestamp: header("ce_time").and_then(parse_time),
+    })
 }
 
 fn passing(error: KafkaError) -> Error {

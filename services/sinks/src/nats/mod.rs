@@ -63,6 +63,7 @@ pub struct JetStream {
     is_owner: bool,
     /// When another one was faster for the first time.
     lost_at: Option<Instant>,
+    resumed_timestamp: Option<u64>,
 }
 
 impl JetStream {
@@ -78,6 +79,7 @@ impl JetStream {
             position: 0,
             is_owner: false,
             lost_at: None,
+            resumed_timestamp: None,
         }
     }
 
@@ -174,6 +176,7 @@ impl Sink for JetStream {
         let stream = stream::open(&context, &self.config).await?;
         let Some(tail) = tail::read(&stream, &self.origin).await? else {
             self.position = 0;
+            self.resumed_timestamp = None;
             return Ok(0);
         };
         let (before, is_own) = (self.position, tail.writer == self.writer);
@@ -196,7 +199,12 @@ impl Sink for JetStream {
                 return Err(Error::Fenced { message });
             }
         }
+        self.resumed_timestamp = tail.timestamp;
         Ok(tail.sequence)
+    }
+
+    fn resumed_timestamp(&self) -> Option<u64> {
+        self.resumed_timestamp
     }
 
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), Error> {

@@ -4,7 +4,7 @@ use async_nats::jetstream::message::StreamMessage;
 use async_nats::jetstream::stream::Stream;
 
 use super::WRITER;
-use crate::cloud_event::Origin;
+use crate::cloud_event::{Origin, parse_time};
 use crate::error::Error;
 
 /// The end of a stream.
@@ -13,6 +13,7 @@ pub(super) struct Tail {
     pub(super) position: u64,
     /// The event in it.
     pub(super) sequence: u64,
+    pub(super) timestamp: Option<u64>,
     /// Which process has published it.
     pub(super) writer: String,
 }
@@ -69,6 +70,7 @@ async fn event(stream: &Stream, name: &str, position: u64, origin: &Origin) -> R
     Ok(Tail {
         position,
         sequence,
+        timestamp: header(&message, "ce-time").and_then(parse_time),
         writer: header(&message, WRITER).unwrap_or_default().to_owned(),
     })
 }
