@@ -1,5 +1,7 @@
 //! What a place holds.
 
+use farthing_client::Client;
+
 use crate::base::Base;
 use crate::error::Error;
 use crate::place::Place;
@@ -130,6 +132,26 @@ impl Catalog {
             }),
             None => Ok(()),
         }
+    }
+
+    /// A client that nodes refuse unless their history contains the newest base and the newest log of this backup.
+    #[must_use]
+    pub fn bind(&self, client: &Client) -> Client {
+        let base = self
+            .bases
+            .iter()
+            .map(|base| (base.timestamp, base.sequence))
+            .max();
+        let log = self
+            .log
+            .iter()
+            .map(|part| (part.timestamp, part.sequence))
+            .max();
+        base.into_iter()
+            .chain(log)
+            .fold(client.clone(), |client, (timestamp, sequence)| {
+                client.with_history(sequence, timestamp)
+            })
     }
 
     /// The entries with which to go on, in the order in which to ask for them: where the log behind a base ends, the oldest first, so

@@ -29,12 +29,22 @@ pub struct Findings {
 /// # Errors
 /// When the place cannot be read.
 pub async fn check(place: &Place, catalog: &Catalog, read: bool) -> Result<Findings, Error> {
-    let there: HashMap<String, u64> = place.list("files").await?.into_iter().collect();
-    let mut findings = Findings::default();
     let (_, unreadable) = Catalog::survey(place).await?;
+    let mut findings = check_objects(place, catalog, read).await?;
     findings
         .wrong
-        .extend(unreadable.into_iter().map(|base| base.why));
+        .splice(..0, unreadable.into_iter().map(|base| base.why));
+    Ok(findings)
+}
+
+/// [`check`] for only the bases in `catalog`.
+pub(crate) async fn check_objects(
+    place: &Place,
+    catalog: &Catalog,
+    read: bool,
+) -> Result<Findings, Error> {
+    let there: HashMap<String, u64> = place.list("files").await?.into_iter().collect();
+    let mut findings = Findings::default();
     let mut seen = HashSet::new();
     for base in &catalog.bases {
         if let Err(error) = crate::manifest::check(base) {

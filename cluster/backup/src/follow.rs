@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::base::Base;
 use crate::catalog::{Catalog, LogPart};
+use crate::check::check_objects;
 use crate::error::Error;
 use crate::gather::Gathered;
 use crate::place::Place;
@@ -23,6 +24,10 @@ const PAUSE_MIN: Duration = Duration::from_millis(100);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// A few retries cover a credential refresh. After that an operator has to act.
 const DENIALS_MAX: u32 = 5;
+/// A check lists the whole destination, so it runs once in this many upload intervals: hourly by default.
+const UPLOADS_PER_CHECK: u32 = 720;
+const CHECK_MIN: Duration = Duration::from_secs(1);
+const CHECK_MAX: Duration = Duration::from_secs(3_600);
 
 /// How a backup is kept up to date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -126,6 +131,9 @@ impl Follower<'_> {
             match work().await {
                 Ok(()) => (backoff, denials) = (fresh(), 0),
                 Err(error @ (Error::Foreign { .. } | Error::Io { .. })) => return Err(error),
+                Err(Error::Cluster(error)) if error.reason() == Some(Reason::HistoryMismatch) => {
+                    return Err(error.into());
+                }
                 Err(error) => {
                     if begun.elapsed() > PAUSE_MAX {
                         backoff = fresh();
@@ -159,7 +167,7 @@ impl Follower<'_> {
     async fn keep_log(&self) -> Result<(), Error> {
         let catalog = self.catalog().await?;
         for next in catalog.next() {
-            match self.keep_from(next).await {
+            match self.keep_from(&catalog, next).await {
                 Err(Error::Cluster(error)) if error.reason() == Some(Reason::LogNotKept) => {}
                 ended => return ended,
             }
@@ -178,15 +186,17 @@ impl Follower<'_> {
 
     /// Follows the log from `now` on, or from where the last part ends when that is later.
     async fn keep_meanwhile(&self, now: u64) -> Result<(), Error> {
-        let log = self.catalog().await?.log;
-        let next = log.iter().map(|part| part.last + 1).max();
-        self.keep_from(next.map_or(now, |next| next.max(now))).await
+        let catalog = self.catalog().await?;
+        let next = catalog.log.iter().map(|part| part.last + 1).max();
+        self.keep_from(&catalog, next.map_or(now, |next| next.max(now)))
+            .await
     }
 
-    async fn keep_from(&self, next: u64) -> Result<(), Error> {
+    async fn keep_from(&self, catalog: &Catalog, next: u64) -> Result<(), Error> {
+        let client = catalog.bind(self.client);
         let endpoint = source(&self.client.statuses().await, next)?;
         let stream = Stream {
-            archive: self.client.log_archive(&endpoint, next, true).await?,
+            archive: client.log_archive(&endpoint, next, true).await?,
             gathered: Gathered::begin(next)?,
             place: self.place,
             told: self.told,
@@ -194,7 +204,7 @@ impl Follower<'_> {
         stream.run(self.options.every, self.stop).await
     }
 
-    /// Waits until the next base is due, and takes it.
+    /// Waits until the next base is due and takes it, or until the next check of the destination.
     async fn keep_bases(&self) -> Result<(), Error> {
         let catalog = self.catalog().await?;
         let newest = catalog.bases.last();
@@ -203,8 +213,32 @@ impl Follower<'_> {
         // Nobody can tell how old one is that was made in the future.
         let age = age.and_then(|age| age.to_std().ok());
         let rest = age.and_then(|age| self.options.base_every.checked_sub(age));
-        sleep(rest.unwrap_or_default()).await;
-        self.take(newest).await
+        let rest = rest.unwrap_or_default();
+        let check_after = self
+            .options
+            .every
+            .saturating_mul(UPLOADS_PER_CHECK)
+            .clamp(CHECK_MIN, CHECK_MAX);
+        sleep(rest.min(check_after)).await;
+        if rest <= check_after {
+            self.take(newest).await
+        } else {
+            self.repair().await
+        }
+    }
+
+    /// Takes a base if the latest restore point lacks an object.
+    async fn repair(&self) -> Result<(), Error> {
+        let mut catalog = self.catalog().await?;
+        catalog.bases = Vec::from_iter(catalog.bases.pop());
+        let mut wrong = check_objects(self.place, &catalog, false).await?.wrong;
+        if let Some(why) = wrong.pop() {
+            (self.told)(Told::Waiting(&Error::Damaged(format!(
+                "{why}; taking a new base backup"
+            ))));
+            self.take(catalog.bases.last()).await?;
+        }
+        Ok(())
     }
 
     /// Takes a base, unless there is one that is newer than `newest` meanwhile.

@@ -68,6 +68,7 @@ pub async fn take(
     let cluster_id = client.cluster_id().map(format_id).unwrap_or_default();
     let catalog = Catalog::read(place).await?;
     catalog.check_cluster(place, &cluster_id)?;
+    let client = catalog.bind(client);
     let (endpoint, mut request) = resume(place, &client.statuses().await).await?;
     let mut unread: HashSet<_> = request
         .held

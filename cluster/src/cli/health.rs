@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use clap::Args;
-use farthing_backup::{Catalog, Place};
+use farthing_backup::{Catalog, Place, check};
+use farthing_client::{Builder, Reason};
 use serde::Serialize;
 
 use super::globals::Globals;
@@ -17,7 +18,7 @@ const UPLOAD_GRACE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 pub(super) struct HealthArgs {
-    /// Also check that the backup in this directory or URL is current.
+    /// Also check that the backup in this directory or URL is current, complete and of this history.
     #[arg(long, value_name = "DESTINATION")]
     backup: Option<String>,
     /// The oldest acceptable restore point of a backup that lacks changes.
@@ -42,7 +43,11 @@ impl HealthArgs {
         };
         let backup_alarm = match &self.backup {
             Some(name) => self
-                .backup_alarm(name, &cluster)
+                .backup_alarm(
+                    name,
+                    &cluster,
+                    globals.way()?.client().deadline(globals.deadline),
+                )
                 .await
                 .unwrap_or_else(|error| Some(error.to_string())),
             None => None,
@@ -57,6 +62,7 @@ impl HealthArgs {
         &self,
         name: &str,
         cluster: &ClusterHealth,
+        client: Builder,
     ) -> Result<Option<String>, farthing_backup::Error> {
         let place = Place::open_existing(name)?;
         let applied = cluster
@@ -65,6 +71,11 @@ impl HealthArgs {
             .map(|node| node.applied_index)
             .max()
             .unwrap_or(0);
+        // A cluster without a leader cannot confirm a history, and fails the check anyway.
+        let client = match cluster.leader {
+            Some(_) => Some(client.connect().await?),
+            None => None,
+        };
         let mut alarm = None;
         // The first write after a quiet hour leaves a sound backup an hour old, until its next upload.
         for pause in [Duration::ZERO, UPLOAD_GRACE.min(self.backup_max_age)] {
@@ -76,6 +87,22 @@ impl HealthArgs {
             let Some((index, age)) = catalog.newest() else {
                 return Ok(Some(format!("{name} holds no backup of this cluster")));
             };
+            if let Some(client) = &client {
+                match catalog.bind(client).lookup_ledgers(&[1]).await {
+                    Err(error) if error.reason() == Some(Reason::HistoryMismatch) => {
+                        return Ok(Some(error.to_string()));
+                    }
+                    Err(error) => {
+                        return Ok(Some(format!("cannot compare it with the cluster: {error}")));
+                    }
+                    Ok(_) => {}
+                }
+            }
+            // The second round rules out a race with pruning.
+            if let Some(why) = check(&place, &catalog, false).await?.wrong.first() {
+                alarm = Some(format!("incomplete: {why}; see `farthing backup verify`"));
+                continue;
+            }
             if index >= applied || age <= self.backup_max_age {
                 return Ok(None);
             }
