@@ -16,6 +16,8 @@ import grpc
 import pytest
 from binaries import EDGE, NODE, Binaries, pay_at_edge, wait_until
 
+LEVEL_MAX = 4
+
 
 def write_old_holds(released: Binaries) -> None:
     """Transfer 10 and holds 11 to 14, which end up open, posted, voided and expired."""
@@ -66,14 +68,14 @@ def check_released_event_readers(released: Binaries, last_transfer: str) -> None
     assert (report["verdict"], report["count"]) == ("verified", len(events))
 
 
-def raise_level_directly(today, identity):
+def raise_level_directly(today, identity, level):
     """The leader's refusal of a call that bypasses the tool's own check."""
     address = today.run("cluster status")[0]["nodes"][0]["client_address"]
     files = [(identity / f"{name}.pem").read_bytes() for name in ("ca", "key", "certificate")]
     options = [("grpc.ssl_target_name_override", "node.farthing.internal")]
     with grpc.secure_channel(address, grpc.ssl_channel_credentials(*files), options) as channel:
         with pytest.raises(grpc.RpcError) as refused:
-            channel.unary_unary("/farthing.v1.Admin/RaiseFeatureLevel")(b"\x08\x03", timeout=30)
+            channel.unary_unary("/farthing.v1.Admin/RaiseFeatureLevel")(bytes([8, level]), timeout=30)
     return refused.value.details()
 
 
@@ -113,12 +115,15 @@ def test_rolling_upgrade_applies_every_payment_once(tmp_path):
                 lead_with(1)
                 # A write at a higher level would stop the two released nodes.
                 assert today.run("cluster raise-level")[0]["feature_level"] == level
-                assert "older version" in raise_level_directly(today, tmp_path / "cluster/certs/client-admin")
+                for higher in range(max(level + 1, 3), LEVEL_MAX + 1):
+                    refusal = raise_level_directly(today, tmp_path / "cluster/certs/client-admin", higher)
+                    assert "older version" in refusal
                 if level == 1:
                     with pytest.raises(RuntimeError, match="raise-level|unknown method"):
                         today.run("transfer refund 10")
                 today.run("cluster upgrade")
                 assert versions() == [today.path] * 3
+                assert today.run("cluster raise-level")[0]["feature_level"] == LEVEL_MAX
                 lead_with(3)
             finally:
                 stop.set()
