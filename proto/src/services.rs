@@ -1,5 +1,9 @@
 //! Accounts and records of Farthing's own services. The services create them and the nodes protect them.
 
+// Shared by the node and the payout workers. Applications use `farthing_rails::workflow::Workflow`.
+#[doc(hidden)]
+pub mod payout;
+
 use std::ops::RangeInclusive;
 
 use farthing_ledger::AccountId;

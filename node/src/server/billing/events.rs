@@ -3,7 +3,6 @@
 mod changes;
 mod closed;
 mod decoded;
-mod payout;
 mod wait;
 
 use farthing_ledger::billing::{BillingEvent, is_name};

@@ -3,11 +3,11 @@
 pub(super) mod requests;
 
 use farthing_ledger::custody::{self, payout_key};
-use farthing_ledger::{PendingStatus, RecordKey, Transfer, TransferFlags, TransferId};
-use farthing_proto::convert::id::{format_id, parse_id};
+use farthing_ledger::{PendingStatus, RecordKey, Transfer, TransferFlags};
+use farthing_proto::convert::id::format_id;
 use farthing_proto::error::{Reason, Refused};
+use farthing_proto::services::payout::Record;
 use farthing_proto::{services, v1};
-use serde_json::Value;
 
 use crate::storage::{Error, Reader};
 
@@ -23,27 +23,6 @@ fn listed(key: &RecordKey, value: &[u8]) -> Option<u128> {
 
 fn is_slot(key: &RecordKey) -> bool {
     key.namespace() == DIRECTORY && key.key().len() == 4
-}
-
-fn id_in(value: &Value) -> Option<u128> {
-    parse_id(value.as_str()?).ok()
-}
-
-/// The hold that a payout's record describes.
-fn hold_of(record: &Value) -> Option<Transfer> {
-    let payment = &record["payment"];
-    let ledger = payment["ledger"].as_u64()?.try_into().ok()?;
-    Some(Transfer {
-        id: TransferId(id_in(&record["hold"])?),
-        debit_account_id: farthing_ledger::AccountId(id_in(&payment["account"])?),
-        credit_account_id: services::account("transit", Some(""), ledger),
-        amount: u128::from(payment["amount"].as_u64()?) * u128::from(record["unit"].as_u64()?),
-        user_data_128: id_in(&record["id"])?,
-        ledger,
-        code: payment["code"].as_u64()?.try_into().ok()?,
-        flags: TransferFlags::PENDING,
-        ..Transfer::default()
-    })
 }
 
 /// The payout that a hold belongs to.
@@ -71,18 +50,13 @@ fn is_funded(reader: &Reader, id: u128) -> Result<bool, Error> {
         .map(|key| reader.record(&key))
         .transpose()?
         .flatten();
-    let record: Value = found
-        .and_then(|row| serde_json::from_slice(&row.value).ok())
-        .unwrap_or_default();
-    let Some(expected) = hold_of(&record) else {
+    let Some(record) = found.and_then(|row| Record::parse(&row.value)) else {
         return Ok(false);
     };
-    if !matches!(
-        record["phase"]["is"].as_str(),
-        Some("ready" | "sent" | "review")
-    ) {
+    if !record.needs_hold() {
         return Ok(true);
     }
+    let expected = record.hold_transfer();
     Ok(reader.pending(expected.id)?.is_some_and(|hold| {
         let flags = hold.transfer.flags.without(TransferFlags::LINKED);
         hold.status == PendingStatus::Pending

@@ -5,12 +5,11 @@ use farthing_ledger::custody::{TRANSIT_CODE, payout_id, payout_key};
 use farthing_ledger::{
     Account, Record, RecordFlags, RecordItem, RecordKey, SectionKind, VERSION_ABSENT,
 };
-use farthing_proto::convert::id::format_id;
-use farthing_proto::services::{account, currency_digits};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use farthing_proto::services::{account, currency_digits, payout};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
 
-use super::{DIRECTORY, hold_of, is_slot, listed};
+use super::{DIRECTORY, is_slot, listed};
 use crate::server::access::Rights;
 use crate::storage::{Error, Reader};
 
@@ -22,82 +21,56 @@ const SHARED_ACCOUNTS: [(&str, u16); 2] = [("transit", TRANSIT_CODE), ("rail fee
 
 type Sections<'a> = [(SectionKind, usize, &'a [u8])];
 
-/// The shape that workers can read. Unlike a [`Value`], it refuses repeated fields.
+type NewPayout = payout::Record<FirstPhase, ()>;
+
+#[derive(Serialize, Deserialize)]
+struct FirstPhase {
+    is: String,
+    at: u64,
+}
+
+/// The fields that only workers use. They are parsed to refuse repeated ones, which a [`Value`] would hide.
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct NewPayout {
-    id: String,
-    hold: String,
-    payment: Payment,
-    unit: u64,
-    since: u64,
-    slot: u32,
-    phase: Phase,
-    attempts: u32,
-    history: Vec<Value>,
+struct WorkerFields {
     safety: Safety,
     #[serde(default, rename = "details")]
     _details: Value,
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-#[expect(dead_code, reason = "only the types of some fields are checked")]
-struct Payment {
-    account: String,
-    ledger: u32,
-    code: u16,
-    currency: String,
-    amount: u64,
-    debtor: Party,
-    creditor: Party,
-    remittance: String,
-    deadline_s: u32,
-    rail: Option<String>,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Party {
-    name: String,
-    account: String,
-    bank: String,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Phase {
-    is: String,
-    at: u64,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 struct Safety {
     orders: u32,
 }
 
-impl NewPayout {
-    fn is_untouched(&self) -> bool {
-        let payment = &self.payment;
-        let parties = [&payment.debtor, &payment.creditor].into_iter();
-        let mut texts = parties
-            .flat_map(|party| [&party.name, &party.account, &party.bank])
-            .chain([&payment.remittance])
-            .chain(&payment.rail);
-        self.hold == self.id
-            && (self.phase.is.as_str(), self.phase.at) == ("ready", self.since)
-            && (self.attempts, self.safety.orders, self.history.len()) == (0, 0, 0)
-            && payment.amount > 0
-// Events and forecasts would take it for a deposit or a treasury move.
-&& payment.code < SERVICE_CODES_FROM
-            && payment.currency.len() == 3
-            && payment
-                .currency
-                .bytes()
-                .all(|letter| letter.is_ascii_uppercase())
-            && !texts.any(|text| text.contains(char::is_control))
-    }
+/// Accepts only the JSON that a worker would write for the parsed payout, so that both read the same from it.
+fn parse_exactly(text: &[u8]) -> Option<NewPayout> {
+    let payout: NewPayout = serde_json::from_slice(text).ok()?;
+    let WorkerFields { safety, .. } = serde_json::from_slice(text).ok()?;
+    let mut expected = serde_json::to_value(&payout).ok()?;
+    expected["safety"] = json!({"orders": safety.orders});
+    let mut given: Map<String, Value> = serde_json::from_slice(text).ok()?;
+    given.remove("details");
+    (safety.orders == 0 && expected.as_object() == Some(&given)).then_some(payout)
+}
+
+fn is_untouched(payout: &NewPayout) -> bool {
+    let payment = &payout.payment;
+    let parties = [&payment.debtor, &payment.creditor].into_iter();
+    let mut texts = parties
+        .flat_map(|party| [&party.name, &party.account, &party.bank])
+        .chain([&payment.remittance])
+        .chain(&payment.rail);
+    payout.hold == payout.id
+        && (payout.phase.is.as_str(), payout.phase.at) == ("ready", payout.since)
+        && (payout.attempts, payout.patience, payout.shares) == (0, 0, 0)
+        && payout.avoid.is_empty()
+        && payout.history.is_empty()
+        && payment.amount > 0
+        // Events and forecasts would take it for a deposit or a treasury move.
+        && payment.code < SERVICE_CODES_FROM
+        && payment.currency.len() == 3
+        && payment.currency.bytes().all(|letter| letter.is_ascii_uppercase())
+        && !texts.any(|text| text.contains(char::is_control))
 }
 
 fn pages(reader: &Reader) -> Result<u32, Error> {
@@ -190,19 +163,12 @@ fn new_payout(rights: &Rights, records: &[u8], transfer: &[u8]) -> Option<NewPay
     let (record, rest) = RecordItem::split_from(records)?;
     let (slot, _) = RecordItem::split_from(rest)?;
     let text = Some(record.value).filter(|text| text.len() <= RECORD_BYTES_MAX)?;
-    let (payout, value): (NewPayout, Value) = (
-        serde_json::from_slice(text).ok()?,
-        serde_json::from_slice(text).ok()?,
-    );
-    let hold = hold_of(&value)?;
+    let payout = parse_exactly(text)?;
+    let hold = payout.hold_transfer();
     let creates = |item: &RecordItem<'_>| {
         item.expected_version == VERSION_ABSENT && item.flags == RecordFlags::LINKED
     };
-    // Serde also reads a struct from a list, which workers would interpret differently.
-    let is_exact = value["safety"] == json!({"orders": 0})
-        && value["phase"].is_object()
-        && payout.is_untouched()
-        && payout.id == format_id(hold.id.0)
+    let is_exact = is_untouched(&payout)
         && creates(&record)
         && creates(&slot)
         && record.record_key() == payout_key(hold.id.0)
@@ -237,8 +203,8 @@ pub(in crate::server) fn visible(
     if payout_id(key).is_none() {
         return Some(record);
     }
-    let hold = hold_of(&serde_json::from_slice(&record.value).ok()?)?;
+    let payment = payout::Record::parse(&record.value)?.payment;
     rights
-        .may_request_payout(hold.ledger, hold.debit_account_id.0, 0)
+        .may_request_payout(payment.ledger, payment.account, 0)
         .then_some(record)
 }

@@ -5,6 +5,7 @@
 use farthing_ledger::billing::BillingEvent;
 use farthing_ledger::billing::wallet::Notice;
 use farthing_ledger::{AccountId, Event, EventBody};
+use farthing_proto::services::payout::payer;
 
 use super::current::TAG_CATALOG;
 
@@ -94,20 +95,4 @@ pub(crate) fn opened_stream(event: &Event) -> Option<AccountId> {
         }
         _ => None,
     }
-}
-
-/// The account in a payout's record.
-fn payer(value: &[u8]) -> Option<AccountId> {
-    #[derive(serde::Deserialize)]
-    struct Payout {
-        payment: Payment,
-    }
-    #[derive(serde::Deserialize)]
-    struct Payment {
-        account: String,
-    }
-    let payout: Payout = serde_json::from_slice(value).ok()?;
-    farthing_proto::convert::id::parse_id(&payout.payment.account)
-        .ok()
-        .map(AccountId)
 }

@@ -17,6 +17,7 @@ use farthing_ledger::{
     AMOUNT_MAX, Account, AccountFlags, AccountId, Transfer, TransferFlags, TransferId,
 };
 
+use super::record::Record;
 use super::returns::order_key;
 use super::state::{Attempt, Workflow};
 use super::steps::Money;
@@ -81,12 +82,7 @@ pub fn accounts(rail: &str, ledger: u32, prefunded: bool) -> Vec<Account> {
 /// The pending transfer that keeps a payer's money.
 #[must_use]
 pub fn hold(workflow: &Workflow) -> Transfer {
-    Transfer {
-        flags: TransferFlags::PENDING,
-        debit_account_id: workflow.payment.account,
-        credit_account_id: transit_account(workflow.payment.ledger),
-        ..transfer(workflow.hold, workflow, workflow.units())
-    }
+    Record::from(workflow.clone()).hold_transfer()
 }
 
 /// A transfer of this payment. Ids that the record does not name are new: the record's version lets each chain happen once.

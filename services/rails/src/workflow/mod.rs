@@ -32,6 +32,7 @@ mod operator;
 mod payment;
 mod payout;
 mod progress;
+mod record;
 mod reinitiation;
 mod restore;
 mod returns;

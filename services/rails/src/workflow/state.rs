@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::heal::Adjustment;
 use super::payment::Payment;
+use super::record::Record;
 use super::steps::LAST_ANSWER_NS;
 use super::text;
 use crate::adapter::Now;
@@ -18,16 +19,15 @@ const LISTED_NS: u64 = 30 * 86_400 * 1_000_000_000;
 
 /// A payment on its way out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "Record", try_from = "Record")]
 pub struct Workflow {
     /// Chosen by whoever pays; the transfer that reserved the money first has the same.
-    #[serde(with = "text::id")]
     pub id: u128,
     /// What is to be paid.
     pub payment: Payment,
     /// Units of the ledger in a minor unit of the currency.
     pub unit: u64,
     /// The pending transfer that keeps the payer's money.
-    #[serde(with = "text::id")]
     pub hold: u128,
     /// When it was started, in ns.
     pub since: Now,
@@ -36,19 +36,14 @@ pub struct Workflow {
     /// Where it stands.
     pub phase: Phase,
     /// How often a rail was asked to pay.
-    #[serde(default)]
     pub attempts: u32,
     /// How often more time was allowed for an answer; each time it doubles.
-    #[serde(default, skip_serializing_if = "is_zero")]
     pub patience: u32,
     /// Of how many payments it is one that were a single one at first; 0 when it was never divided.
-    #[serde(default, skip_serializing_if = "is_zero")]
     pub shares: u64,
     /// Rails that are left out, until when.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub avoid: Vec<(String, Now)>,
     /// What went wrong, the oldest first; the oldest give way when there is no room. Every version of the record is in the events.
-    #[serde(default)]
     pub history: Vec<Note>,
 }
 

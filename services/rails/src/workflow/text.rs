@@ -1,27 +1,9 @@
 //! Ids in records are the text that people see everywhere else.
 
 use farthing_client::{format_id, parse_id};
-use serde::{Deserialize, Deserializer, Serializer};
+use serde::{Deserializer, Serializer};
 
-fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u128, D::Error> {
-    let text = std::borrow::Cow::<'de, str>::deserialize(deserializer)?;
-    parse_id(&text).map_err(|_| serde::de::Error::custom(format!("invalid id {text:?}")))
-}
-
-/// Ids that are numbers.
-pub(crate) mod id {
-    use super::{Deserializer, Serializer, format_id};
-
-    pub(crate) fn serialize<S: Serializer>(id: &u128, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&format_id(*id))
-    }
-
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<u128, D::Error> {
-        super::read(deserializer)
-    }
-}
+pub(crate) use farthing_client::services::payout::id;
 
 /// Lists of such ids.
 pub(crate) mod ids {
@@ -61,6 +43,6 @@ pub(crate) mod account {
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
         deserializer: D,
     ) -> Result<AccountId, D::Error> {
-        super::read(deserializer).map(AccountId)
+        super::id::deserialize(deserializer).map(AccountId)
     }
 }

@@ -5,8 +5,8 @@ use farthing_ledger::{AccountId, Transfer};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::amount::format_amount;
 use farthing_proto::convert::id::format_id;
+use farthing_proto::services::payout::{PHASES, Record};
 use farthing_proto::{services, v1};
-use serde_json::Value;
 
 use super::super::input::invalid;
 use super::super::lists::page_of;
@@ -16,17 +16,6 @@ use crate::server::access::Rights;
 use crate::server::payouts::owner;
 use crate::server::queries::token::Kind;
 use crate::storage::query::Scope;
-
-const STATUSES: [&str; 8] = [
-    "ready",
-    "sent",
-    "review",
-    "paid",
-    "divided",
-    "failed",
-    "cancelled",
-    "returned",
-];
 
 pub(super) fn denial(rights: &Rights) -> Option<String> {
     (!rights.may(Verb::Settle) && !rights.only_requests_payouts())
@@ -42,10 +31,10 @@ pub(super) fn list(
     let page = request.page.take().unwrap_or_default();
     request.consistency = None;
     let asked = page_of(call, Kind::ListPayouts, &request, &page)?;
-    if !request.status.is_empty() && !STATUSES.contains(&request.status.as_str()) {
+    if !request.status.is_empty() && !PHASES.contains(&request.status.as_str()) {
         return Err(invalid(
             "status",
-            format!("expected one of {}", STATUSES.join(", ")),
+            format!("expected one of {}", PHASES.join(", ")),
         ));
     }
     let sees = |ledger, payer: AccountId| {
@@ -110,28 +99,23 @@ fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>
         .map(|key| views.reader.record(&key))
         .transpose()?
         .flatten();
-    let Some(record) = row.and_then(|row| serde_json::from_slice::<Value>(&row.value).ok()) else {
+    let Some(row) = row.filter(|row| !row.deleted) else {
         return Ok(None);
     };
-    let text = |path| {
-        record
-            .pointer(path)
-            .and_then(Value::as_str)
-            .unwrap_or_default()
-            .to_owned()
-    };
+    // A malformed record must not hide the funds that its payout holds.
+    let record = Record::parse(&row.value).unwrap_or_default();
     let scale = views.scale(hold.ledger)?;
     Ok(Some(v1::PayoutView {
         id: format_id(hold.id.0),
-        status: text("/phase/is"),
+        status: record.phase.is,
         debit_account_id: format_id(hold.debit_account_id.0),
         ledger: hold.ledger,
         amount: format_amount(hold.amount, scale),
-        currency: text("/payment/currency"),
+        currency: record.payment.currency,
         scale: scale.into(),
-        payee_name: text("/payment/creditor/name"),
-        payee_account: text("/payment/creditor/account"),
-        remittance: text("/payment/remittance"),
+        payee_name: record.payment.creditor.name,
+        payee_account: record.payment.creditor.account,
+        remittance: record.payment.remittance,
         timestamp: hold.timestamp,
     }))
 }

@@ -4,11 +4,10 @@
 use farthing_ledger::custody::{RAIL_CODE, TRANSIT_CODE, payout_key};
 use farthing_ledger::{AccountId, RecordKey, Transfer};
 use farthing_proto::decoded::Kind;
-use farthing_proto::services::{DEPOSIT_CODE, PAYOUT_ACCOUNT_CODES};
+use farthing_proto::services::{DEPOSIT_CODE, PAYOUT_ACCOUNT_CODES, payout};
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
-use super::super::payout::StoredPayout;
 use super::decoder::{Decoder, Described, non_empty};
 use super::model::{Deposit, Object, Payout};
 use super::scalars::{Decimal, Id};
@@ -30,17 +29,22 @@ fn credit_key(deposit: u128) -> Option<RecordKey> {
 }
 
 impl Decoder<'_, '_> {
-    pub(super) fn payout(&mut self, mut stored: StoredPayout, version: u64) -> Described<'static> {
+    pub(super) fn payout(
+        &mut self,
+        id: u128,
+        mut stored: payout::Record,
+        version: u64,
+    ) -> Described<'static> {
+        let units = stored.units();
         let payment = stored.payment;
-        let units = u128::from(payment.amount) * u128::from(stored.unit);
         let payout = Payout {
-            id: Id(stored.id),
+            id: Id(id),
             status: stored.phase.is,
             amount: Decimal::new(units, self.views.scale(payment.ledger)?),
             currency: non_empty(self.views.currency(payment.ledger)?),
             ledger: payment.ledger,
-            debit_account_id: Id(payment.account.0),
-            debit_account_name: self.party(payment.ledger, payment.account)?.name,
+            debit_account_id: Id(payment.account),
+            debit_account_name: self.party(payment.ledger, AccountId(payment.account))?.name,
             payee_name: payment.creditor.name,
             remittance: payment.remittance,
             rail: stored.phase.attempt.map(|attempt| attempt.rail),

@@ -7,14 +7,15 @@ use farthing_ledger::billing::wallet::Notice;
 use farthing_ledger::billing::{
     AccountDetails, BillingEvent, RATE_DECIMALS, Row, Stream, StreamState,
 };
+use farthing_ledger::custody::payout_id;
 use farthing_ledger::{Account, AccountFlags, AccountId, EventBody, Ledger, Record, TransferFlags};
 use farthing_proofs::Change;
 use farthing_proto::access::Verb;
 use farthing_proto::decoded::Kind;
+use farthing_proto::services::payout;
 use farthing_proto::v1;
 
 use super::super::closed;
-use super::super::payout::StoredPayout;
 use super::filter::Filter;
 use super::model::{self, Balance, Event, Leg, Object, UserData};
 use super::scalars::{Decimal, Id, Metadata, Time};
@@ -173,7 +174,11 @@ impl<'a, 'v> Decoder<'a, 'v> {
                 Some(BillingEvent::Stream(escrow, stream)) => {
                     self.stream(group, escrow, &stream, record.version)
                 }
-                _ => self.payout(StoredPayout::read(key, record)?, record.version),
+                _ => self.payout(
+                    payout_id(key)?,
+                    payout::Record::parse(&record.value)?,
+                    record.version,
+                ),
             },
             EventBody::SettingChanged(_) => return None,
         })
