@@ -114,7 +114,7 @@ def test_unit(tmp_path, name):
     if not shutil.which("systemd-analyze"):
         pytest.skip("needs systemd")
     unit = (HERE / f"systemd/{name}.service").read_text()
-    assert "\nStartLimitIntervalSec=0\n" in unit.split("[Service]")[0]
+    assert "\nRestart=" not in unit or "\nStartLimitIntervalSec=0\n" in unit.split("[Service]")[0]
     unit = unit.replace("/usr/local/bin", str(TOOL.parent.resolve()))
     path = tmp_path / f"{name}.service"
     path.write_text(unit)

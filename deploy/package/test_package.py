@@ -27,7 +27,9 @@ def assert_complete(root, prefix):
         assert "reconcile" in next((root / "share").glob(pattern)).read_text()
     for name in ["farthing-node", "farthing-edge"]:
         assert f'ExecStart="{prefix}/bin/{name}"' in (root / f"lib/systemd/system/{name}.service").read_text()
-    for name in ["gateway", "payouts", "backup", "sink@"]:
+    wait = "farthing-time-sync.service"
+    assert (root / "lib/systemd/system" / wait).read_text() == (HERE.parent / "systemd" / wait).read_text()
+    for name in ["gateway", "payouts", "treasury", "backup", "sink@"]:
         unit = root / f"lib/systemd/system/farthing-{name}.service"
         assert f'ExecStart="{prefix}/bin/farthing" {name[:4]}' in unit.read_text()
 
