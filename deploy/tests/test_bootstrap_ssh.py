@@ -1,102 +1,17 @@
-"""`deploy/bootstrap` against hosts with a real sshd and sudo, and a stand-in for systemctl."""
+"""`deploy/bootstrap` with a list of hosts."""
 
-import re
 import shutil
-import socket
-import subprocess
 
 import pytest
-from deploy_lab import BIN, DEPLOY, HERE, PATH, address, check_data, open_lab, require, write_data
+from deploy_lab import address, check_data, open_lab, wait_for, write_data
+from ssh_fleet import Fleet, installed, login
 
-
-def login(host):
-    return f"{'operator' if host == 2 else 'root'}@{address(host)}"
-
-
-class Fleet:
-    def __init__(self, lab):
-        self.lab = lab
-        self.ops = lab.files / "ops"
-        self.key = lab.files / "key"
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key], check=True)
-        self.public_key = self.key.with_suffix(".pub").read_text()
-        (lab.files / "known_hosts").write_text(f"* {self.public_key}")
-        (lab.files / "ssh_config").write_text(
-            f"IdentityFile {self.key}\nIdentityAgent none\nUserKnownHostsFile {lab.files}/known_hosts\n"
-            "BatchMode yes\nKexAlgorithms curve25519-sha256\n"
-        )
-        # Bootstrap copies launchers, because sending debug binaries on every run would dominate the test's time.
-        self.bin = lab.files / "bin"
-        self.bin.mkdir()
-        launchers = {name: f'"{BIN / name}"' for name in ("farthing", "farthing-node")}
-        for name, command in (launchers | {"ssh": f"{shutil.which('ssh')} -F {lab.files}/ssh_config"}).items():
-            (self.bin / name).write_text(f'#!/bin/sh\nexec {command} "$@"\n')
-            (self.bin / name).chmod(0o755)
-        self.roots = {host: self.provision(host) for host in range(1, 5)}
-        self.running = {}
-        for host in self.roots:
-            self.boot(host)
-
-    def provision(self, host):
-        root = self.lab.root(f"host-{host}")
-        for folder in ("etc/systemd/system", "etc/pam.d", "local/bin", "var/lib"):
-            (root / folder).mkdir(parents=True)
-        files = {
-            "passwd": "root:*:0:0::/:/bin/sh\nsshd:*:100:100::/:/bin/false\noperator:*:1000:100::/:/bin/bash",
-            "group": "root:*:0:\nusers:*:100:",
-            "hosts": f"127.0.1.1 {socket.gethostname()}",
-            "login.defs": "USERGROUPS_ENAB yes",
-            "sudoers": f'Defaults secure_path="{PATH}"\noperator ALL=(ALL) NOPASSWD: ALL',
-            "pam.d/sudo": "\n".join(f"{step} required pam_permit.so" for step in ("auth", "account", "session")),
-            "authorized_keys": self.public_key,
-            "sshd_config": "HostKey /etc/key\nAuthorizedKeysFile /etc/authorized_keys\nPasswordAuthentication no",
-        }
-        for name, text in files.items():
-            (root / "etc" / name).write_text(f"{text}\n")
-        shutil.copy(self.key, root / "etc/key")
-        shutil.copy(HERE / "systemctl", root / "local/bin")
-        return root
-
-    def boot(self, host):
-        """Starts sshd and leaves the node stopped."""
-        root = self.roots[host]
-        mounts = [f"{root}/local/bin:/usr/local/bin:rw", f"{BIN}:{BIN}:ro"]
-        self.running[host] = self.lab.sandbox(host, root, 0, mounts, ["/usr/sbin/sshd", "-Def", "/etc/sshd_config"])
-        self.running[host].expect("Server listening on 0.0.0.0")
-
-    def crash(self, *hosts):
-        for host in hosts:
-            self.running[host].kill()
-            self.boot(host)
-
-    def bootstrap(self, hosts, *flags, status=0):
-        command = [DEPLOY / "bootstrap", "--ops", self.ops, "--bin", self.bin, *flags, *map(login, hosts)]
-        return self.lab.start(0, "env", f"PATH={self.bin}:{PATH}", *command).finish(status)
-
-    def refusal(self, hosts, *flags):
-        def configurations():
-            paths = [*self.lab.files.glob("host-*/etc/farthing/node.toml"), *self.ops.glob("host-*/node.toml")]
-            return {path: path.stat().st_mtime_ns for path in paths}
-
-        before = configurations()
-        output = self.bootstrap(hosts, *flags, status=2)
-        assert configurations() == before
-        return output
-
-    def cli(self, *hosts):
-        endpoints = ",".join(f"{address(host)}:4001" for host in hosts)
-        command = [BIN / "farthing", "--dir", self.ops, "--endpoints", endpoints]
-        return lambda arguments: self.lab.start(0, *command, *arguments.split())
-
-
-def installed(output):
-    """The (node id, host) pairs in the order of installation."""
-    return [(int(node), int(host)) for node, host in re.findall(r"^node (\d+): \w+@.*\.(\d+)$", output, re.M)]
+DROP_IN = "etc/systemd/system/farthing-node.service.d/own.conf"
+FAIL_TO_START = '[ "$2" != /etc/farthing/node.toml ] || exit 1\nexec'
 
 
 @pytest.fixture
 def fleet(tmp_path):
-    require("sshd", "ssh", "ssh-keygen", "sudo", "useradd", "setpriv")
     with open_lab(tmp_path) as lab:
         fleet = Fleet(lab)
         assert installed(fleet.bootstrap([1, 2, 3])) == [(1, 1), (2, 2), (3, 3)]
@@ -123,6 +38,12 @@ def test_replace_a_host_and_a_disk(fleet):
     fleet.crash(1, 2, 4)
     assert "is not a member" in fleet.refusal([3, 1, 2])
     assert "is not a member" in fleet.refusal([1, 2, 3], "--write-only")
+    launcher = fleet.bin / "farthing-node"
+    good = launcher.read_text()
+    launcher.write_text(good.replace("exec", FAIL_TO_START))
+    assert installed(fleet.bootstrap([4, 2, 1], status=1)) == [(4, 4)]
+    assert (fleet.roots[1] / "local/bin/farthing-node").read_text() == launcher.read_text()
+    launcher.write_text(good)
     assert installed(fleet.bootstrap([4, 2, 1])) == [(4, 4), (2, 2), (1, 1)]
 
     # Host 2 loses its disk, and its node starts on the empty one.
@@ -151,5 +72,74 @@ def test_follow_changes_made_with_the_cli(fleet):
     # A node that is down is started before any other is stopped.
     fleet.crash(4)
     fleet.cli(1, 3)("account get 1").finish()
-    assert installed(fleet.bootstrap([1, 3, 4])) == [(4, 4), (5, 1), (3, 3)]
+    first, *others = installed(fleet.bootstrap([1, 3, 4], "--restart"))
+    assert (first, sorted(others)) == ((4, 4), [(3, 3), (5, 1)])
     check_data(fleet.cli(1, 3, 4), [3, 4, 5])
+
+
+def test_custom_settings_survive_a_bad_release_and_a_replacement(fleet):
+    fleet.crash(1, 2, 3)
+    for host in (1, 2, 3):
+        root = fleet.roots[host]
+        (root / DROP_IN).write_text(f"[Service]\nEnvironment=FARTHING_NODE_ADMIN_ADDRESS={address(host)}:4003\n")
+        (root / "var/lib/farthing/node").rename(root / "var/lib/farthing/data")
+        config = root / "etc/farthing/node.toml"
+        config.write_text("log_slow_ms = 777\n" + config.read_text().replace("farthing/node", "farthing/data"))
+    assert "belongs to cluster" in fleet.refusal([1, 2, 3], "--ops", fleet.lab.files / "other")
+    fleet.bootstrap([1, 2, 3])
+
+    # The nodes serve, but the operator's machine cannot probe two of them.
+    before = fleet.pids(1, 2, 3)
+    launcher = fleet.bin / "farthing"
+    good = launcher.read_text()
+    launcher.write_text(good.replace("/bin/sh", "/bin/bash").replace('"$@"', '"${@//:4001,/:9,}"'))
+    assert "cannot be probed" in fleet.bootstrap([1, 2, 3], "--timeout", "1", status=1)
+    assert fleet.pids(1, 2, 3) == before
+    launcher.write_text(good)
+
+    launcher = fleet.bin / "farthing-node"
+    good = launcher.read_text()
+    launcher.write_text(good.replace("exec", FAIL_TO_START))
+    [failed] = installed(fleet.bootstrap([1, 2, 3], status=1))
+    assert installed(fleet.bootstrap([3, 2, 1], status=1)) == [failed]
+    assert sum(old == new for old, new in zip(before, fleet.pids(1, 2, 3), strict=True)) == 2
+    assert "12.34" in fleet.cli(1, 2, 3)("account get 2").finish()
+    launcher.write_text(good)
+    assert installed(fleet.bootstrap([1, 2, 3])) == [failed]
+
+    fleet.running[3].kill()
+    assert "in place of node 3" in fleet.bootstrap([1, 2, 4], "--replace", "3", "--plan")
+    assert not (fleet.roots[4] / "etc/farthing").exists()
+    assert installed(fleet.bootstrap([1, 2, 4], "--replace", "3")) == [(4, 4)]
+    assert f"={address(4)}:4003" in (fleet.roots[4] / DROP_IN).read_text()
+    assert "log_slow_ms = 777" in (fleet.roots[4] / "etc/farthing/node.toml").read_text()
+    assert (fleet.roots[4] / "var/lib/farthing/data/node.meta").exists()
+    check_data(fleet.cli(1, 2, 4), [1, 2, 4])
+
+
+def test_expired_and_revoked_certificates_while_a_host_is_down(fleet):
+    cli = fleet.cli(1, 2)
+    for command in ("cert client shop", "role set shop read", "role assign client/shop shop"):
+        cli(command).finish()
+    as_shop = f"--identity {fleet.ops}/certs/client-shop --deadline 2s account get 2"
+    wait_for(lambda: cli(as_shop).wait() == 0)
+    fleet.running[3].kill()
+    cli("cert renew node/1 node/2 node/3 client/admin --valid-for 3s").finish()
+    for host in (1, 2, 3):
+        for file in fleet.ops.glob(f"certs/node-{host}/*/*.pem"):
+            shutil.copyfile(file, fleet.roots[host] / "etc/farthing/certs" / file.parent.name / file.name)
+    wait_for(lambda: cli("cert list").finish().count(" expired ") == 7)
+    cli("cert revoke client/shop").finish()
+
+    before = fleet.pids(1, 2)
+    assert f"cannot read the node id of {address(3)}" in fleet.refusal([1, 2, 3])
+    assert fleet.pids(1, 2) == before
+    for host in (1, 2):
+        for file in ("clients/certificate.pem", "peers/certificate.pem", "clients/revoked.pem"):
+            held = fleet.roots[host] / "etc/farthing/certs" / file
+            assert held.read_text() == (fleet.ops / f"certs/node-{host}" / file).read_text()
+    wait_for(lambda: cli("account get 2").wait() == 0 and cli(as_shop).wait() != 0)
+
+    fleet.boot(3)
+    assert installed(fleet.bootstrap([1, 2, 3])) == [(3, 3)]
+    check_data(fleet.cli(1, 2, 3), [1, 2, 3])

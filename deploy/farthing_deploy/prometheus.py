@@ -1,0 +1,44 @@
+"""Writes OPS/prometheus: a configuration, the alert rules and the scraper's identity."""
+
+import json
+
+from . import node_files, services
+from .cluster import Cluster
+from .errors import warn
+from .host import File
+from .model import DEPLOY, KINDS
+
+TLS = """\
+    tls_config:
+      ca_file: client-prometheus/ca.pem
+      cert_file: client-prometheus/certificate.pem
+      key_file: client-prometheus/key.pem
+      server_name: node.farthing.internal
+"""
+
+
+def write(cluster: Cluster) -> None:
+    text = "# Written by bootstrap.\nglobal: {scrape_interval: 15s, evaluation_interval: 15s}\n"
+    text += f"rule_files: [alerts.yml]\nscrape_configs:\n  - job_name: farthing\n{TLS}    static_configs:\n"
+    for address, node in cluster.nodes.items():
+        settings = node_files.settings(cluster, node) | node.overridden
+        listen, _, port = settings["admin_address"].rpartition(":")
+        if listen.startswith("127."):
+            warn(f"Prometheus cannot reach the node at {address}: its admin_address is {listen}:{port}")
+        target = f"{address if listen.startswith(('0.', '127.', '[::]')) else listen}:{port}"
+        scheme = "http" if settings.get("metrics_public") == "true" else "https"
+        text += f"      - targets: {json.dumps([target])}\n        labels: {{__scheme__: {scheme}}}\n"
+    jobs: dict[str, list[str]] = {}
+    for service in cluster.inventory.services:
+        for address in service.addresses:
+            jobs.setdefault(KINDS[service.kind].job, []).append(services.metrics_address(cluster, service, address))
+    for job, targets in jobs.items():
+        text += f"  - job_name: {job}\n    static_configs:\n      - targets: {json.dumps(targets)}\n"
+    ops = cluster.ops
+    files = ops.identity("client/prometheus", "prometheus/client-prometheus", "root")
+    files["prometheus/alerts.yml"] = File((DEPLOY / "prometheus/alerts.yml").read_bytes())
+    files["prometheus/prometheus.yml"] = File(text.encode())
+    if any(ops.read(name) != file.content.decode().strip() for name, file in files.items()):
+        print(f"prometheus: write {ops.name}/prometheus; copy it to your server and reload that")
+        for name, file in files.items():
+            ops.write(name, file.content, file.mode)
