@@ -4,7 +4,7 @@ SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-s3 python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
+.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-s3 python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
 
 # Where the local cluster lives, how many nodes a new one has (three if nobody says), and what `make up` imports.
 DIR ?= farthing-data
@@ -86,6 +86,9 @@ test-full: test compat mixed otlp ## also run the long suites and those that nee
 
 test-fresh: ## run `make up` and `make test` in a minimal Debian root (needs root)
 	.ci/fresh
+
+test-systemd: dev $(PYTHON_ENV)/installed ## deploy, reboot, upgrade and restore under real systemd (needs root; FROM=DIR has a release's binaries)
+	FARTHING_UPGRADE_FROM="$(FROM)" $(PYTEST) deploy/tests/real_systemd.py
 
 test-s3: dev $(PYTHON_ENV)/installed ## damage each object of a backup in a real S3 server (SeaweedFS, from conda-forge)
 	deploy/test-s3 env $(PYTEST) deploy/test_backup_damage.py
