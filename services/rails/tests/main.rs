@@ -9,4 +9,5 @@ mod http_auth;
 mod iso20022;
 mod mock_bank;
 mod mock_bank_outages;
+mod payout_record;
 mod python;
