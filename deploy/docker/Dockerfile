@@ -15,15 +15,16 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,targe
  && install -D -t /out target/dist/farthing target/dist/farthing-node target/dist/farthing-verify target/dist/farthing-edge
 
 FROM debian:bookworm-slim
-# Object storage, webhooks and rails are called by HTTPS.
+# Object storage, webhooks and rails are called by HTTPS. The scripts read certificates with openssl.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates libssl3 zlib1g \
+ && apt-get install -y --no-install-recommends ca-certificates libssl3 openssl zlib1g \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=build /out/ /usr/local/bin/
+COPY --chmod=755 deploy/docker/scripts/ /opt/farthing/
 # A new volume takes the owner of its mount point in the image. compose.yml mounts volumes below /keys.
 RUN useradd --system --uid 10001 --home-dir /data farthing \
  && install -d -o farthing -g farthing -m 0700 /data /setup /keys /keys/1 /keys/2 /keys/3 \
-    /keys/gateway /keys/payouts /keys/sink /keys/backup /keys/edge
+    /keys/gateway /keys/payouts /keys/treasury /keys/sink /keys/backup /keys/edge
 USER farthing
 VOLUME ["/data", "/setup"]
 # Clients, the other nodes, scrapers and probes.

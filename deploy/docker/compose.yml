@@ -1,25 +1,14 @@
-# Three nodes with certificates: `docker compose -f deploy/docker/compose.yml up --build`. Then, with the tool in a container:
-#   docker compose -f deploy/docker/compose.yml run --rm tool cluster status
-# On a new cluster, run `cluster raise-level` in the same way to enable billing.
-# See docs/operating/deploy.md.
+# Three nodes with certificates. To create a cluster, run these in this directory:
+#   docker compose up -d --build
+#   docker compose exec node-1 farthing-node init /data/node
+#   docker compose run --rm tool cluster raise-level
+# See docs/operating/containers.md.
 name: farthing
 
 x-node: &node
   image: farthing
   restart: unless-stopped
-  entrypoint:
-    - bash
-    - -euc
-    - |
-      # The keys determine the node id. A node that is not an initial member joins the running cluster.
-      keys=(/setup/node-*)
-      export FARTHING_NODE_CERTIFICATES=$${keys[0]} FARTHING_NODE_ID=$${keys[0]##*-}
-      if [[ ";$$FARTHING_NODE_MEMBERS" != *";$$FARTHING_NODE_ID="* ]]; then
-        unset FARTHING_NODE_MEMBERS
-        export FARTHING_NODE_JOIN=true
-      fi
-      exec farthing-node "$$@"
-    - farthing-node
+  entrypoint: [/opt/farthing/node]
   depends_on:
     setup: {condition: service_completed_successfully}
   healthcheck:
@@ -29,16 +18,20 @@ x-node: &node
   ulimits: {nofile: 65536}
   stop_grace_period: 30s
   environment:
+    # The keys determine the cluster id and the node id.
+    KEYS_DIR: /setup
     FARTHING_NODE_DIR: /data/node
-    FARTHING_NODE_CLUSTER_ID: &cluster 7d0f2c52-6b7a-4d57-9a70-3f3f0a1f7c11
+    # Empty volumes may be missing mounts, so only `farthing-node init` creates a cluster.
+    FARTHING_NODE_AUTO_INIT: "false"
     FARTHING_NODE_CLIENT_ADDRESS: 0.0.0.0:4001
     FARTHING_NODE_PEER_ADDRESS: 0.0.0.0:4002
-    # For Prometheus, use 0.0.0.0:4003 and set FARTHING_NODE_METRICS_PUBLIC to "true".
-    FARTHING_NODE_ADMIN_ADDRESS: 127.0.0.1:4003
+    # Metrics and probes, without TLS. The port is not published.
+    FARTHING_NODE_ADMIN_ADDRESS: 0.0.0.0:4003
+    FARTHING_NODE_METRICS_PUBLIC: "true"
     FARTHING_NODE_NODES_ON_HOST: "3"
     FARTHING_NODE_MEMBERS: 1=node-1:4001,node-1:4002;2=node-2:4001,node-2:4002;3=node-3:4001,node-3:4002
 
-# Optional services: see docs/operating/services.md.
+# Optional services: see docs/operating/containers.md.
 x-service: &service
   image: farthing
   restart: unless-stopped
@@ -54,6 +47,7 @@ x-service: &service
   environment:
     FARTHING_ENDPOINTS: &endpoints node-1:4001,node-2:4001,node-3:4001
     FARTHING_IDENTITY: /setup
+    FARTHING_STATE_DIR: /data
     FARTHING_EDGE_ENDPOINTS: *endpoints
     FARTHING_EDGE_CERTIFICATES: /setup
 
@@ -62,41 +56,7 @@ services:
   setup:
     build: {context: ../.., dockerfile: deploy/docker/Dockerfile}
     image: farthing
-    entrypoint: ["bash", "-euc"]
-    command:
-      - |
-        [[ -d /setup/certs/authorities ]] || farthing --dir /setup cert init --cluster-id "$$CLUSTER_ID"
-        [[ -d /setup/certs/client-admin ]] || farthing --dir /setup cert client admin
-        # A waiting `cluster replace` locks /setup. Renewal is then left to the next run.
-        renewal=$$(farthing --dir /setup cert renew 2>&1) || [[ $$renewal == *BUSY* ]] || { echo "$$renewal" >&2; exit 1; }
-        cd /setup/certs
-        for slot in 1 2 3; do
-          # `cluster replace --host node-N` records the new id as /setup/node-ID/node.toml. The highest id is the current one.
-          id=$$(grep -ls "\"node-$$slot:4001\"" /setup/node-*/node.toml | tr -cd '0-9\n' | sort -n | tail -n 1)
-          id=$${id:-$$slot}
-          [[ -d node-$$id ]] || farthing --dir /setup cert node "$$id" --host "node-$$slot"
-          # Renaming keeps a running node from reading half a file.
-          for file in "node-$$id"/*/*.pem; do
-            install -D -m 0600 "$$file" "/keys/$$slot/$$file.new"
-            sync "/keys/$$slot/$$file.new"
-            mv "/keys/$$slot/$$file.new" "/keys/$$slot/$$file"
-          done
-          for file in "/keys/$$slot"/node-*/*/*; do
-            [[ -e $${file#/keys/*/} ]] || rm "$$file"
-          done
-          find "/keys/$$slot" -maxdepth 1 -name 'node-*' ! -name "node-$$id" -exec rm -r {} +
-        done
-        # These certificates allow nothing until they are given a role.
-        for name in gateway payouts sink backup edge; do
-          if [[ $$name == edge ]]; then issue=(edge edge); else issue=(client "$$name"); fi
-          [[ -d $${issue[0]}-$$name ]] || farthing --dir /setup cert "$${issue[@]}"
-          for file in "$${issue[0]}-$$name"/*.pem; do
-            install -m 0600 "$$file" "/keys/$$name/new"
-            sync "/keys/$$name/new"
-            mv "/keys/$$name/new" "/keys/$$name/$${file##*/}"
-          done
-        done
-    environment: {CLUSTER_ID: *cluster}
+    entrypoint: [/opt/farthing/compose-setup]
     volumes:
       - setup:/setup
       - keys-1:/keys/1
@@ -104,6 +64,7 @@ services:
       - keys-3:/keys/3
       - keys-gateway:/keys/gateway
       - keys-payouts:/keys/payouts
+      - keys-treasury:/keys/treasury
       - keys-sink:/keys/sink
       - keys-backup:/keys/backup
       - keys-edge:/keys/edge
@@ -130,7 +91,12 @@ services:
     <<: *service
     profiles: [payouts]
     entrypoint: [farthing, payout, run, --rails=/config/rails.toml]
-    volumes: ["keys-payouts:/setup:ro", "./payouts:/config:ro"]
+    volumes: ["keys-payouts:/setup:ro", "data-payouts:/data", "./payouts:/config:ro"]
+  treasury:
+    <<: *service
+    profiles: [treasury]
+    entrypoint: [farthing, treasury, run]
+    volumes: ["keys-treasury:/setup:ro", "data-treasury:/data"]
   sink:
     <<: *service
     profiles: [sink]
@@ -164,9 +130,12 @@ volumes:
   data-3:
   keys-gateway:
   keys-payouts:
+  keys-treasury:
   keys-sink:
   keys-backup:
   keys-edge:
+  data-payouts:
+  data-treasury:
   data-sink:
   data-backup:
   data-edge:

@@ -1,5 +1,5 @@
-# Three nodes on three machines. Set both `image` fields and create the Secret farthing-node-keys before you apply this file.
-# docs/operating/deploy.md has the commands, and explains how to replace a lost volume and how to upgrade from the Secret farthing-certs.
+# Three nodes on three machines. Set every `image` field and create the Secret farthing-node-keys before you apply this file.
+# A new cluster then waits for `farthing-node init`. See docs/operating/containers.md.
 apiVersion: v1
 kind: Service
 metadata: {name: farthing, labels: {app: farthing}}
@@ -11,6 +11,7 @@ spec:
   ports:
     - {name: clients, port: 4001}
     - {name: peers, port: 4002}
+    - {name: metrics, port: 4003}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -28,7 +29,9 @@ spec:
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: farthing}}
   template:
-    metadata: {labels: {app: farthing}}
+    metadata:
+      labels: {app: farthing}
+      annotations: {kubectl.kubernetes.io/default-container: node}
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 30
@@ -37,55 +40,42 @@ spec:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: farthing}}}
+      # DoNotSchedule would strand pods whose volumes already share a zone, or whose machines have no zone label.
+      topologySpreadConstraints:
+        - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: farthing}}}
       initContainers:
         - name: certificates
           image: farthing
-          command:
-            - bash
-            - -euc
-            - |
-              [[ -f /secret/keys.tgz ]] || { echo "the Secret farthing-node-keys has no entry $POD_NAME.tgz" >&2; exit 2; }
-              rm -rf /certs/node-*
-              tar -xzf /secret/keys.tgz -C /certs
-          env:
-            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+          command: [/opt/farthing/pod-keys, install]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          volumeMounts:
-            # Only this pod's entry of the Secret is mounted.
-            - {name: secret, mountPath: /secret/keys.tgz, subPathExpr: $(POD_NAME).tgz, readOnly: true}
-            - {name: certs, mountPath: /certs}
+          volumeMounts: [{name: secret, mountPath: /secret, readOnly: true}, {name: certs, mountPath: /certs}]
       containers:
         - name: node
           image: farthing
-          command:
-            - bash
-            - -euc
-            - |
-              # The keys determine the node id. A node that is not an initial member joins the running cluster.
-              keys=(/certs/node-*)
-              export FARTHING_NODE_CERTIFICATES=${keys[0]} FARTHING_NODE_ID=${keys[0]##*-}
-              if [[ ";$FARTHING_NODE_MEMBERS" != *";$FARTHING_NODE_ID="* ]]; then
-                unset FARTHING_NODE_MEMBERS
-                export FARTHING_NODE_JOIN=true
-              fi
-              exec farthing-node
+          command: [/opt/farthing/node]
           env:
+            # The keys determine the cluster id and the node id.
+            - {name: KEYS_DIR, value: /certs}
+            # The pods named here start without their node, for offline commands.
+            - {name: MAINTENANCE_PODS, valueFrom: {configMapKeyRef: {name: farthing-maintenance, key: pods, optional: true}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             # Change cluster.local if your cluster has another DNS domain.
             - {name: DOMAIN, value: farthing.$(NAMESPACE).svc.cluster.local}
             - {name: FARTHING_NODE_DIR, value: /data/node}
-            - {name: FARTHING_NODE_CLUSTER_ID, value: 7d0f2c52-6b7a-4d57-9a70-3f3f0a1f7c11}
+            # Empty volumes may be missing disks, so only `farthing-node init` creates a cluster.
+            - {name: FARTHING_NODE_AUTO_INIT, value: "false"}
             # Listen addresses. Use [::] instead of 0.0.0.0 if pods have IPv6 addresses.
             - {name: FARTHING_NODE_CLIENT_ADDRESS, value: "0.0.0.0:4001"}
             - {name: FARTHING_NODE_PEER_ADDRESS, value: "0.0.0.0:4002"}
-            # For Prometheus, use 0.0.0.0:4003 and set FARTHING_NODE_METRICS_PUBLIC to "true".
-            - {name: FARTHING_NODE_ADMIN_ADDRESS, value: "127.0.0.1:4003"}
+            # Metrics and probes, without TLS.
+            - {name: FARTHING_NODE_ADMIN_ADDRESS, value: "0.0.0.0:4003"}
+            - {name: FARTHING_NODE_METRICS_PUBLIC, value: "true"}
             # Advertised addresses of the initial members. Do not edit this list when you replace a node.
             - name: FARTHING_NODE_MEMBERS
               value: "1=farthing-0.$(DOMAIN):4001,farthing-0.$(DOMAIN):4002;\
                 2=farthing-1.$(DOMAIN):4001,farthing-1.$(DOMAIN):4002;\
                 3=farthing-2.$(DOMAIN):4001,farthing-2.$(DOMAIN):4002"
-          ports: [{name: clients, containerPort: 4001}, {name: peers, containerPort: 4002}]
+          ports: [{name: clients, containerPort: 4001}, {name: peers, containerPort: 4002}, {name: metrics, containerPort: 4003}]
           readinessProbe:
             exec:
               command: ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/4003 && printf 'GET /ready HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q ' 200 ' <&3"]
@@ -94,6 +84,13 @@ spec:
           resources: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 4Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: certs, mountPath: /certs, readOnly: true}]
+        # Passes renewals and revocations on to the running node. It mounts the whole Secret, because a subPath mount gets no updates.
+        - name: keys
+          image: farthing
+          command: [/opt/farthing/pod-keys, watch]
+          resources: {requests: {cpu: 10m, memory: 16Mi}, limits: {memory: 64Mi}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: secret, mountPath: /secret, readOnly: true}, {name: certs, mountPath: /certs}]
       volumes:
         - {name: secret, secret: {secretName: farthing-node-keys}}
         - {name: certs, emptyDir: {medium: Memory}}

@@ -1,19 +1,15 @@
-"""Runs the commands, environments, mounts and probes of the compose file and the Kubernetes manifests.
+"""Creates clusters with Compose and Kubernetes, replaces their nodes and renews their keys."""
 
-The classes here stand in for Docker and the kubelet. No image is built.
-"""
-
-import base64
 import re
 import shutil
 import subprocess
 
 import pytest
-import yaml
-from deploy_lab import BIN, DEPLOY, check_data, open_lab, wait_for, write_data
+from container_lab import DOMAIN, INIT, Compose, Kubernetes
+from deploy_lab import address, check_data, open_lab, wait_for, write_data
 
-NAMESPACE = "payments"
-DOMAIN = f"farthing.{NAMESPACE}.svc.cluster.local"
+# The manifests of releases up to 0.3.0 gave every cluster this id.
+RELEASED_ID = "7d0f2c52-6b7a-4d57-9a70-3f3f0a1f7c11"
 FIND_KEYS = "find / ( -path /usr -o -path /proc ) -prune -o ( -name key.pem -o -name *.tgz ) -print".split()
 
 
@@ -27,36 +23,15 @@ def own_keys(folder):
     return {f"{folder}/{listener}/key.pem" for listener in ("clients", "peers")}
 
 
-class Compose:
-    def __init__(self, lab, file=DEPLOY / "docker/compose.yml"):
-        self.lab = lab
-        text = file.read_text()
-        assert "$" not in text.replace("$$", ""), "compose would interpolate this"
-        self.services = yaml.safe_load(text.replace("$$", "$"))["services"]
-        lab.names = {f"node-{host}": host for host in (1, 2, 3)}
-
-    def run(self, name, command=None):
-        service = self.services[name]
-        mounts = []
-        for volume in service["volumes"]:
-            source, target, access = f"{volume}:rw".split(":")[:3]
-            mounts.append(f"{self.lab.volume(source)}:{target}:{access}")
-        command = command or service["entrypoint"] + service.get("command", [])
-        return self.lab.container(self.lab.names.get(name, 0), mounts, service.get("environment", {}), command)
-
-    def cli(self, arguments):
-        return self.run("tool", self.services["tool"]["entrypoint"] + arguments.split())
-
-    def healthy(self, name):
-        return self.run(name, self.services[name]["healthcheck"]["test"][1:]).wait() == 0
-
-
 def test_compose(lab):
     compose = Compose(lab)
+    compose.cli(f"cert init --cluster-id {RELEASED_ID}").finish()
     compose.run("setup").finish()
-    nodes = {name: compose.run(name) for name in lab.names}
+    nodes = compose.up()
+    compose.run("node-1", INIT).finish()
     wait_for(lambda: all(map(compose.healthy, nodes)))
     write_data(compose.cli)
+    assert RELEASED_ID in compose.cli("-o json cluster status").finish()
 
     nodes["node-3"].kill()
     assert not compose.healthy("node-3")
@@ -75,6 +50,11 @@ def test_compose(lab):
     assert (copied / "certificate.pem").read_text() == (issued / "certificate.pem").read_text() != expiring
     assert (copied / "revoked.pem").exists()
 
+    # Without the CAs, setup does not give the nodes keys of a new cluster. Its advice keeps their ids.
+    shutil.rmtree(lab.volume("setup"))
+    compose.cli(re.search("cert init .*", compose.run("setup").finish(2))[0]).finish()
+    compose.run("setup").finish()
+
     # After a reboot, Docker starts the nodes without running setup.
     for node in nodes.values():
         node.kill()
@@ -85,68 +65,9 @@ def test_compose(lab):
     check_data(compose.cli, [1, 2, 4])
 
 
-class Kubernetes:
-    def __init__(self, lab, file=DEPLOY / "kubernetes/farthing.yaml"):
-        self.lab = lab
-        self.ops = lab.files / "ops"
-        [stateful_set] = [item for item in yaml.safe_load_all(file.read_text()) if item["kind"] == "StatefulSet"]
-        self.spec = stateful_set["spec"]["template"]["spec"]
-        [self.node] = self.spec["containers"]
-        self.admin = yaml.safe_load((DEPLOY / "kubernetes/admin/pod.yaml").read_text())["spec"]
-        lab.names = {f"farthing-{pod}.{domain}": pod + 1 for pod in range(3) for domain in ("farthing", DOMAIN)}
-
-    def cert(self, arguments):
-        subprocess.run([BIN / "farthing", "--dir", self.ops, "cert", *arguments.split()], check=True)
-
-    def create_certificates(self):
-        [cluster_id] = [item["value"] for item in self.node["env"] if item["name"] == "FARTHING_NODE_CLUSTER_ID"]
-        self.cert(f"init --cluster-id {cluster_id}")
-        for pod in range(3):
-            self.cert(f"node {pod + 1} --host farthing-{pod}.{DOMAIN}")
-        self.cert("client admin")
-        for file in (self.ops / "certs/client-admin").iterdir():
-            shutil.copyfile(file, self.lab.volume("farthing-admin") / file.name)
-
-    def apply_secret(self, *ids):
-        command = [DEPLOY / "kubernetes/secret", self.ops / "certs", *map(str, ids)]
-        secret = yaml.safe_load(subprocess.check_output(command))
-        for key, value in secret["data"].items():
-            (self.lab.volume(secret["metadata"]["name"]) / key).write_bytes(base64.b64decode(value))
-
-    def run(self, pod, container, command=None, placed=None):
-        spec, host = placed or ((self.admin, 0) if pod == "admin" else (self.spec, pod + 1))
-        fields = {"metadata.name": f"farthing-{pod}", "metadata.namespace": NAMESPACE}
-        environment = {"HOSTNAME": f"farthing-{pod}"}
-
-        def expand(text):
-            return re.sub(r"\$\((\w+)\)", lambda match: environment.get(match[1], match[0]), text)
-
-        for item in container.get("env", []):
-            value = item["value"] if "value" in item else fields[item["valueFrom"]["fieldRef"]["fieldPath"]]
-            environment[item["name"]] = expand(value)
-        secrets = {item["name"]: item["secret"]["secretName"] for item in spec["volumes"] if "secret" in item}
-        mounts = []
-        for mount in container["volumeMounts"]:
-            volume = self.lab.volume(secrets.get(mount["name"], f"{mount['name']}-farthing-{pod}"))
-            source = volume / expand(mount.get("subPathExpr", ""))
-            mounts.append(f"{source}:{mount['mountPath']}:{'ro' if mount.get('readOnly') else 'rw'}")
-        return self.lab.container(host, mounts, environment, command or map(expand, container["command"]))
-
-    def start(self, pod):
-        for container in self.spec["initContainers"]:
-            self.run(pod, container).finish()
-        return self.run(pod, self.node)
-
-    def ready(self, pod):
-        return self.run(pod, self.node, self.node["readinessProbe"]["exec"]["command"]).wait() == 0
-
-    def cli(self, arguments):
-        return self.run("admin", self.admin["containers"][0], ["farthing", *arguments.split()])
-
-
 def test_kubernetes(lab):
     cluster = Kubernetes(lab)
-    cluster.create_certificates()
+    cluster.create_certificates(f"--cluster-id {RELEASED_ID}")
     for wrong in ((1, 2), (1, 2, 2), (2, 1, 3), (1, 2, 9)):
         with pytest.raises(subprocess.CalledProcessError):
             cluster.apply_secret(*wrong)
@@ -158,9 +79,9 @@ def test_kubernetes(lab):
     early.expect(r'(?m)^\{.*"0\.0\.0\.0:4001"')
     early.kill()
     lab.names = names
-    pods = [cluster.start(pod) for pod in range(3)]
-    wait_for(lambda: all(map(cluster.ready, range(3))))
+    pods = cluster.create()
     write_data(cluster.cli)
+    assert RELEASED_ID in cluster.cli("-o json cluster status").finish()
 
     # Lose the volume of an initial member, of its replacement, and of another initial member.
     for pod in (0, 0, 2):
@@ -182,10 +103,42 @@ def test_kubernetes(lab):
         process.kill()
     members = cluster.run(1, cluster.node, "farthing -o json inspect /data/node".split()).finish()
     assert set(re.findall(r'_address": "(.*):', members)) == {f"farthing-{pod}.{DOMAIN}" for pod in range(3)}
-    [init] = cluster.spec["initContainers"]
     for pod, node_id in enumerate(ids):
         cluster.start(pod)
         keys = own_keys(f"/certs/node-{node_id}")
         assert set(cluster.run(pod, cluster.node, FIND_KEYS).finish().split()) == keys
-        assert set(cluster.run(pod, init, FIND_KEYS).finish().split()) == keys | {"/secret/keys.tgz"}
     check_data(cluster.cli, [2, 5, 6])
+
+
+def test_a_running_pod_gets_renewals_and_revocations(lab):
+    cluster = Kubernetes(lab)
+    cluster.create_certificates()
+    cluster.apply_secret(1, 2, 3)
+    pods = cluster.create()
+    sidecar = cluster.run(0, cluster.sidecar)
+    sidecar.expect("installed")
+
+    def is_admin_accepted():
+        return cluster.cli(f"--endpoints farthing-0.{DOMAIN}:4001 --deadline 2s ledger list").wait() == 0
+
+    def serves_newest_certificate():
+        handshake = lab.start(0, "openssl", "s_client", "-connect", f"{address(1)}:4001")
+        handshake.wait()
+        return (cluster.ops / "certs/node-1/clients/certificate.pem").read_text() in handshake.log.read_text()
+
+    # Neither a corrupt entry nor another node's keys reach the running node.
+    (lab.volume("farthing-node-keys") / "farthing-0.tgz").write_text("corrupt")
+    sidecar.expect("tar: ")
+    cluster.cert("node 4")
+    cluster.apply_secret(4, 2, 3)
+    sidecar.expect("keeps its keys")
+    assert {path.name for path in lab.volume("certs-farthing-0").glob("node-*")} == {"node-1"}
+
+    cluster.cert("renew node/1")
+    cluster.cert("revoke client/admin")
+    wait_for(is_admin_accepted)
+    assert not serves_newest_certificate()
+    cluster.apply_secret(1, 2, 3)
+    wait_for(serves_newest_certificate)
+    wait_for(lambda: not is_admin_accepted())
+    assert pods[0].popen.poll() is None

@@ -7,33 +7,30 @@ import subprocess
 
 import pytest
 import yaml
+from container_lab import INIT, Compose, Kubernetes, get, pod_spec
 from deploy_lab import DEPLOY, address, open_lab, require, wait_for, write_data
-from test_containers import Compose, Kubernetes
 
-HOSTS = {"gateway": 4, "payouts": 5, "sink": 6, "backup": 7, "edge": 8}
-JOBS = {"gateway": "gateway", "payouts": "payments", "sink": "sinks", "backup": "backup", "edge": "edge"}
+HOSTS = {"gateway": 4, "payouts": 5, "sink": 6, "backup": 7, "edge": 8, "treasury": 9}
 RAILS = '[[rail]]\nname = "bank"\nadapter = "simulated"\ncurrencies.USD.amount_max = 100000\n'
 RAILS += "settings = { seed = 1, conditions = [{ success_rate = 1.0 }] }\n"
+RULES = '[[pools]]\nid = "bank"\naccount = "00000000-0000-0000-0000-000000000002"\ncurrency = "USD"\n'
+RULES += "lowest = 0\ntarget = 1000\nhighest = 2000\n"
 
 
 @pytest.fixture
 def lab(tmp_path):
-    with open_lab(tmp_path, hosts=8) as lab:
+    with open_lab(tmp_path, hosts=9) as lab:
         yield lab
 
 
-def prepare(cli):
+def prepare(cli, volume, mount_path):
     cli("cluster raise-level").finish()
     write_data(cli)
+    (volume / "treasury.toml").write_text(RULES)
+    cli(f"treasury rules {mount_path}/treasury.toml").finish()
     guide = (DEPLOY.parent / "docs/operating/services.md").read_text()
     for command in re.findall(r"(?m)^farthing (role .*)$", guide):
         cli(command).finish()
-
-
-def get(lab, url):
-    request = lab.start(0, "curl", "--silent", "--noproxy", "*", "--max-time", "5", url)
-    request.wait()
-    return request.log.read_text()
 
 
 def wait_until_ready(lab, name, process):
@@ -44,13 +41,17 @@ def wait_until_ready(lab, name, process):
     wait_for(is_ready)
 
 
+def resolve(lab, target):
+    name, port = target.split(":")
+    return f"{address(lab.names[name])}:{port}"
+
+
 def start_prometheus(lab):
     """The shipped jobs and rules, with this lab's addresses and shorter delays."""
-    config = yaml.safe_load((DEPLOY / "prometheus/prometheus.yml").read_text())
-    targets = {f"farthing-{JOBS[name]}": [f"{address(host)}:9400"] for name, host in HOSTS.items()}
-    targets["farthing"] = [f"{address(host)}:4003" for host in (1, 2, 3)]
-    assert set(targets) <= {job["job_name"] for job in config["scrape_configs"]}
-    config["scrape_configs"] = [{"job_name": job, "static_configs": [{"targets": at}]} for job, at in targets.items()]
+    config = yaml.safe_load((DEPLOY / "prometheus/compose.yml").read_text())
+    for job in config["scrape_configs"]:
+        [static] = job["static_configs"]
+        static["targets"] = [resolve(lab, target) for target in static["targets"]]
     config["global"] = {"scrape_interval": "1s", "evaluation_interval": "1s"}
     (lab.files / "prometheus.yml").write_text(yaml.safe_dump(config))
     (lab.files / "alerts.yml").write_text((DEPLOY / "prometheus/alerts.yml").read_text().replace("for: 30s", "for: 2s"))
@@ -65,7 +66,6 @@ def test_prometheus_scrapes_the_compose_services_and_alerts(lab):
 
     def start_node(number, **settings):
         service = compose.services[f"node-{number}"]
-        settings |= {"ADMIN_ADDRESS": "0.0.0.0:4003", "METRICS_PUBLIC": "true"}
         service["environment"] = service["environment"] | {f"FARTHING_NODE_{k}": v for k, v in settings.items()}
         return compose.run(f"node-{number}")
 
@@ -82,15 +82,16 @@ def test_prometheus_scrapes_the_compose_services_and_alerts(lab):
 
     compose.run("setup").finish()
     nodes = [start_node(1), start_node(2, CLOCK_SKEW_MS="-600000"), start_node(3)]
+    compose.run("node-1", INIT).finish()
     start_prometheus(lab)
     wait_for(lambda: all(compose.healthy(f"node-{number}") for number in (1, 2, 3)))
-    prepare(compose.cli)
+    prepare(compose.cli, lab.volume("setup"), "/setup")
     (lab.volume("payouts") / "rails.toml").write_text(RAILS)
     services = {name: compose.run(name) for name in HOSTS}
     for name, process in services.items():
         wait_until_ready(lab, name, process)
         assert compose.healthy(name)
-    wait_for(lambda: len(series("up==1")) == 8 and len(series("farthing_service_ready==1")) == 5)
+    wait_for(lambda: len(series("up==1")) == 9 and len(series("farthing_service_ready==1")) == 6)
     wait_for(lambda: firing("FarthingClockSkew") == [f"{address(2)}:4003"])
     assert "clock skew" in compose.cli("cluster health").finish(1)
     wait_for(lambda: not firing("FarthingGatewayUnready") and not firing("FarthingDiskStalled"))
@@ -102,7 +103,7 @@ def test_prometheus_scrapes_the_compose_services_and_alerts(lab):
 
     nodes[0].kill()
     nodes[1].kill()
-    wait_for(lambda: firing("FarthingGatewayUnready") and len(series("farthing_service_ready==0")) == 4)
+    wait_for(lambda: firing("FarthingGatewayUnready") and len(series("farthing_service_ready==0")) == 5)
     assert get(lab, f"{address(4)}:8080/readyz") == "not ready: cluster\n"
     for name, process in services.items():
         assert get(lab, f"{address(HOSTS[name])}:9400/healthz") == "ok\n"
@@ -115,23 +116,34 @@ def test_the_kubernetes_services_become_ready(lab):
     cluster = Kubernetes(lab)
     cluster.create_certificates()
     cluster.apply_secret(1, 2, 3)
-    for pod in range(3):
-        cluster.start(pod)
-    wait_for(lambda: all(map(cluster.ready, range(3))))
-    prepare(cluster.cli)
+    cluster.create()
+    prepare(cluster.cli, lab.volume("scratch-farthing-admin"), "/data")
     (lab.volume("farthing-rails") / "rails.toml").write_text(RAILS)
     for name, host in HOSTS.items():
         cluster.cert("edge edge" if name == "edge" else f"client {name}")
         for file in cluster.ops.glob(f"certs/*-{name}/*"):
             shutil.copyfile(file, lab.volume(f"farthing-{name}") / file.name)
-        _, workload = yaml.safe_load_all((DEPLOY / f"kubernetes/services/{name}.yaml").read_text())
-        spec = workload["spec"]["template"]["spec"]
+        spec = pod_spec(f"services/{name}.yaml")
         [container] = spec["containers"]
-        wait_until_ready(
-            lab, name, cluster.run(name, container, container["command"] + container["args"], (spec, host))
-        )
+        wait_until_ready(lab, name, cluster.run(name, container, placed=(spec, host)))
+        for item in yaml.safe_load_all((DEPLOY / f"kubernetes/services/{name}.yaml").read_text()):
+            if item["spec"].get("publishNotReadyAddresses"):
+                lab.names[item["metadata"]["name"]] = host
         for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
             assert get(lab, "{}:{port}{path}".format(address(host), **container[probe]["httpGet"])) == "ok\n"
+
+    for job in yaml.safe_load((DEPLOY / "prometheus/kubernetes.yml").read_text())["scrape_configs"]:
+        [source] = job.get("static_configs") or job["dns_sd_configs"]
+        for target in source.get("targets") or [f"{name}:{source['port']}" for name in source["names"]]:
+            assert "# TYPE farthing_" in get(lab, f"{resolve(lab, target)}/metrics"), target
+
+
+@pytest.mark.parametrize("name", ["compose.yml", "kubernetes.yml"])
+def test_scrape_configurations_have_the_jobs_of_the_alerts(name):
+    require("promtool")
+    subprocess.run(["promtool", "check", "config", name], cwd=DEPLOY / "prometheus", check=True)
+    jobs = {job["job_name"] for job in yaml.safe_load((DEPLOY / "prometheus" / name).read_text())["scrape_configs"]}
+    assert jobs == set(re.findall(r'job="([^"]+)"', (DEPLOY / "prometheus/alerts.yml").read_text()))
 
 
 def test_alert_rules():

@@ -1,10 +1,12 @@
-# Set `image`, and create the Secret farthing-backup as in docs/operating/services.md.
+# Set `image`, and create the Secret farthing-backup as in docs/operating/containers.md.
 # To survive the loss of this site, replace /data/backups with a bucket and put its credentials in the Secret farthing-backup-env.
 apiVersion: v1
 kind: Service
 metadata: {name: farthing-backup, labels: {app: farthing-backup}}
 spec:
   clusterIP: None
+  # Prometheus must also reach a pod that is not ready.
+  publishNotReadyAddresses: true
   selector: {app: farthing-backup}
   ports: [{name: metrics, port: 9400}]
 ---

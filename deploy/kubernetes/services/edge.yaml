@@ -1,10 +1,12 @@
-# Set `image`, and create the Secret farthing-edge as in docs/operating/services.md.
+# Set `image`, and create the Secret farthing-edge as in docs/operating/containers.md.
 # Never raise `replicas`: each edge needs its own name, certificate and volume.
 apiVersion: v1
 kind: Service
 metadata: {name: farthing-edge, labels: {app: farthing-edge}}
 spec:
   clusterIP: None
+  # Prometheus must also reach a pod that is not ready.
+  publishNotReadyAddresses: true
   selector: {app: farthing-edge}
   ports: [{name: api, port: 4001}, {name: metrics, port: 9400}]
 ---

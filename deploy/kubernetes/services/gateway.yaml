@@ -1,4 +1,4 @@
-# Set `image`, and create the Secret farthing-gateway as in docs/operating/services.md.
+# Set `image`, and create the Secret farthing-gateway as in docs/operating/containers.md.
 # It serves plain HTTP, so put it behind an ingress that terminates TLS.
 apiVersion: v1
 kind: Service
@@ -6,6 +6,16 @@ metadata: {name: farthing-gateway, labels: {app: farthing-gateway}}
 spec:
   selector: {app: farthing-gateway}
   ports: [{name: api, port: 8080}, {name: metrics, port: 9400}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: farthing-gateway-metrics}
+spec:
+  clusterIP: None
+  # Prometheus must also reach a pod that is not ready.
+  publishNotReadyAddresses: true
+  selector: {app: farthing-gateway}
+  ports: [{name: metrics, port: 9400}]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,10 +1,12 @@
-# Set `image`, and create the Secret farthing-payouts as in docs/operating/services.md.
+# Set `image`, and create the Secret farthing-payouts as in docs/operating/containers.md.
 # The Secret farthing-rails holds rails.toml and the files that it names.
 apiVersion: v1
 kind: Service
 metadata: {name: farthing-payouts, labels: {app: farthing-payouts}}
 spec:
   clusterIP: None
+  # Prometheus must also reach a pod that is not ready.
+  publishNotReadyAddresses: true
   selector: {app: farthing-payouts}
   ports: [{name: metrics, port: 9400}]
 ---
@@ -31,6 +33,7 @@ spec:
           env:
             - {name: FARTHING_ENDPOINTS, value: "farthing-0.farthing:4001,farthing-1.farthing:4001,farthing-2.farthing:4001"}
             - {name: FARTHING_IDENTITY, value: /identity}
+            - {name: FARTHING_STATE_DIR, value: /data}
           envFrom: [{secretRef: {name: farthing-payouts-env, optional: true}}]
           ports: [{name: metrics, containerPort: 9400}]
           startupProbe: {httpGet: {path: /healthz, port: 9400}, periodSeconds: 2, failureThreshold: 900}
@@ -41,6 +44,8 @@ spec:
           volumeMounts:
             - {name: identity, mountPath: /identity, readOnly: true}
             - {name: rails, mountPath: /config, readOnly: true}
+            - {name: state, mountPath: /data}
       volumes:
+        - {name: state, emptyDir: {}}
         - {name: identity, secret: {secretName: farthing-payouts}}
         - {name: rails, secret: {secretName: farthing-rails}}

@@ -1,10 +1,12 @@
-# Set `image`, and create the Secret farthing-sink as in docs/operating/services.md.
+# Set `image`, and create the Secret farthing-sink as in docs/operating/containers.md.
 # Change the command for a webhook, NATS or Kafka.
 apiVersion: v1
 kind: Service
 metadata: {name: farthing-sink, labels: {app: farthing-sink}}
 spec:
   clusterIP: None
+  # Prometheus must also reach a pod that is not ready.
+  publishNotReadyAddresses: true
   selector: {app: farthing-sink}
   ports: [{name: metrics, port: 9400}]
 ---
@@ -30,6 +32,7 @@ spec:
           env:
             - {name: FARTHING_ENDPOINTS, value: "farthing-0.farthing:4001,farthing-1.farthing:4001,farthing-2.farthing:4001"}
             - {name: FARTHING_IDENTITY, value: /identity}
+            - {name: FARTHING_STATE_DIR, value: /data}
           envFrom: [{secretRef: {name: farthing-sink-env, optional: true}}]
           ports: [{name: metrics, containerPort: 9400}]
           startupProbe: {httpGet: {path: /healthz, port: 9400}, periodSeconds: 2, failureThreshold: 900}

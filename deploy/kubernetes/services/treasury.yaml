@@ -1,0 +1,49 @@
+# Set `image`, and create the Secret farthing-treasury as in docs/operating/containers.md.
+apiVersion: v1
+kind: Service
+metadata: {name: farthing-treasury, labels: {app: farthing-treasury}}
+spec:
+  clusterIP: None
+  # Prometheus must also reach a pod that is not ready.
+  publishNotReadyAddresses: true
+  selector: {app: farthing-treasury}
+  ports: [{name: metrics, port: 9400}]
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: farthing-treasury}
+spec:
+  serviceName: farthing-treasury
+  replicas: 1
+  selector: {matchLabels: {app: farthing-treasury}}
+  template:
+    metadata: {labels: {app: farthing-treasury}}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+      containers:
+        - name: treasury
+          image: farthing
+          command: [farthing, treasury, run]
+          args: ["--metrics=0.0.0.0:9400", --metrics-public, --log-format=json]
+          env:
+            - {name: FARTHING_ENDPOINTS, value: "farthing-0.farthing:4001,farthing-1.farthing:4001,farthing-2.farthing:4001"}
+            - {name: FARTHING_IDENTITY, value: /identity}
+            - {name: FARTHING_STATE_DIR, value: /data}
+          envFrom: [{secretRef: {name: farthing-treasury-env, optional: true}}]
+          ports: [{name: metrics, containerPort: 9400}]
+          startupProbe: {httpGet: {path: /healthz, port: 9400}, periodSeconds: 2, failureThreshold: 900}
+          livenessProbe: {httpGet: {path: /healthz, port: 9400}, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: 9400}, periodSeconds: 5}
+          resources: {requests: {cpu: 250m, memory: 256Mi}, limits: {memory: 2Gi}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: identity, mountPath: /identity, readOnly: true}
+            - {name: data, mountPath: /data}
+      volumes:
+        - {name: identity, secret: {secretName: farthing-treasury}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}

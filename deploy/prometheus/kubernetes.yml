@@ -1,0 +1,14 @@
+# For a Prometheus in the namespace of deploy/kubernetes. Remove the jobs of services that you do not run.
+# Targets with fixed names are static, so that a pod that cannot be scheduled still counts as down.
+global: {scrape_interval: 15s, evaluation_interval: 15s}
+rule_files: [alerts.yml]
+scrape_configs:
+  - job_name: farthing
+    static_configs: [{targets: ["farthing-0.farthing:4003", "farthing-1.farthing:4003", "farthing-2.farthing:4003"]}]
+  - {job_name: farthing-treasury, static_configs: [{targets: ["farthing-treasury:9400"]}]}
+  - {job_name: farthing-sinks, static_configs: [{targets: ["farthing-sink:9400"]}]}
+  - {job_name: farthing-backup, static_configs: [{targets: ["farthing-backup:9400"]}]}
+  - {job_name: farthing-edge, static_configs: [{targets: ["farthing-edge:9400"]}]}
+  # These have several replicas. Their headless Services list every pod.
+  - {job_name: farthing-gateway, dns_sd_configs: [{names: [farthing-gateway-metrics], type: A, port: 9400}]}
+  - {job_name: farthing-payments, dns_sd_configs: [{names: [farthing-payouts], type: A, port: 9400}]}
