@@ -131,6 +131,14 @@ class Cluster:
         self._killed.append(self.leader())
         self.run("cluster", "kill", self._killed[-1])
 
+    @contextlib.contextmanager
+    def paused(self, node: int) -> Iterator[None]:
+        self.run("cluster", "pause", node)
+        try:
+            yield
+        finally:
+            self.run("cluster", "resume", node)
+
     def restart_killed(self) -> None:
         while self._killed:
             self.run("cluster", "restart", self._killed.pop())

@@ -9,7 +9,7 @@ from contextlib import ExitStack, closing
 
 import pytest
 from sdk_cluster import SMALL, Books, Cluster, eventually, matches, succeeded
-from sdk_driver import Driver, started, together
+from sdk_driver import Driver, Json, started, together
 from sdk_link import Link
 from sdk_proxy import Balancer, refusing_port
 from sdk_vectors import scenario
@@ -126,6 +126,36 @@ def test_events_leave_a_node_that_is_cut_off(sdks: list[Driver], trio: Cluster, 
         following.result()
         applied = [it["applied_index"] for it in trio.run("cluster", "status", check=False)["nodes"]]
         assert applied[node - 1] < max(applied), "the node was not cut off"
+
+
+def test_short_deadlines_avoid_a_paused_node(sdks: list[Driver], trio: Cluster, books: Books) -> None:
+    read = {"op": "lookup_accounts", "ids": [books.payee]}
+    stale = read | {"stale": True}
+    every_kind = [stale, read, *map(books.call, MODES)]
+
+    def recover(calls: list[Json], rounds: int = 120) -> None:
+        # An SDK that still gives the paused node its turn never has four successes in a row.
+        def run(sdk: Driver) -> None:
+            for _ in range(rounds):
+                if not any((last := sdk.call(**call, deadline_ms=1000)).get("error") for call in calls * 4):
+                    return
+            raise AssertionError(last)
+
+        together(sdks, run)
+
+    recover(every_kind)
+    leader = trio.leader()
+    first, second = {1, 2, 3} - {leader}
+    with trio.paused(first):
+        # Waiting for gRPC's keepalive to end the connection would take more rounds.
+        recover([stale], rounds=9)
+        recover(every_kind)
+    with trio.paused(leader):
+        with trio.paused(second):
+            # Only the node that the SDKs have avoided can respond.
+            recover([stale])
+        recover(every_kind)
+    assert books.received() == 2
 
 
 def test_payments_apply_exactly_once_under_leader_kills(sdks: list[Driver], trio: Cluster, witness: Driver) -> None:

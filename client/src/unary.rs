@@ -3,6 +3,7 @@
 use std::future::Future;
 use std::time::Duration;
 
+use farthing_proto::error::Reason;
 use tokio::time::{Instant, sleep, timeout_at};
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
@@ -19,6 +20,12 @@ pub(crate) enum Repeat {
     Always,
     /// A command: only when it certainly was not carried out.
     WhenNotDone,
+}
+
+/// Whether later reads should prefer other nodes. A rate limit says nothing about the node.
+fn is_node_at_fault(failure: &Failure) -> bool {
+    failure.is_retryable()
+        && !matches!(failure, Failure::Refused { refused, .. } if refused.reason == Some(Reason::Overloaded))
 }
 
 impl Client {
@@ -92,13 +99,19 @@ impl Client {
             for address in router.endpoints_in_turn() {
                 let until = deadline.min(Instant::now() + router.config.attempt_timeout);
                 let channel = router.channel(&address).map_err(Failure::into_error)?;
-                match self
+                let attempt = router.rotation().attempt(&address);
+                let result = self
                     .once(&address, channel, message.clone(), until, &call)
-                    .await
-                {
+                    .await;
+                attempt.finish(!result.as_ref().is_err_and(is_node_at_fault));
+                match result {
                     Ok(reply) => return Ok(reply),
                     Err(failure) if failure.is_retryable() => last = failure,
                     Err(failure) => return Err(failure.into_error()),
+                }
+                // Without time to respond, the other nodes would be avoided too.
+                if Instant::now() >= deadline {
+                    break;
                 }
             }
             let wait = backoff.next(last.retry_after());

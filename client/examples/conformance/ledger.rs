@@ -98,7 +98,11 @@ pub(crate) async fn read(client: &Client, request: &Request) -> Fallible<Value> 
         }
         "lookup_accounts" => {
             let ids = each(&request.ids, |it| id(it).map(AccountId))?;
-            let found = client.lookup_accounts(&ids).await?;
+            let found = if request.stale {
+                client.lookup_accounts_at(&ids, Consistency::Stale).await?
+            } else {
+                client.lookup_accounts(&ids).await?
+            };
             found
                 .iter()
                 .map(|it| it.map(|account| balances(account.balances())))

@@ -34,6 +34,7 @@ pub(crate) struct Request {
     pub(crate) metadata: BTreeMap<String, String>,
     pub(crate) size: u32,
     pub(crate) reversed: bool,
+    pub(crate) stale: bool,
     pub(crate) after: u64,
     pub(crate) kinds: Vec<String>,
     pub(crate) name_prefixes: Vec<String>,

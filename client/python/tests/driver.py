@@ -169,7 +169,7 @@ class Driver:
             case "create_transactions":
                 return method(map(transaction, items), **deadline)
             case "lookup_accounts" | "lookup_transfers":
-                return method(map(UUID, request["ids"]), **deadline)
+                return method(map(UUID, request["ids"]), stale=request.get("stale", False), **deadline)
             case "get_transactions" | "get_accounts" | "get_transfers":
                 return method(request["references"], **deadline)
             case "query_transfers" | "query_accounts":

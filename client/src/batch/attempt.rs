@@ -80,7 +80,7 @@ fn apart<L: Load>(
 /// One attempt: the leader, a request, its answers. Calls that have ended by the time of
 /// sending are dropped: their callers were told that nothing happened, or have gone.
 async fn once<L: Load>(
-    router: &Router,
+    router: &Arc<Router>,
     calls: &mut Vec<Call<L>>,
     deadline: Instant,
 ) -> Result<Vec<L::Answer>, Failure> {

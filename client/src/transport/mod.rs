@@ -10,5 +10,6 @@ mod endpoints;
 pub(crate) mod failure;
 pub(crate) mod lane;
 pub(crate) mod node;
+mod rotation;
 pub(crate) mod router;
 mod tls_probe;

@@ -18,9 +18,11 @@ use super::detour::Detour;
 use super::endpoints::{Endpoints, REFRESH};
 use super::failure::Failure;
 use super::node::{Node, connect_lazily};
+use super::rotation::Rotation;
 use super::tls_probe::uses_tls;
 use crate::api_key::ApiKey;
 use crate::config::{Builder, ENDPOINTS_MAX, address};
+use crate::history::Seen;
 
 /// How long a node may take to say what it is.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
@@ -36,6 +38,7 @@ const CONTRADICTION_TIMEOUT: Duration = Duration::from_millis(50);
 pub(crate) struct ClusterIdentity {
     id: OnceLock<u128>,
     api_key: Option<ApiKey>,
+    history: Vec<Seen>,
 }
 
 impl ClusterIdentity {
@@ -48,6 +51,7 @@ impl ClusterIdentity {
         if let Some(key) = &self.api_key {
             key.stamp(metadata);
         }
+        self.history.iter().for_each(|seen| seen.stamp(metadata));
         if let Some(id) = self.get() {
             metadata::set_cluster_id(metadata, id);
         }
@@ -58,7 +62,11 @@ impl ClusterIdentity {
     pub(crate) fn check(&self, address: &str, metadata: &MetadataMap) -> Result<(), Failure> {
         match metadata::cluster_id(metadata) {
             Ok(None) => Ok(()),
-            Ok(Some(id)) => self.check_id(address, id),
+            Ok(Some(id)) => {
+                self.check_id(address, id)?;
+                self.history.iter().for_each(|seen| seen.advance(metadata));
+                Ok(())
+            }
             Err(text) => Err(Failure::Rejected {
                 address: address.to_owned(),
                 message: format!("its cluster id is {text:?}"),
@@ -117,7 +125,8 @@ pub(crate) struct Router {
     known: Mutex<Known>,
     endpoints: Arc<Mutex<Endpoints>>,
     /// One search at a time; the others wait for its result.
-    search: tokio::sync::Mutex<()>,
+    search: Arc<tokio::sync::Mutex<()>>,
+    rotation: Rotation,
     /// When new work was last refused for want of room on a disk.
     full_at: Mutex<Option<Instant>>,
 }
@@ -131,8 +140,6 @@ struct Known {
     lost: Option<(String, Instant)>,
     /// Channels for unary calls; they connect when first used, and again when lost.
     channels: HashMap<String, Channel>,
-    /// Which endpoint the next read that any node may answer begins with.
-    turn: usize,
 }
 
 impl Router {
@@ -140,6 +147,7 @@ impl Router {
         let identity = ClusterIdentity {
             id: config.cluster_id.map_or_else(OnceLock::new, OnceLock::from),
             api_key: config.api_key.clone(),
+            history: config.history.clone(),
         };
         Router {
             identity: Arc::new(identity),
@@ -147,7 +155,8 @@ impl Router {
             lender: None,
             known: Mutex::default(),
             endpoints: Arc::new(Mutex::new(Endpoints::new(config.endpoints.clone()))),
-            search: tokio::sync::Mutex::new(()),
+            search: Arc::default(),
+            rotation: Rotation::default(),
             full_at: Mutex::new(None),
             config,
         }
@@ -210,22 +219,34 @@ impl Router {
     }
 
     /// The connected leader.
-    pub(crate) async fn leader(&self) -> Result<Arc<Node>, Failure> {
-        let node = self.lender.as_deref().unwrap_or(self).own_leader().await?;
+    pub(crate) async fn leader(self: &Arc<Self>) -> Result<Arc<Node>, Failure> {
+        let node = self.lender.as_ref().unwrap_or(self).own_leader().await?;
         Ok(match self.lender {
             Some(_) => Arc::new(node.lend(Arc::clone(&self.identity))),
             None => node,
         })
     }
 
-    async fn own_leader(&self) -> Result<Arc<Node>, Failure> {
+    async fn own_leader(self: &Arc<Self>) -> Result<Arc<Node>, Failure> {
         if let Some(node) = self.connected() {
             return Ok(node);
         }
-        let _one = self.search.lock().await;
+        let one = Arc::clone(&self.search).lock_owned().await;
         if let Some(node) = self.connected() {
             return Ok(node);
         }
+        // The search outlives its caller. Otherwise calls with short deadlines would restart it for ever.
+        let router = Arc::clone(self);
+        let search = self.runtime.spawn(async move {
+            let _one = one;
+            router.connect_to_leader().await
+        });
+        search.await.map_err(|error| Failure::NotSent {
+            message: format!("the search for the leader ended: {error}"),
+        })?
+    }
+
+    async fn connect_to_leader(&self) -> Result<Arc<Node>, Failure> {
         let hint = self.known().hint.take();
         if let Some((hint, source)) = hint {
             // Told by a node: believed for one attempt, without asking anybody else.
@@ -422,14 +443,21 @@ impl Router {
         Ok(channel)
     }
 
-    /// All endpoints, beginning with another one each time.
-    pub(crate) fn endpoints_in_turn(&self) -> Vec<String> {
-        let mut endpoints = self.endpoints();
-        let mut known = self.known();
-        known.turn = known.turn.wrapping_add(1);
-        let first = known.turn.checked_rem(endpoints.len()).unwrap_or(0);
-        endpoints.rotate_left(first);
+    /// All endpoints, beginning with another one each time. Those that failed come last, and are probed in the background.
+    pub(crate) fn endpoints_in_turn(self: &Arc<Self>) -> Vec<String> {
+        let endpoints = self.rotation().order(self.endpoints());
+        for address in self.rotation().take_probes() {
+            let router = Arc::clone(self.lender.as_ref().unwrap_or(self));
+            self.runtime.spawn(async move {
+                let attempt = router.rotation().attempt(&address);
+                attempt.finish(router.discover(&address).await.is_ok());
+            });
+        }
         endpoints
+    }
+
+    pub(crate) fn rotation(&self) -> &Rotation {
+        &self.lender.as_deref().unwrap_or(self).rotation
     }
 
     /// Given endpoints and learned members.

@@ -143,7 +143,7 @@ async function run(request: Json): Promise<unknown> {
     case "create_transfers":
       return client.createTransfers(items.map(transfer), options);
     case "lookup_accounts":
-      return client.lookupAccounts(request.ids, options);
+      return client.lookupAccounts(request.ids, request.stale ? { ...options, consistency: "stale" } : options);
     case "lookup_ledgers":
       return client.lookupLedgers(request.numbers, options);
     case "identify":

@@ -41,6 +41,9 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 	case "create_transfers":
 		return outcomes(c.CreateTransfers(ctx, each(r.Items, item.transfer)...))
 	case "lookup_accounts":
+		if r.Stale {
+			c = c.WithStaleReads()
+		}
 		found, err := c.LookupAccounts(ctx, r.IDs...)
 		return each(found, balances), err
 	case "lookup_transfers":

@@ -30,7 +30,7 @@ type request struct {
 	Code                                uint16
 	Ledger, Size                        uint32
 	After, Count, Callers, Batch, First uint64
-	Reversed, Resumed                   bool
+	Reversed, Resumed, Stale            bool
 
 	Kinds        []string
 	NamePrefixes []string `json:"name_prefixes"`

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import threading
 import time
+import weakref
 from typing import Any
 
 import grpc
@@ -47,6 +48,8 @@ class Channels:
         self._api_key = api_key
         self._lock = threading.Lock()
         self._channels: dict[str, tuple[Stamp | None, grpc.Channel]] = {}
+        # When the first attempt began that has timed out since the last response.
+        self._silent_since: weakref.WeakKeyDictionary[grpc.Channel, float] = weakref.WeakKeyDictionary()
         self._of_thread = threading.local()
 
     def close(self) -> None:
@@ -76,11 +79,14 @@ class Channels:
             metadata += (("farthing-api-key", self._api_key),)
         call, begun, channel = object(), time.monotonic(), self._channel(address)
         _process.in_flight[call] = os.getpid()
+        is_silent = False
         try:
             return await self._send(waiter, address, channel, path, request, reply, left, metadata)
         except Failure as failure:
             if isinstance(failure.error, errors.NotReachable):
-                if time.monotonic() - begun > 0.9 * _ATTEMPT_TIMEOUT_S:
+                now = time.monotonic()
+                is_silent = now - begun > 0.9 * left
+                if is_silent and now - self._silent_since.setdefault(channel, begun) > 0.9 * _ATTEMPT_TIMEOUT_S:
                     self._forget(address, channel)
                 if not is_loopback(address) and (variable := next(filter(os.getenv, _PROXY_VARIABLES), None)):
                     hint = f"gRPC uses the proxy in {variable} unless no_proxy lists this host"
@@ -88,9 +94,11 @@ class Channels:
             raise
         finally:
             del _process.in_flight[call]
+            if not is_silent:
+                self._silent_since.pop(channel, None)
 
     def _forget(self, address: str, channel: grpc.Channel) -> None:
-        """Replaces a connection that was silent for a whole attempt. It ends with the last call that uses it."""
+        """Replaces a connection that was silent for the attempt timeout. It ends with the last call that uses it."""
         with self._lock:
             if address in self._channels and self._channels[address][1] is channel:
                 del self._channels[address]

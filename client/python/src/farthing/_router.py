@@ -12,6 +12,7 @@ from . import errors, ids
 from ._channels import Channels, host_and_port
 from ._failure import Failure, lost, unsent
 from ._proto import admin_pb2, ledgers_pb2
+from ._rotation import Rotation
 from ._waiting import BLOCKING, Waiter, in_thread, run
 
 _CLUSTER_ID = "farthing-cluster-id"
@@ -19,6 +20,8 @@ _CONFIRM_TIMEOUT_S = 3.0
 _DETOUR_S = 10.0
 # How long a silent node delays a search once another has responded. Its probe goes on, to complete a slow handshake.
 _STATUS_TIMEOUT_S = 1.0
+# The same, once a node of the right cluster says that it leads.
+_CONTRADICTION_TIMEOUT_S = 0.25
 
 
 class Router:
@@ -35,7 +38,7 @@ class Router:
         self._hint: tuple[str, str] | None = None
         # While a follower forwards the writes: when to try the leader again.
         self._detour_until: float | None = None
-        self._turn = 0
+        self._rotation = Rotation()
         if not self._endpoints:
             raise errors.NotReachable("no endpoint was given")
 
@@ -47,14 +50,20 @@ class Router:
         if self._detour_until is None:
             metadata.append(("farthing-no-forward", "1"))
         path = f"/farthing.v1.{method}"
+        # Cancellation counts as a failure, because that is how a caller's own timeout ends an attempt.
+        is_usable = False
         try:
             response, headers = await self.channels.attempt(
                 waiter, address, path, request, reply, deadline, tuple(metadata)
             )
             self._hold(address, headers.get(_CLUSTER_ID))
+            is_usable = True
         except Failure as failure:
+            is_usable = not failure.retryable or isinstance(failure.error, errors.Overloaded)
             self._note(address, failure)
             raise
+        finally:
+            self._rotation.record(address, is_usable)
         return response
 
     def _hold(self, address: str, told: str | None) -> None:
@@ -86,9 +95,10 @@ class Router:
                 raise
 
     def any_node(self) -> str:
-        with self._lock:
-            self._turn += 1
-            return self._endpoints[self._turn % len(self._endpoints)]
+        """The node for the next read that needs no leader. Nodes that failed are probed in the background."""
+        for address in self._rotation.take_probes():
+            in_thread(self._status, address)
+        return self._rotation.choose(list(self._endpoints))
 
     def _note(self, address: str | None, failure: Failure) -> None:
         """Leaves the leader after a failure on it, unless somebody has already."""
@@ -141,7 +151,11 @@ class Router:
         with self._lock:
             endpoints, expected = list(self._endpoints), self._cluster_id
         probes = {address: in_thread(self._status, address) for address in endpoints}
-        done, pending = wait(probes.values(), _STATUS_TIMEOUT_S)
+        done, pending = wait(probes.values(), _CONTRADICTION_TIMEOUT_S)
+        # Unless an id or a certificate names the cluster, a slow endpoint may yet reveal a second one.
+        is_named = expected is not None or self.channels.identity is not None
+        if not (is_named and any(_leads(probe.result()) for probe in done)):
+            done, pending = wait(probes.values(), _STATUS_TIMEOUT_S - _CONTRADICTION_TIMEOUT_S)
         while pending and all(_is_unreachable(probe.result()) for probe in done):
             done, pending = wait(pending, return_when=FIRST_COMPLETED)
         answers = {
@@ -187,6 +201,10 @@ class Router:
         leads = status.role == admin_pb2.ROLE_LEADER
         leader = address if leads else host_and_port(status.leader_address)
         return (status.term, leads, leader) if leader else unsent(errors.NotReachable(f"{address}: no leader"))
+
+
+def _leads(status: tuple[int, bool, str] | Failure) -> bool:
+    return not isinstance(status, Failure) and status[1]
 
 
 def _is_unreachable(status: tuple[int, bool, str] | Failure) -> bool:

@@ -70,8 +70,10 @@ public final class Driver {
           each(client.createAccounts(in.objects("items", Input::account)), Output::outcome);
       case "create_transfers" ->
           each(client.createTransfers(in.objects("items", Input::transfer)), Output::outcome);
-      case "lookup_accounts" ->
-          found(client.lookupAccounts(in.texts("ids", Ids::parse)), Output::balances);
+      case "lookup_accounts" -> {
+        Client reader = in.flag("stale") ? client.withStaleReads() : client;
+        yield found(reader.lookupAccounts(in.texts("ids", Ids::parse)), Output::balances);
+      }
       case "lookup_transfers" ->
           found(client.lookupTransfers(in.texts("ids", Ids::parse)), Output::transfer);
       case "query_accounts" -> rows(in, client.queryAccounts(in.filter()), Account::id);
