@@ -1,5 +1,7 @@
 //! The end that listens: lets in whoever shows a good certificate, and shows out whose certificate is good no more.
 
+mod expiries;
+
 use std::collections::HashMap;
 use std::fmt;
 use std::io;
@@ -22,6 +24,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::{Accept, TlsAcceptor};
 
 use crate::credentials::{Credentials, Error, Stamp, Usage, provider, unfit};
+use crate::expiry::{Expiry, Recent};
 use crate::guest::Guest;
 use crate::identity::{Identity, Principal};
 use crate::revocation::Verifiers;
@@ -30,8 +33,8 @@ use crate::revocation::Verifiers;
 const LOOK_PERIOD: Duration = Duration::from_secs(1);
 /// Between two looks at those who are in, when the files have not changed: certificates expire.
 const GUESTS_PERIOD: Duration = Duration::from_secs(60);
-/// An own certificate that expires within so much time is told of.
-const EXPIRY_WARNING: Duration = Duration::from_secs(14 * 24 * 3_600);
+/// Expiring certificates that alarms name; the rest are counted.
+const NAMED_MAX: usize = 10;
 
 /// Whom a listener serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,6 +87,10 @@ struct Current {
 struct Guests {
     all: Vec<Weak<Guest>>,
     looked_at: Instant,
+    recent: Recent,
+    due: Vec<Expiry>,
+    /// When each expiring certificate was last logged.
+    warned: HashMap<Principal, Instant>,
 }
 
 impl Acceptor {
@@ -94,7 +101,7 @@ impl Acceptor {
     /// with.
     pub fn open(folder: &Path, own: Identity, whom: Whom) -> Result<Self, Error> {
         let current = Current::read(folder, &own, whom)?;
-        Ok(Self {
+        let acceptor = Self {
             inner: Arc::new(Inner {
                 folder: folder.to_owned(),
                 own,
@@ -103,12 +110,17 @@ impl Acceptor {
                 guests: Mutex::new(Guests {
                     all: Vec::new(),
                     looked_at: Instant::now(),
+                    recent: Recent::default(),
+                    due: Vec::new(),
+                    warned: HashMap::new(),
                 }),
                 trouble: Mutex::new(None),
                 refusal: Mutex::default(),
             }),
             is_http1: false,
-        })
+        };
+        acceptor.check_expiries();
+        Ok(acceptor)
     }
 
     /// The same for a listener of HTTP/1.1: scrapers offer both, and go by what they are told.
@@ -147,6 +159,7 @@ impl Acceptor {
         if !verifier.accepts(&guest.certificates) {
             return Err(refused("the certificate has been revoked".to_owned()));
         }
+        self.guests().recent.note(&guest);
         Ok(guest)
     }
 
@@ -167,6 +180,7 @@ impl Acceptor {
                 Err(error) => self.note(Some(error.to_string())),
             }
         }
+        self.check_expiries();
         let mut guests = self.guests();
         guests.all.retain(|guest| guest.strong_count() > 0);
         if !has_changed && guests.looked_at.elapsed() < GUESTS_PERIOD {
@@ -174,8 +188,12 @@ impl Acceptor {
         }
         guests.looked_at = Instant::now();
         let all: Vec<Arc<Guest>> = guests.all.iter().filter_map(Weak::upgrade).collect();
-        drop(guests);
         let verifier = Arc::clone(&inner.current.load().verifier);
+        if has_changed {
+            guests.recent.retain(|chain| verifier.accepts(chain));
+        }
+        drop(guests);
+        let now_s = UnixTime::now().as_secs();
         // A client has many connections and one certificate.
         let mut verdicts: HashMap<&[CertificateDer<'static>], bool> = HashMap::new();
         for guest in &all {
@@ -185,6 +203,11 @@ impl Acceptor {
                 .or_insert_with(|| verifier.accepts(chain))
             {
                 tracing::info!(who = %guest.identity(), "closing a connection: its certificate is no longer valid");
+                guest.show_out();
+            } else if inner.whom == Whom::Clients
+                && guest.validity.needs_handshake(guest.admitted_s, now_s)
+            {
+                tracing::info!(who = %guest.identity(), "closing a connection to see whether its certificate was renewed");
                 guest.show_out();
             }
         }
@@ -219,21 +242,18 @@ impl Acceptor {
         let trouble = self.lock_trouble().clone();
         let trouble = trouble
             .map(|why| format!("cannot reload certificates; using the previous ones: {why}"));
-        let current = self.inner.current.load();
-        // Automatic renewal usually starts with a third of the lifetime left.
-        let warning = EXPIRY_WARNING.min(current.credentials.lifetime() / 4);
-        let expiry = current.credentials.check(Usage::Server, warning);
-        let expiry = expiry.err().map(|error| {
-            let left = match warning.as_secs().div_ceil(60) {
-                minutes @ ..=1_440 => format!("{minutes} minutes"),
-                minutes => format!("{} days", minutes.div_ceil(1_440)),
-            };
+        let due = self.guests().due.clone();
+        let named = due
+            .iter()
+            .take(NAMED_MAX)
+            .map(|expiry| self.describe(expiry));
+        let rest = (due.len() > NAMED_MAX).then(|| {
             format!(
-                "{} expires in less than {left}: renew it (`farthing cert renew`)",
-                error.path.display()
+                "{} more certificates expire soon; the log names them",
+                due.len() - NAMED_MAX
             )
         });
-        trouble.into_iter().chain(expiry).collect()
+        trouble.into_iter().chain(named).chain(rest).collect()
     }
 
     /// Remembers what is wrong, and logs it when it is news.

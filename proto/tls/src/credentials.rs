@@ -64,7 +64,7 @@ pub struct Credentials {
     pub(crate) revoked: Vec<CertificateRevocationListDer<'static>>,
     pub(crate) chain: Vec<CertificateDer<'static>>,
     pub(crate) key: PrivateKeyDer<'static>,
-    certificate: PathBuf,
+    pub(crate) certificate: PathBuf,
 }
 
 /// The one implementation of cryptography, named here so that no default of the process matters.
@@ -123,35 +123,6 @@ impl Credentials {
     #[must_use]
     pub fn identity(&self) -> &Identity {
         &self.identity
-    }
-
-    /// The shortest validity period in the own chain.
-    pub(crate) fn lifetime(&self) -> Duration {
-        let seconds = self.chain.iter().filter_map(|der| {
-            // webpki reveals the two dates only in its errors.
-            let certificate = EndEntityCert::try_from(der).ok()?;
-            let at = |time| {
-                certificate
-                    .verify_for_usage(
-                        &[],
-                        &[],
-                        &[],
-                        UnixTime::since_unix_epoch(time),
-                        KeyUsage::server_auth(),
-                        None,
-                        None,
-                    )
-                    .err()
-            };
-            match (at(Duration::ZERO)?, at(Duration::MAX)?) {
-                (
-                    webpki::Error::CertNotValidYet { not_before, .. },
-                    webpki::Error::CertExpired { not_after, .. },
-                ) => not_after.as_secs().checked_sub(not_before.as_secs()),
-                _ => None,
-            }
-        });
-        seconds.min().map_or(Duration::MAX, Duration::from_secs)
     }
 
     /// Whether those who trust the same authorities will accept the own certificate after so much time; zero for now.

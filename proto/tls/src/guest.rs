@@ -4,8 +4,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Context;
 
 use futures::task::AtomicWaker;
-use rustls::pki_types::CertificateDer;
+use rustls::pki_types::{CertificateDer, UnixTime};
 
+use crate::expiry::Validity;
 use crate::identity::Identity;
 
 /// Somebody who has been let in: who it is, and whether its certificate is still good.
@@ -13,6 +14,9 @@ use crate::identity::Identity;
 pub struct Guest {
     identity: Identity,
     pub(crate) certificates: Vec<CertificateDer<'static>>,
+    pub(crate) validity: Validity,
+    /// Unix time of the handshake.
+    pub(crate) admitted_s: u64,
     shown_out: AtomicBool,
     waker: AtomicWaker,
 }
@@ -21,6 +25,8 @@ impl Guest {
     pub(crate) fn new(identity: Identity, certificates: Vec<CertificateDer<'static>>) -> Self {
         Self {
             identity,
+            validity: Validity::of(&certificates),
+            admitted_s: UnixTime::now().as_secs(),
             certificates,
             shown_out: AtomicBool::new(false),
             waker: AtomicWaker::new(),

@@ -67,6 +67,30 @@ async fn new_certificates_are_used_by_new_connections_and_old_ones_stay() {
 }
 
 #[tokio::test]
+async fn an_open_connection_must_show_its_certificate_again_when_renewal_falls_due() {
+    let realm = Realm::new(Whom::Clients);
+    let mut listening = realm.listen().await;
+    // With the hour of backdating, its last quarter begins in 6 s.
+    let ending = realm
+        .authority
+        .issue(&client("a"), &[], std::time::Duration::from_secs(1_208));
+    let dialer = Dialer::open(&realm.folder("a", &ending.unwrap())).unwrap();
+    let mut old = dialer.connect(&listening.address).await.unwrap();
+    listening.next().await.unwrap();
+    tokio::time::sleep(std::time::Duration::from_secs(6)).await;
+    // A reload checks the open connections at once.
+    write(&listening.folder, &realm.issue(&Principal::Node(1)));
+    listening.acceptor.look();
+    let _closed = within(old.read_to_end(&mut Vec::new())).await;
+    assert_eq!(listening.acceptor.alarms(), [""; 0], "it may have renewed");
+
+    let _new = dialer.connect(&listening.address).await.unwrap();
+    listening.next().await.unwrap();
+    listening.acceptor.look();
+    assert!(listening.acceptor.alarms()[0].contains("client/a expires"));
+}
+
+#[tokio::test]
 async fn a_revoked_certificate_ends_its_open_connections_and_no_others() {
     let realm = Realm::new(Whom::Clients);
     let mut listening = realm.listen().await;
