@@ -117,6 +117,22 @@ impl Client {
         .await
     }
 
+    /// Sets the cluster's time to the voters' system clocks, and returns the step in ms, negative if backward.
+    /// A forward step charges running streams and expires holds, and cannot be undone.
+    ///
+    /// # Errors
+    /// [`Error::InvalidRequest`] if the step is larger than `step_max`.
+    pub async fn accept_time(&self, step_max: std::time::Duration) -> Result<i64, Error> {
+        use farthing_proto::v1::{AcceptTimeRequest, time_client::TimeClient};
+        let request = AcceptTimeRequest {
+            step_max_ms: u64::try_from(step_max.as_millis()).unwrap_or(u64::MAX),
+        };
+        let reply = self.ask_leader(Repeat::Always, request, |channel, request| async move {
+            TimeClient::new(channel).accept_time(request).await
+        });
+        Ok(reply.await?.step_ms)
+    }
+
     /// Lets the log use what came with a newer version; the level now. Nodes that do not know it stop: see that every member's
     /// `feature_level_max` is as high.
     ///

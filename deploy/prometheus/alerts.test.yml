@@ -2,6 +2,25 @@
 rule_files: [alerts.yml]
 evaluation_interval: 15s
 tests:
+  - interval: 1m
+    input_series:
+      - {series: 'farthing_certificate_expiring{job="farthing", instance="a", principal="client/gateway"}', values: "1x5 0x5"}
+      - {series: 'farthing_certificate_expiring{job="farthing", instance="b", principal="client/gateway"}', values: "1x5 0x5"}
+      - {series: 'farthing_certificate_expiring{job="farthing", instance="a", principal="node/1"}', values: "0x10"}
+      - {series: 'farthing_clock_step_waiting{job="farthing", instance="a"}', values: "1x5 0x5"}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FarthingCertificateExpiring
+        exp_alerts:
+          - exp_labels: {severity: warning, job: farthing, principal: client/gateway}
+            exp_annotations: {summary: "The certificate of client/gateway expires soon"}
+      - {eval_time: 8m, alertname: FarthingCertificateExpiring, exp_alerts: []}
+      - eval_time: 3m
+        alertname: FarthingClockStepWaiting
+        exp_alerts:
+          - exp_labels: {severity: critical, job: farthing}
+            exp_annotations: {summary: "A large clock step waits for an operator"}
+      - {eval_time: 8m, alertname: FarthingClockStepWaiting, exp_alerts: []}
   - interval: 15s
     input_series:
       - {series: 'up{job="farthing", instance="a"}', values: "1x8 0x20"}

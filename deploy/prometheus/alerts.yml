@@ -30,6 +30,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The clock of {{ $labels.instance }} differs from the cluster's time"
+      - alert: FarthingClockStepWaiting
+        expr: max by (job) (farthing_clock_step_waiting) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A large clock step waits for an operator"
+      - alert: FarthingCertificateExpiring
+        expr: max by (job, principal) (farthing_certificate_expiring) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.principal }} expires soon"
       - alert: FarthingTimeStopped
         expr: farthing_ledger_time_ahead_seconds > 1 or farthing_clocks_disagree == 1
         for: 30s

@@ -1,7 +1,8 @@
 //! A wall clock that goes wrong while the node runs, as a file says: only in builds for tests.
 //!
 //! The file is read again every few milliseconds. Empty: the clock is right. `skew MS`: so much is added, negative for
-//! a clock that is behind. `freeze`: it stands still from now on.
+//! a clock that is behind. `freeze`: it stands still from now on. `lost MS SKEW_MS`: the monotonic clock has lost MS,
+//! as in a paused virtual machine, and the wall clock is skewed by SKEW_MS.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,6 +20,7 @@ struct Error {
     offset_ns: AtomicI64,
     /// 0: it does not stand still.
     frozen_ns: AtomicU64,
+    lost_ms: AtomicU64,
 }
 
 impl Error {
@@ -31,6 +33,11 @@ impl Error {
                 let _ =
                     self.frozen_ns
                         .compare_exchange(0, now, Ordering::Relaxed, Ordering::Relaxed);
+            }
+            (Some("lost"), Some(ms)) => {
+                self.lost_ms
+                    .fetch_max(ms.parse().unwrap_or(0), Ordering::Relaxed);
+                self.follow(&format!("skew {}", words.next().unwrap_or("0")));
             }
             (Some("skew"), Some(ms)) => {
                 // A half-written number counts in a moment.
@@ -91,7 +98,9 @@ impl Clock for ClockFile {
     }
 
     fn monotonic(&self) -> Instant {
-        Instant::now()
+        let (now, lost_ms) = (Instant::now(), self.error.lost_ms.load(Ordering::Relaxed));
+        now.checked_sub(Duration::from_millis(lost_ms))
+            .unwrap_or(now)
     }
 }
 

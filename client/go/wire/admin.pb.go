@@ -128,6 +128,94 @@ func (MemberRole) EnumDescriptor() ([]byte, []int) {
 	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{1}
 }
 
+type AcceptTimeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StepMaxMs     uint64                 `protobuf:"varint,1,opt,name=step_max_ms,json=stepMaxMs,proto3" json:"step_max_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcceptTimeRequest) Reset() {
+	*x = AcceptTimeRequest{}
+	mi := &file_farthing_v1_admin_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcceptTimeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcceptTimeRequest) ProtoMessage() {}
+
+func (x *AcceptTimeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_admin_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcceptTimeRequest.ProtoReflect.Descriptor instead.
+func (*AcceptTimeRequest) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *AcceptTimeRequest) GetStepMaxMs() uint64 {
+	if x != nil {
+		return x.StepMaxMs
+	}
+	return 0
+}
+
+type AcceptTimeReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StepMs        int64                  `protobuf:"varint,1,opt,name=step_ms,json=stepMs,proto3" json:"step_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcceptTimeReply) Reset() {
+	*x = AcceptTimeReply{}
+	mi := &file_farthing_v1_admin_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcceptTimeReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcceptTimeReply) ProtoMessage() {}
+
+func (x *AcceptTimeReply) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_admin_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcceptTimeReply.ProtoReflect.Descriptor instead.
+func (*AcceptTimeReply) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *AcceptTimeReply) GetStepMs() int64 {
+	if x != nil {
+		return x.StepMs
+	}
+	return 0
+}
+
 type SetAddressRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	NodeId        uint64                 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
@@ -139,7 +227,7 @@ type SetAddressRequest struct {
 
 func (x *SetAddressRequest) Reset() {
 	*x = SetAddressRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[0]
+	mi := &file_farthing_v1_admin_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -151,7 +239,7 @@ func (x *SetAddressRequest) String() string {
 func (*SetAddressRequest) ProtoMessage() {}
 
 func (x *SetAddressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[0]
+	mi := &file_farthing_v1_admin_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -164,7 +252,7 @@ func (x *SetAddressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddressRequest.ProtoReflect.Descriptor instead.
 func (*SetAddressRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{0}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SetAddressRequest) GetNodeId() uint64 {
@@ -200,7 +288,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[1]
+	mi := &file_farthing_v1_admin_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -212,7 +300,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[1]
+	mi := &file_farthing_v1_admin_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -225,7 +313,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{1}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Member) GetId() uint64 {
@@ -267,7 +355,7 @@ type Vote struct {
 
 func (x *Vote) Reset() {
 	*x = Vote{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[2]
+	mi := &file_farthing_v1_admin_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -279,7 +367,7 @@ func (x *Vote) String() string {
 func (*Vote) ProtoMessage() {}
 
 func (x *Vote) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[2]
+	mi := &file_farthing_v1_admin_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -292,7 +380,7 @@ func (x *Vote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vote.ProtoReflect.Descriptor instead.
 func (*Vote) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{2}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Vote) GetTerm() uint64 {
@@ -324,7 +412,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[3]
+	mi := &file_farthing_v1_admin_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -336,7 +424,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[3]
+	mi := &file_farthing_v1_admin_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -349,7 +437,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{3}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{5}
 }
 
 type StatusReply struct {
@@ -399,7 +487,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[4]
+	mi := &file_farthing_v1_admin_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +499,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[4]
+	mi := &file_farthing_v1_admin_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +512,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{4}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StatusReply) GetClusterId() string {
@@ -713,7 +801,7 @@ type Connections struct {
 
 func (x *Connections) Reset() {
 	*x = Connections{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[5]
+	mi := &file_farthing_v1_admin_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -725,7 +813,7 @@ func (x *Connections) String() string {
 func (*Connections) ProtoMessage() {}
 
 func (x *Connections) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[5]
+	mi := &file_farthing_v1_admin_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -738,7 +826,7 @@ func (x *Connections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connections.ProtoReflect.Descriptor instead.
 func (*Connections) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{5}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Connections) GetLimit() uint64 {
@@ -785,7 +873,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[6]
+	mi := &file_farthing_v1_admin_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -797,7 +885,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[6]
+	mi := &file_farthing_v1_admin_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -810,7 +898,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{6}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DigestRequest) GetAtIndex() uint64 {
@@ -830,7 +918,7 @@ type DigestReply struct {
 
 func (x *DigestReply) Reset() {
 	*x = DigestReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[7]
+	mi := &file_farthing_v1_admin_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -842,7 +930,7 @@ func (x *DigestReply) String() string {
 func (*DigestReply) ProtoMessage() {}
 
 func (x *DigestReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[7]
+	mi := &file_farthing_v1_admin_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +943,7 @@ func (x *DigestReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestReply.ProtoReflect.Descriptor instead.
 func (*DigestReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{7}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DigestReply) GetIndex() uint64 {
@@ -881,7 +969,7 @@ type TransferLeaderRequest struct {
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[8]
+	mi := &file_farthing_v1_admin_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -893,7 +981,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[8]
+	mi := &file_farthing_v1_admin_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -906,7 +994,7 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{8}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TransferLeaderRequest) GetTo() uint64 {
@@ -926,7 +1014,7 @@ type TransferLeaderReply struct {
 
 func (x *TransferLeaderReply) Reset() {
 	*x = TransferLeaderReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[9]
+	mi := &file_farthing_v1_admin_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +1026,7 @@ func (x *TransferLeaderReply) String() string {
 func (*TransferLeaderReply) ProtoMessage() {}
 
 func (x *TransferLeaderReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[9]
+	mi := &file_farthing_v1_admin_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1039,7 @@ func (x *TransferLeaderReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderReply.ProtoReflect.Descriptor instead.
 func (*TransferLeaderReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{9}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TransferLeaderReply) GetLeaderId() uint64 {
@@ -976,7 +1064,7 @@ type AllotNodeIdRequest struct {
 
 func (x *AllotNodeIdRequest) Reset() {
 	*x = AllotNodeIdRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[10]
+	mi := &file_farthing_v1_admin_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +1076,7 @@ func (x *AllotNodeIdRequest) String() string {
 func (*AllotNodeIdRequest) ProtoMessage() {}
 
 func (x *AllotNodeIdRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[10]
+	mi := &file_farthing_v1_admin_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1089,7 @@ func (x *AllotNodeIdRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllotNodeIdRequest.ProtoReflect.Descriptor instead.
 func (*AllotNodeIdRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{10}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{12}
 }
 
 type AllotNodeIdReply struct {
@@ -1013,7 +1101,7 @@ type AllotNodeIdReply struct {
 
 func (x *AllotNodeIdReply) Reset() {
 	*x = AllotNodeIdReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[11]
+	mi := &file_farthing_v1_admin_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1113,7 @@ func (x *AllotNodeIdReply) String() string {
 func (*AllotNodeIdReply) ProtoMessage() {}
 
 func (x *AllotNodeIdReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[11]
+	mi := &file_farthing_v1_admin_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1126,7 @@ func (x *AllotNodeIdReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllotNodeIdReply.ProtoReflect.Descriptor instead.
 func (*AllotNodeIdReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{11}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AllotNodeIdReply) GetNodeId() uint64 {
@@ -1059,7 +1147,7 @@ type AddLearnerRequest struct {
 
 func (x *AddLearnerRequest) Reset() {
 	*x = AddLearnerRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[12]
+	mi := &file_farthing_v1_admin_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1159,7 @@ func (x *AddLearnerRequest) String() string {
 func (*AddLearnerRequest) ProtoMessage() {}
 
 func (x *AddLearnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[12]
+	mi := &file_farthing_v1_admin_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1172,7 @@ func (x *AddLearnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddLearnerRequest.ProtoReflect.Descriptor instead.
 func (*AddLearnerRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{12}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddLearnerRequest) GetNodeId() uint64 {
@@ -1118,7 +1206,7 @@ type ChangeVotersRequest struct {
 
 func (x *ChangeVotersRequest) Reset() {
 	*x = ChangeVotersRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[13]
+	mi := &file_farthing_v1_admin_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1130,7 +1218,7 @@ func (x *ChangeVotersRequest) String() string {
 func (*ChangeVotersRequest) ProtoMessage() {}
 
 func (x *ChangeVotersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[13]
+	mi := &file_farthing_v1_admin_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1143,7 +1231,7 @@ func (x *ChangeVotersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeVotersRequest.ProtoReflect.Descriptor instead.
 func (*ChangeVotersRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{13}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ChangeVotersRequest) GetAdd() []uint64 {
@@ -1169,7 +1257,7 @@ type MembersReply struct {
 
 func (x *MembersReply) Reset() {
 	*x = MembersReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[14]
+	mi := &file_farthing_v1_admin_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1181,7 +1269,7 @@ func (x *MembersReply) String() string {
 func (*MembersReply) ProtoMessage() {}
 
 func (x *MembersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[14]
+	mi := &file_farthing_v1_admin_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1194,7 +1282,7 @@ func (x *MembersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersReply.ProtoReflect.Descriptor instead.
 func (*MembersReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{14}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MembersReply) GetMembers() []*Member {
@@ -1212,7 +1300,7 @@ type VerifyRequest struct {
 
 func (x *VerifyRequest) Reset() {
 	*x = VerifyRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[15]
+	mi := &file_farthing_v1_admin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1224,7 +1312,7 @@ func (x *VerifyRequest) String() string {
 func (*VerifyRequest) ProtoMessage() {}
 
 func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[15]
+	mi := &file_farthing_v1_admin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1237,7 +1325,7 @@ func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyRequest.ProtoReflect.Descriptor instead.
 func (*VerifyRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{15}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{17}
 }
 
 type VerifyReply struct {
@@ -1253,7 +1341,7 @@ type VerifyReply struct {
 
 func (x *VerifyReply) Reset() {
 	*x = VerifyReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[16]
+	mi := &file_farthing_v1_admin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1265,7 +1353,7 @@ func (x *VerifyReply) String() string {
 func (*VerifyReply) ProtoMessage() {}
 
 func (x *VerifyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[16]
+	mi := &file_farthing_v1_admin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1278,7 +1366,7 @@ func (x *VerifyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyReply.ProtoReflect.Descriptor instead.
 func (*VerifyReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{16}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *VerifyReply) GetStep() isVerifyReply_Step {
@@ -1333,7 +1421,7 @@ type VerifyProgress struct {
 
 func (x *VerifyProgress) Reset() {
 	*x = VerifyProgress{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[17]
+	mi := &file_farthing_v1_admin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1433,7 @@ func (x *VerifyProgress) String() string {
 func (*VerifyProgress) ProtoMessage() {}
 
 func (x *VerifyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[17]
+	mi := &file_farthing_v1_admin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1446,7 @@ func (x *VerifyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyProgress.ProtoReflect.Descriptor instead.
 func (*VerifyProgress) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{17}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *VerifyProgress) GetPhase() string {
@@ -1398,7 +1486,7 @@ type VerifyReport struct {
 
 func (x *VerifyReport) Reset() {
 	*x = VerifyReport{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[18]
+	mi := &file_farthing_v1_admin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1498,7 @@ func (x *VerifyReport) String() string {
 func (*VerifyReport) ProtoMessage() {}
 
 func (x *VerifyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[18]
+	mi := &file_farthing_v1_admin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1511,7 @@ func (x *VerifyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyReport.ProtoReflect.Descriptor instead.
 func (*VerifyReport) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{18}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *VerifyReport) GetOk() bool {
@@ -1494,7 +1582,7 @@ type VerifyCheck struct {
 
 func (x *VerifyCheck) Reset() {
 	*x = VerifyCheck{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[19]
+	mi := &file_farthing_v1_admin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1506,7 +1594,7 @@ func (x *VerifyCheck) String() string {
 func (*VerifyCheck) ProtoMessage() {}
 
 func (x *VerifyCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[19]
+	mi := &file_farthing_v1_admin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1519,7 +1607,7 @@ func (x *VerifyCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyCheck.ProtoReflect.Descriptor instead.
 func (*VerifyCheck) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{19}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *VerifyCheck) GetName() string {
@@ -1566,7 +1654,7 @@ type LedgerTotals struct {
 
 func (x *LedgerTotals) Reset() {
 	*x = LedgerTotals{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[20]
+	mi := &file_farthing_v1_admin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1578,7 +1666,7 @@ func (x *LedgerTotals) String() string {
 func (*LedgerTotals) ProtoMessage() {}
 
 func (x *LedgerTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[20]
+	mi := &file_farthing_v1_admin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +1679,7 @@ func (x *LedgerTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerTotals.ProtoReflect.Descriptor instead.
 func (*LedgerTotals) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{20}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LedgerTotals) GetLedger() uint32 {
@@ -1658,7 +1746,7 @@ type SnapshotRequest struct {
 
 func (x *SnapshotRequest) Reset() {
 	*x = SnapshotRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[21]
+	mi := &file_farthing_v1_admin_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1670,7 +1758,7 @@ func (x *SnapshotRequest) String() string {
 func (*SnapshotRequest) ProtoMessage() {}
 
 func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[21]
+	mi := &file_farthing_v1_admin_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1683,7 +1771,7 @@ func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{21}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{23}
 }
 
 type SnapshotReply struct {
@@ -1695,7 +1783,7 @@ type SnapshotReply struct {
 
 func (x *SnapshotReply) Reset() {
 	*x = SnapshotReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[22]
+	mi := &file_farthing_v1_admin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1707,7 +1795,7 @@ func (x *SnapshotReply) String() string {
 func (*SnapshotReply) ProtoMessage() {}
 
 func (x *SnapshotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[22]
+	mi := &file_farthing_v1_admin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1720,7 +1808,7 @@ func (x *SnapshotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotReply.ProtoReflect.Descriptor instead.
 func (*SnapshotReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{22}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SnapshotReply) GetIndex() uint64 {
@@ -1738,7 +1826,7 @@ type CompactRequest struct {
 
 func (x *CompactRequest) Reset() {
 	*x = CompactRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[23]
+	mi := &file_farthing_v1_admin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +1838,7 @@ func (x *CompactRequest) String() string {
 func (*CompactRequest) ProtoMessage() {}
 
 func (x *CompactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[23]
+	mi := &file_farthing_v1_admin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1851,7 @@ func (x *CompactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactRequest.ProtoReflect.Descriptor instead.
 func (*CompactRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{23}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{25}
 }
 
 type CompactReply struct {
@@ -1776,7 +1864,7 @@ type CompactReply struct {
 
 func (x *CompactReply) Reset() {
 	*x = CompactReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[24]
+	mi := &file_farthing_v1_admin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1788,7 +1876,7 @@ func (x *CompactReply) String() string {
 func (*CompactReply) ProtoMessage() {}
 
 func (x *CompactReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[24]
+	mi := &file_farthing_v1_admin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1801,7 +1889,7 @@ func (x *CompactReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactReply.ProtoReflect.Descriptor instead.
 func (*CompactReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{24}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CompactReply) GetBytesBefore() uint64 {
@@ -1829,7 +1917,7 @@ type BackupFile struct {
 
 func (x *BackupFile) Reset() {
 	*x = BackupFile{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[25]
+	mi := &file_farthing_v1_admin_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1841,7 +1929,7 @@ func (x *BackupFile) String() string {
 func (*BackupFile) ProtoMessage() {}
 
 func (x *BackupFile) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[25]
+	mi := &file_farthing_v1_admin_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1854,7 +1942,7 @@ func (x *BackupFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupFile.ProtoReflect.Descriptor instead.
 func (*BackupFile) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{25}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BackupFile) GetName() string {
@@ -1888,7 +1976,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[26]
+	mi := &file_farthing_v1_admin_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1900,7 +1988,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[26]
+	mi := &file_farthing_v1_admin_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1913,7 +2001,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{26}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BackupRequest) GetHeld() []*BackupFile {
@@ -1943,7 +2031,7 @@ type BackupReply struct {
 
 func (x *BackupReply) Reset() {
 	*x = BackupReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[27]
+	mi := &file_farthing_v1_admin_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +2043,7 @@ func (x *BackupReply) String() string {
 func (*BackupReply) ProtoMessage() {}
 
 func (x *BackupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[27]
+	mi := &file_farthing_v1_admin_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +2056,7 @@ func (x *BackupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
 func (*BackupReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{27}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BackupReply) GetPart() isBackupReply_Part {
@@ -2029,7 +2117,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[28]
+	mi := &file_farthing_v1_admin_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2041,7 +2129,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[28]
+	mi := &file_farthing_v1_admin_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2054,7 +2142,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{28}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BackupHeader) GetSource() string {
@@ -2131,7 +2219,7 @@ type BackupChunk struct {
 
 func (x *BackupChunk) Reset() {
 	*x = BackupChunk{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[29]
+	mi := &file_farthing_v1_admin_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2143,7 +2231,7 @@ func (x *BackupChunk) String() string {
 func (*BackupChunk) ProtoMessage() {}
 
 func (x *BackupChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[29]
+	mi := &file_farthing_v1_admin_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2156,7 +2244,7 @@ func (x *BackupChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupChunk.ProtoReflect.Descriptor instead.
 func (*BackupChunk) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{29}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BackupChunk) GetFile() uint32 {
@@ -2190,7 +2278,7 @@ type ArchiveRequest struct {
 
 func (x *ArchiveRequest) Reset() {
 	*x = ArchiveRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[30]
+	mi := &file_farthing_v1_admin_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2202,7 +2290,7 @@ func (x *ArchiveRequest) String() string {
 func (*ArchiveRequest) ProtoMessage() {}
 
 func (x *ArchiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[30]
+	mi := &file_farthing_v1_admin_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2215,7 +2303,7 @@ func (x *ArchiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveRequest.ProtoReflect.Descriptor instead.
 func (*ArchiveRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{30}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ArchiveRequest) GetFromIndex() uint64 {
@@ -2244,7 +2332,7 @@ type ArchiveReply struct {
 
 func (x *ArchiveReply) Reset() {
 	*x = ArchiveReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[31]
+	mi := &file_farthing_v1_admin_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2256,7 +2344,7 @@ func (x *ArchiveReply) String() string {
 func (*ArchiveReply) ProtoMessage() {}
 
 func (x *ArchiveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[31]
+	mi := &file_farthing_v1_admin_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2269,7 +2357,7 @@ func (x *ArchiveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveReply.ProtoReflect.Descriptor instead.
 func (*ArchiveReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{31}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ArchiveReply) GetData() []byte {
@@ -2309,7 +2397,7 @@ type RaiseFeatureLevelRequest struct {
 
 func (x *RaiseFeatureLevelRequest) Reset() {
 	*x = RaiseFeatureLevelRequest{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[32]
+	mi := &file_farthing_v1_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2409,7 @@ func (x *RaiseFeatureLevelRequest) String() string {
 func (*RaiseFeatureLevelRequest) ProtoMessage() {}
 
 func (x *RaiseFeatureLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[32]
+	mi := &file_farthing_v1_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2422,7 @@ func (x *RaiseFeatureLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevelRequest.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevelRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{32}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RaiseFeatureLevelRequest) GetLevel() uint32 {
@@ -2353,7 +2441,7 @@ type RaiseFeatureLevelReply struct {
 
 func (x *RaiseFeatureLevelReply) Reset() {
 	*x = RaiseFeatureLevelReply{}
-	mi := &file_farthing_v1_admin_proto_msgTypes[33]
+	mi := &file_farthing_v1_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2365,7 +2453,7 @@ func (x *RaiseFeatureLevelReply) String() string {
 func (*RaiseFeatureLevelReply) ProtoMessage() {}
 
 func (x *RaiseFeatureLevelReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_admin_proto_msgTypes[33]
+	mi := &file_farthing_v1_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2378,7 +2466,7 @@ func (x *RaiseFeatureLevelReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevelReply.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevelReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{33}
+	return file_farthing_v1_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RaiseFeatureLevelReply) GetLevel() uint32 {
@@ -2392,7 +2480,11 @@ var File_farthing_v1_admin_proto protoreflect.FileDescriptor
 
 const file_farthing_v1_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x17farthing/v1/admin.proto\x12\vfarthing.v1\"v\n" +
+	"\x17farthing/v1/admin.proto\x12\vfarthing.v1\"3\n" +
+	"\x11AcceptTimeRequest\x12\x1e\n" +
+	"\vstep_max_ms\x18\x01 \x01(\x04R\tstepMaxMs\"*\n" +
+	"\x0fAcceptTimeReply\x12\x17\n" +
+	"\astep_ms\x18\x01 \x01(\x03R\x06stepMs\"v\n" +
 	"\x11SetAddressRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x04R\x06nodeId\x12%\n" +
 	"\x0eclient_address\x18\x02 \x01(\tR\rclientAddress\x12!\n" +
@@ -2593,7 +2685,10 @@ const file_farthing_v1_admin_proto_rawDesc = "" +
 	"\x04Take\x12\x1a.farthing.v1.BackupRequest\x1a\x18.farthing.v1.BackupReply(\x010\x012R\n" +
 	"\aMembers\x12G\n" +
 	"\n" +
-	"SetAddress\x12\x1e.farthing.v1.SetAddressRequest\x1a\x19.farthing.v1.MembersReplyb\x06proto3"
+	"SetAddress\x12\x1e.farthing.v1.SetAddressRequest\x1a\x19.farthing.v1.MembersReply2R\n" +
+	"\x04Time\x12J\n" +
+	"\n" +
+	"AcceptTime\x12\x1e.farthing.v1.AcceptTimeRequest\x1a\x1c.farthing.v1.AcceptTimeReplyb\x06proto3"
 
 var (
 	file_farthing_v1_admin_proto_rawDescOnce sync.Once
@@ -2608,91 +2703,95 @@ func file_farthing_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_farthing_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_farthing_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_farthing_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_farthing_v1_admin_proto_goTypes = []any{
 	(Role)(0),                        // 0: farthing.v1.Role
 	(MemberRole)(0),                  // 1: farthing.v1.MemberRole
-	(*SetAddressRequest)(nil),        // 2: farthing.v1.SetAddressRequest
-	(*Member)(nil),                   // 3: farthing.v1.Member
-	(*Vote)(nil),                     // 4: farthing.v1.Vote
-	(*StatusRequest)(nil),            // 5: farthing.v1.StatusRequest
-	(*StatusReply)(nil),              // 6: farthing.v1.StatusReply
-	(*Connections)(nil),              // 7: farthing.v1.Connections
-	(*DigestRequest)(nil),            // 8: farthing.v1.DigestRequest
-	(*DigestReply)(nil),              // 9: farthing.v1.DigestReply
-	(*TransferLeaderRequest)(nil),    // 10: farthing.v1.TransferLeaderRequest
-	(*TransferLeaderReply)(nil),      // 11: farthing.v1.TransferLeaderReply
-	(*AllotNodeIdRequest)(nil),       // 12: farthing.v1.AllotNodeIdRequest
-	(*AllotNodeIdReply)(nil),         // 13: farthing.v1.AllotNodeIdReply
-	(*AddLearnerRequest)(nil),        // 14: farthing.v1.AddLearnerRequest
-	(*ChangeVotersRequest)(nil),      // 15: farthing.v1.ChangeVotersRequest
-	(*MembersReply)(nil),             // 16: farthing.v1.MembersReply
-	(*VerifyRequest)(nil),            // 17: farthing.v1.VerifyRequest
-	(*VerifyReply)(nil),              // 18: farthing.v1.VerifyReply
-	(*VerifyProgress)(nil),           // 19: farthing.v1.VerifyProgress
-	(*VerifyReport)(nil),             // 20: farthing.v1.VerifyReport
-	(*VerifyCheck)(nil),              // 21: farthing.v1.VerifyCheck
-	(*LedgerTotals)(nil),             // 22: farthing.v1.LedgerTotals
-	(*SnapshotRequest)(nil),          // 23: farthing.v1.SnapshotRequest
-	(*SnapshotReply)(nil),            // 24: farthing.v1.SnapshotReply
-	(*CompactRequest)(nil),           // 25: farthing.v1.CompactRequest
-	(*CompactReply)(nil),             // 26: farthing.v1.CompactReply
-	(*BackupFile)(nil),               // 27: farthing.v1.BackupFile
-	(*BackupRequest)(nil),            // 28: farthing.v1.BackupRequest
-	(*BackupReply)(nil),              // 29: farthing.v1.BackupReply
-	(*BackupHeader)(nil),             // 30: farthing.v1.BackupHeader
-	(*BackupChunk)(nil),              // 31: farthing.v1.BackupChunk
-	(*ArchiveRequest)(nil),           // 32: farthing.v1.ArchiveRequest
-	(*ArchiveReply)(nil),             // 33: farthing.v1.ArchiveReply
-	(*RaiseFeatureLevelRequest)(nil), // 34: farthing.v1.RaiseFeatureLevelRequest
-	(*RaiseFeatureLevelReply)(nil),   // 35: farthing.v1.RaiseFeatureLevelReply
+	(*AcceptTimeRequest)(nil),        // 2: farthing.v1.AcceptTimeRequest
+	(*AcceptTimeReply)(nil),          // 3: farthing.v1.AcceptTimeReply
+	(*SetAddressRequest)(nil),        // 4: farthing.v1.SetAddressRequest
+	(*Member)(nil),                   // 5: farthing.v1.Member
+	(*Vote)(nil),                     // 6: farthing.v1.Vote
+	(*StatusRequest)(nil),            // 7: farthing.v1.StatusRequest
+	(*StatusReply)(nil),              // 8: farthing.v1.StatusReply
+	(*Connections)(nil),              // 9: farthing.v1.Connections
+	(*DigestRequest)(nil),            // 10: farthing.v1.DigestRequest
+	(*DigestReply)(nil),              // 11: farthing.v1.DigestReply
+	(*TransferLeaderRequest)(nil),    // 12: farthing.v1.TransferLeaderRequest
+	(*TransferLeaderReply)(nil),      // 13: farthing.v1.TransferLeaderReply
+	(*AllotNodeIdRequest)(nil),       // 14: farthing.v1.AllotNodeIdRequest
+	(*AllotNodeIdReply)(nil),         // 15: farthing.v1.AllotNodeIdReply
+	(*AddLearnerRequest)(nil),        // 16: farthing.v1.AddLearnerRequest
+	(*ChangeVotersRequest)(nil),      // 17: farthing.v1.ChangeVotersRequest
+	(*MembersReply)(nil),             // 18: farthing.v1.MembersReply
+	(*VerifyRequest)(nil),            // 19: farthing.v1.VerifyRequest
+	(*VerifyReply)(nil),              // 20: farthing.v1.VerifyReply
+	(*VerifyProgress)(nil),           // 21: farthing.v1.VerifyProgress
+	(*VerifyReport)(nil),             // 22: farthing.v1.VerifyReport
+	(*VerifyCheck)(nil),              // 23: farthing.v1.VerifyCheck
+	(*LedgerTotals)(nil),             // 24: farthing.v1.LedgerTotals
+	(*SnapshotRequest)(nil),          // 25: farthing.v1.SnapshotRequest
+	(*SnapshotReply)(nil),            // 26: farthing.v1.SnapshotReply
+	(*CompactRequest)(nil),           // 27: farthing.v1.CompactRequest
+	(*CompactReply)(nil),             // 28: farthing.v1.CompactReply
+	(*BackupFile)(nil),               // 29: farthing.v1.BackupFile
+	(*BackupRequest)(nil),            // 30: farthing.v1.BackupRequest
+	(*BackupReply)(nil),              // 31: farthing.v1.BackupReply
+	(*BackupHeader)(nil),             // 32: farthing.v1.BackupHeader
+	(*BackupChunk)(nil),              // 33: farthing.v1.BackupChunk
+	(*ArchiveRequest)(nil),           // 34: farthing.v1.ArchiveRequest
+	(*ArchiveReply)(nil),             // 35: farthing.v1.ArchiveReply
+	(*RaiseFeatureLevelRequest)(nil), // 36: farthing.v1.RaiseFeatureLevelRequest
+	(*RaiseFeatureLevelReply)(nil),   // 37: farthing.v1.RaiseFeatureLevelReply
 }
 var file_farthing_v1_admin_proto_depIdxs = []int32{
 	1,  // 0: farthing.v1.Member.role:type_name -> farthing.v1.MemberRole
 	0,  // 1: farthing.v1.StatusReply.role:type_name -> farthing.v1.Role
-	4,  // 2: farthing.v1.StatusReply.vote:type_name -> farthing.v1.Vote
-	3,  // 3: farthing.v1.StatusReply.members:type_name -> farthing.v1.Member
-	7,  // 4: farthing.v1.StatusReply.connections:type_name -> farthing.v1.Connections
-	7,  // 5: farthing.v1.StatusReply.peer_connections:type_name -> farthing.v1.Connections
-	3,  // 6: farthing.v1.MembersReply.members:type_name -> farthing.v1.Member
-	19, // 7: farthing.v1.VerifyReply.progress:type_name -> farthing.v1.VerifyProgress
-	20, // 8: farthing.v1.VerifyReply.report:type_name -> farthing.v1.VerifyReport
-	21, // 9: farthing.v1.VerifyReport.checks:type_name -> farthing.v1.VerifyCheck
-	22, // 10: farthing.v1.VerifyReport.ledgers:type_name -> farthing.v1.LedgerTotals
-	27, // 11: farthing.v1.BackupRequest.held:type_name -> farthing.v1.BackupFile
-	30, // 12: farthing.v1.BackupReply.header:type_name -> farthing.v1.BackupHeader
-	31, // 13: farthing.v1.BackupReply.chunk:type_name -> farthing.v1.BackupChunk
-	27, // 14: farthing.v1.BackupHeader.files:type_name -> farthing.v1.BackupFile
-	5,  // 15: farthing.v1.Admin.Status:input_type -> farthing.v1.StatusRequest
-	8,  // 16: farthing.v1.Admin.Digest:input_type -> farthing.v1.DigestRequest
-	10, // 17: farthing.v1.Admin.TransferLeader:input_type -> farthing.v1.TransferLeaderRequest
-	17, // 18: farthing.v1.Admin.Verify:input_type -> farthing.v1.VerifyRequest
-	23, // 19: farthing.v1.Admin.Snapshot:input_type -> farthing.v1.SnapshotRequest
-	25, // 20: farthing.v1.Admin.Compact:input_type -> farthing.v1.CompactRequest
-	12, // 21: farthing.v1.Admin.AllotNodeId:input_type -> farthing.v1.AllotNodeIdRequest
-	14, // 22: farthing.v1.Admin.AddLearner:input_type -> farthing.v1.AddLearnerRequest
-	15, // 23: farthing.v1.Admin.ChangeVoters:input_type -> farthing.v1.ChangeVotersRequest
-	28, // 24: farthing.v1.Admin.Backup:input_type -> farthing.v1.BackupRequest
-	32, // 25: farthing.v1.Admin.Archive:input_type -> farthing.v1.ArchiveRequest
-	34, // 26: farthing.v1.Admin.RaiseFeatureLevel:input_type -> farthing.v1.RaiseFeatureLevelRequest
-	28, // 27: farthing.v1.Backups.Take:input_type -> farthing.v1.BackupRequest
-	2,  // 28: farthing.v1.Members.SetAddress:input_type -> farthing.v1.SetAddressRequest
-	6,  // 29: farthing.v1.Admin.Status:output_type -> farthing.v1.StatusReply
-	9,  // 30: farthing.v1.Admin.Digest:output_type -> farthing.v1.DigestReply
-	11, // 31: farthing.v1.Admin.TransferLeader:output_type -> farthing.v1.TransferLeaderReply
-	18, // 32: farthing.v1.Admin.Verify:output_type -> farthing.v1.VerifyReply
-	24, // 33: farthing.v1.Admin.Snapshot:output_type -> farthing.v1.SnapshotReply
-	26, // 34: farthing.v1.Admin.Compact:output_type -> farthing.v1.CompactReply
-	13, // 35: farthing.v1.Admin.AllotNodeId:output_type -> farthing.v1.AllotNodeIdReply
-	16, // 36: farthing.v1.Admin.AddLearner:output_type -> farthing.v1.MembersReply
-	16, // 37: farthing.v1.Admin.ChangeVoters:output_type -> farthing.v1.MembersReply
-	29, // 38: farthing.v1.Admin.Backup:output_type -> farthing.v1.BackupReply
-	33, // 39: farthing.v1.Admin.Archive:output_type -> farthing.v1.ArchiveReply
-	35, // 40: farthing.v1.Admin.RaiseFeatureLevel:output_type -> farthing.v1.RaiseFeatureLevelReply
-	29, // 41: farthing.v1.Backups.Take:output_type -> farthing.v1.BackupReply
-	16, // 42: farthing.v1.Members.SetAddress:output_type -> farthing.v1.MembersReply
-	29, // [29:43] is the sub-list for method output_type
-	15, // [15:29] is the sub-list for method input_type
+	6,  // 2: farthing.v1.StatusReply.vote:type_name -> farthing.v1.Vote
+	5,  // 3: farthing.v1.StatusReply.members:type_name -> farthing.v1.Member
+	9,  // 4: farthing.v1.StatusReply.connections:type_name -> farthing.v1.Connections
+	9,  // 5: farthing.v1.StatusReply.peer_connections:type_name -> farthing.v1.Connections
+	5,  // 6: farthing.v1.MembersReply.members:type_name -> farthing.v1.Member
+	21, // 7: farthing.v1.VerifyReply.progress:type_name -> farthing.v1.VerifyProgress
+	22, // 8: farthing.v1.VerifyReply.report:type_name -> farthing.v1.VerifyReport
+	23, // 9: farthing.v1.VerifyReport.checks:type_name -> farthing.v1.VerifyCheck
+	24, // 10: farthing.v1.VerifyReport.ledgers:type_name -> farthing.v1.LedgerTotals
+	29, // 11: farthing.v1.BackupRequest.held:type_name -> farthing.v1.BackupFile
+	32, // 12: farthing.v1.BackupReply.header:type_name -> farthing.v1.BackupHeader
+	33, // 13: farthing.v1.BackupReply.chunk:type_name -> farthing.v1.BackupChunk
+	29, // 14: farthing.v1.BackupHeader.files:type_name -> farthing.v1.BackupFile
+	7,  // 15: farthing.v1.Admin.Status:input_type -> farthing.v1.StatusRequest
+	10, // 16: farthing.v1.Admin.Digest:input_type -> farthing.v1.DigestRequest
+	12, // 17: farthing.v1.Admin.TransferLeader:input_type -> farthing.v1.TransferLeaderRequest
+	19, // 18: farthing.v1.Admin.Verify:input_type -> farthing.v1.VerifyRequest
+	25, // 19: farthing.v1.Admin.Snapshot:input_type -> farthing.v1.SnapshotRequest
+	27, // 20: farthing.v1.Admin.Compact:input_type -> farthing.v1.CompactRequest
+	14, // 21: farthing.v1.Admin.AllotNodeId:input_type -> farthing.v1.AllotNodeIdRequest
+	16, // 22: farthing.v1.Admin.AddLearner:input_type -> farthing.v1.AddLearnerRequest
+	17, // 23: farthing.v1.Admin.ChangeVoters:input_type -> farthing.v1.ChangeVotersRequest
+	30, // 24: farthing.v1.Admin.Backup:input_type -> farthing.v1.BackupRequest
+	34, // 25: farthing.v1.Admin.Archive:input_type -> farthing.v1.ArchiveRequest
+	36, // 26: farthing.v1.Admin.RaiseFeatureLevel:input_type -> farthing.v1.RaiseFeatureLevelRequest
+	30, // 27: farthing.v1.Backups.Take:input_type -> farthing.v1.BackupRequest
+	4,  // 28: farthing.v1.Members.SetAddress:input_type -> farthing.v1.SetAddressRequest
+	2,  // 29: farthing.v1.Time.AcceptTime:input_type -> farthing.v1.AcceptTimeRequest
+	8,  // 30: farthing.v1.Admin.Status:output_type -> farthing.v1.StatusReply
+	11, // 31: farthing.v1.Admin.Digest:output_type -> farthing.v1.DigestReply
+	13, // 32: farthing.v1.Admin.TransferLeader:output_type -> farthing.v1.TransferLeaderReply
+	20, // 33: farthing.v1.Admin.Verify:output_type -> farthing.v1.VerifyReply
+	26, // 34: farthing.v1.Admin.Snapshot:output_type -> farthing.v1.SnapshotReply
+	28, // 35: farthing.v1.Admin.Compact:output_type -> farthing.v1.CompactReply
+	15, // 36: farthing.v1.Admin.AllotNodeId:output_type -> farthing.v1.AllotNodeIdReply
+	18, // 37: farthing.v1.Admin.AddLearner:output_type -> farthing.v1.MembersReply
+	18, // 38: farthing.v1.Admin.ChangeVoters:output_type -> farthing.v1.MembersReply
+	31, // 39: farthing.v1.Admin.Backup:output_type -> farthing.v1.BackupReply
+	35, // 40: farthing.v1.Admin.Archive:output_type -> farthing.v1.ArchiveReply
+	37, // 41: farthing.v1.Admin.RaiseFeatureLevel:output_type -> farthing.v1.RaiseFeatureLevelReply
+	31, // 42: farthing.v1.Backups.Take:output_type -> farthing.v1.BackupReply
+	18, // 43: farthing.v1.Members.SetAddress:output_type -> farthing.v1.MembersReply
+	3,  // 44: farthing.v1.Time.AcceptTime:output_type -> farthing.v1.AcceptTimeReply
+	30, // [30:45] is the sub-list for method output_type
+	15, // [15:30] is the sub-list for method input_type
 	15, // [15:15] is the sub-list for extension type_name
 	15, // [15:15] is the sub-list for extension extendee
 	0,  // [0:15] is the sub-list for field type_name
@@ -2703,11 +2802,11 @@ func file_farthing_v1_admin_proto_init() {
 	if File_farthing_v1_admin_proto != nil {
 		return
 	}
-	file_farthing_v1_admin_proto_msgTypes[16].OneofWrappers = []any{
+	file_farthing_v1_admin_proto_msgTypes[18].OneofWrappers = []any{
 		(*VerifyReply_Progress)(nil),
 		(*VerifyReply_Report)(nil),
 	}
-	file_farthing_v1_admin_proto_msgTypes[27].OneofWrappers = []any{
+	file_farthing_v1_admin_proto_msgTypes[29].OneofWrappers = []any{
 		(*BackupReply_Header)(nil),
 		(*BackupReply_Chunk)(nil),
 	}
@@ -2717,9 +2816,9 @@ func file_farthing_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_admin_proto_rawDesc), len(file_farthing_v1_admin_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   34,
+			NumMessages:   36,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_farthing_v1_admin_proto_goTypes,
 		DependencyIndexes: file_farthing_v1_admin_proto_depIdxs,

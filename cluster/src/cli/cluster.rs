@@ -14,12 +14,13 @@ use super::health::HealthArgs;
 use super::values::duration;
 use crate::connect;
 use crate::failure::{Code, Failure};
+use crate::local::discard::discard_entry;
 use crate::local::members;
 use crate::local::operate::{self, UpOptions};
 use crate::local::recover::{self, Loss};
 use crate::local::upgrade;
 use crate::local::{Actions, NODE_BIN_VARIABLE, Target};
-use crate::output::{self, Printer};
+use crate::output::{self, Printer, Report, Table};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ClusterCommand {
@@ -117,8 +118,7 @@ pub(super) enum ClusterCommand {
         #[command(flatten)]
         start: Start,
     },
-    /// Recover from permanent quorum loss using one node's data. This is the only command that can lose acknowledged
-    /// writes.
+    /// Recover from permanent quorum loss using one node's data. This can lose acknowledged writes.
     ///
     /// Stops the nodes, reports the known data loss, and asks for confirmation. The node then forms a single-node
     /// cluster with a new id and new certificates. Its old data and the other nodes' directories are archived. No node
@@ -133,10 +133,38 @@ pub(super) enum ClusterCommand {
         #[arg(long, env = NODE_BIN_VARIABLE, value_name = "FILE")]
         node_bin: Option<PathBuf>,
     },
+    /// Discard a log entry that no node can apply (node exit status 9), and the entries after it.
+    ///
+    /// Try a newer node binary first. Otherwise run `farthing cluster down`, and stop the client that sent the entry.
+    /// The command refuses if any node may have applied the entry, so no acknowledged write is lost. It saves the
+    /// entries in each node's data directory. Repeat it after an interruption.
+    DiscardEntry {
+        /// Log index of the entry, from the node's log or `farthing inspect`.
+        index: u64,
+        /// A node without a usable directory, which must be replaced. If it applied the entry, acknowledged writes are
+        /// lost.
+        #[arg(long, value_name = "ID", value_delimiter = ',')]
+        lost: Vec<u64>,
+        /// A node that has no record of what it applied. If it applied the entry, acknowledged writes are lost.
+        #[arg(long, value_name = "ID", value_delimiter = ',')]
+        assume_unapplied: Vec<u64>,
+        /// Node binary [default: farthing-node next to this binary, else on PATH].
+        #[arg(long, env = NODE_BIN_VARIABLE, value_name = "FILE")]
+        node_bin: Option<PathBuf>,
+    },
     /// Raise the cluster's feature level after an upgrade. Older binaries can then no longer start.
     ///
     /// `farthing cluster upgrade` does this automatically.
     RaiseLevel,
+    /// Set the cluster's time to the voters' system clocks after a large clock step.
+    ///
+    /// Check the clocks first. A forward step charges running streams and expires holds, and cannot be undone.
+    /// After a backward step, streams and expiry are frozen until the clocks reach the ledger's last timestamp.
+    AcceptTime {
+        /// Refuse a step larger than this. `farthing cluster status` shows the step.
+        #[arg(long, value_parser = duration, value_name = "TIME")]
+        max_step: Duration,
+    },
     /// Transfer leadership to another node.
     TransferLeader {
         /// The new leader [default: any up-to-date node].
@@ -163,6 +191,17 @@ impl Start {
             wait: self.wait,
             tethers: globals.tethers.clone(),
         }
+    }
+}
+
+#[derive(serde::Serialize)]
+struct AcceptedTime {
+    step_ms: i64,
+}
+
+impl Report for AcceptedTime {
+    fn table(&self) -> Table {
+        Table::pairs([("step", format!("{:+.1} s", self.step_ms as f64 / 1e3))])
     }
 }
 
@@ -228,6 +267,7 @@ impl ClusterCommand {
                     | Self::SetAddress { .. }
                     | Self::TransferLeader { .. }
                     | Self::RaiseLevel
+                    | Self::AcceptTime { .. }
                     | Self::Remove { .. }
                     | Self::Add {
                         elsewhere: Elsewhere { host: Some(_), .. },
@@ -332,6 +372,32 @@ impl ClusterCommand {
                 let made = recover::recover(&layout, node, node_bin).await?;
                 printer.print(&Restored(made))?;
                 printer.say("Start it with `farthing cluster up`, then add nodes with `farthing cluster add`.")?;
+                return Ok(ExitCode::SUCCESS);
+            }
+            Self::AcceptTime { max_step } => {
+                let client = globals.connect().await?;
+                let step_ms = client
+                    .accept_time(max_step)
+                    .await
+                    .map_err(connect::failure)?;
+                printer.print(&AcceptedTime { step_ms })?;
+                return Ok(ExitCode::SUCCESS);
+            }
+            Self::DiscardEntry {
+                index,
+                lost,
+                assume_unapplied,
+                node_bin,
+            } => {
+                let actions = discard_entry(
+                    &layout,
+                    index,
+                    &lost,
+                    &assume_unapplied,
+                    node_bin.as_deref(),
+                )?;
+                printer.print(&actions)?;
+                printer.say(&format!("The entries are in discarded/{index}/entries.jsonl in each data directory. Stop the client that sent the fatal request, then run `farthing cluster up`."))?;
                 return Ok(ExitCode::SUCCESS);
             }
             Self::RaiseLevel => {

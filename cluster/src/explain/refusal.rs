@@ -33,7 +33,7 @@ fn words(reason: Reason) -> Text {
         ),
         Reason::NoLeader => text(
             "No leader is known, or it has no quorum; nothing was done.",
-            "An election is in progress, or most nodes are down or partitioned.",
+            "An election is in progress, most nodes are down or partitioned, or the voters' clocks disagree.",
             "Retry in a second. If it persists, check `farthing cluster status` and start the nodes that are down.",
         ),
         Reason::Overloaded => text(
@@ -102,8 +102,8 @@ fn words(reason: Reason) -> Text {
             "Check `farthing cluster status`.",
         ),
         Reason::LeaderTransferFailed => text(
-            "The leadership transfer timed out; this is harmless.",
-            "The target node is lagging or unreachable.",
+            "The leadership transfer was refused or timed out.",
+            "The target node is lagging, stalled or unreachable.",
             "Wait for it to catch up (`farthing cluster status`), or choose another node.",
         ),
         Reason::MembersChanging => text(

@@ -3,6 +3,7 @@
 use std::fs;
 use std::process::Command;
 
+use super::metrics;
 use super::support::{Cluster, nodes, succeeded};
 
 /// What a failing health check prints.
@@ -84,4 +85,65 @@ fn a_follower_on_another_port_raises_an_alarm_until_its_address_is_changed() {
     cluster.wait_for("no alarm", |status| {
         nodes(status).all(|node| node["alarms"][0].is_null())
     });
+}
+
+#[test]
+fn a_client_certificate_is_reported_from_near_its_expiry_until_its_renewal() {
+    let cluster = Cluster::start_nodes(1, &[]);
+    let identity = cluster.path().join("cluster/certs/client-gateway");
+    let endpoint = cluster.way().endpoints.remove(0);
+    let connect = || {
+        cluster.ok([
+            "--identity",
+            identity.to_str().unwrap(),
+            "--endpoints",
+            &endpoint,
+            "cluster",
+            "status",
+        ])
+    };
+    let expiring = || {
+        let (_, page) = metrics::get(metrics::addresses(&cluster)[&1], "/metrics");
+        metrics::value(
+            &page,
+            "farthing_certificate_expiring{principal=\"client/gateway\"}",
+        )
+    };
+    // Certificates are backdated by an hour, so this one is in its last quarter.
+    cluster.ok("cert client gateway --valid-for 15m".split(' '));
+    connect();
+    let warning = "the certificate of client/gateway expires in";
+    cluster.wait_for("the alarm and the log line", |status| {
+        let log = fs::read_to_string(cluster.path().join("cluster/node-1/node.log")).unwrap();
+        status.to_string().contains(warning) && log.contains(warning)
+    });
+    assert!(unhealthy(&cluster, &[]).contains(warning));
+    assert_eq!(expiring(), 1.0);
+
+    cluster.ok(["cert", "renew"]);
+    connect();
+    cluster.wait_for("no alarm", |status| !status.to_string().contains(warning));
+    assert_eq!(expiring(), 0.0);
+}
+
+#[test]
+fn the_command_in_the_alarm_accepts_a_large_clock_step() {
+    let clock = tempfile::NamedTempFile::new().unwrap();
+    let cluster = Cluster::start_nodes(
+        1,
+        &[("FARTHING_NODE_CLOCK_FILE", clock.path().to_str().unwrap())],
+    );
+    cluster.open_ledger("840", "USD");
+    fs::write(&clock, "skew 3600000").unwrap();
+    let command = "cluster accept-time --max-step 3610s";
+    cluster.wait_for("the alarm", |status| status.to_string().contains(command));
+    let refused = cluster.run("cluster accept-time --max-step 10m".split(' '));
+    assert!(!refused.status.success(), "{refused:?}");
+    for expected_ms in [3_600_000, 0] {
+        let step_ms = cluster.json(command.split(' '))["step_ms"]
+            .as_i64()
+            .unwrap();
+        assert!(step_ms.abs_diff(expected_ms) < 1_000, "{step_ms}");
+    }
+    assert!(!cluster.status().to_string().contains("clock skew"));
 }

@@ -16,6 +16,7 @@ use super::share::{ENTRIES_MAX, Shares};
 use super::{Answer, Refusal, Waiting};
 use crate::consensus;
 use crate::consensus::Committed;
+use crate::consensus::clocks::DISAGREEMENT;
 use crate::telemetry::times::{self, Stage};
 
 /// An entry is closed when it holds this much: a little less than one full request of transfers, so that it does not take a second one.
@@ -241,7 +242,11 @@ pub(super) fn settle(result: Result<Committed, consensus::Error>, answers: Answe
 }
 
 fn refuse(gathered: Vec<Waiting>, error: consensus::Error) {
-    let refusal = refusal(error);
+    let refusal = match error {
+        // Nothing was proposed, so the outcome is certain.
+        consensus::Error::NoQuorum(why) if why == DISAGREEMENT => Refusal::Suspect(DISAGREEMENT),
+        error => refusal(error),
+    };
     for waiting in gathered {
         let _ = waiting.answer.send(Err(refusal.clone()));
     }

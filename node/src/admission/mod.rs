@@ -68,7 +68,7 @@ pub enum Refusal {
         /// When to look again.
         retry_after: Duration,
     },
-    /// This node's state cannot be trusted; it did not happen.
+    /// This node's state or time cannot be trusted; it did not happen.
     #[error("{0}")]
     Suspect(&'static str),
     /// It did not happen; the leader may do it.

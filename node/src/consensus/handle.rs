@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use super::adapter::clocks::{Clock, Clocks, NoTime, Time};
 use super::adapter::read_index::{self, ReadIndexes};
 use super::adapter::types::{Command, Raft};
-use super::{Ended, Error, Role, Status, Suspicion, status};
+use super::{Ended, Error, Status, Suspicion, status};
 use crate::state::{self, Outcome};
 use crate::vitals::{self, Level, Verdict};
 
@@ -154,6 +154,9 @@ impl Handle {
                 }
                 // A heartbeat to everybody, whose replies carry the clocks.
                 read_index::heartbeat(&self.begun()?.raft).await?;
+                if let Err(why @ NoTime::Disagreement) = self.time() {
+                    return Err(Error::NoQuorum(why.to_string()));
+                }
                 tokio::time::sleep(CLOCKS_PAUSE).await;
             }
         };
@@ -235,48 +238,6 @@ impl Handle {
         match ending.wait_for(Option::is_some).await.as_deref() {
             Ok(Some(why)) => why.clone(),
             _ => Ended::Failed("raft has stopped".into()),
-        }
-    }
-
-    /// Gives leadership to `to`, or to the voter that is furthest.
-    ///
-    /// # Errors
-    /// When this node does not lead, there is no other voter, or the transfer did not finish within `timeout`.
-    pub async fn hand_over(&self, to: Option<u64>, timeout: Duration) -> Result<u64, Error> {
-        let status = self.status();
-        if status.role != Role::Leader {
-            let leader = status.leader.and_then(|id| Some((id, status.member(id)?)));
-            return Err(Error::NotLeader { leader });
-        }
-        let target = to.or_else(|| status.furthest_voter(self.node_id));
-        let Some(target) = target.filter(|id| *id != self.node_id) else {
-            return Err(Error::NoQuorum("no other voter can become leader".into()));
-        };
-        self.begun()?
-            .raft
-            .trigger()
-            .transfer_leader(target)
-            .await
-            .map_err(|fatal| Error::Stopped(fatal.to_string()))?;
-        let node_id = self.node_id;
-        let moved = self
-            .begun()?
-            .raft
-            .wait(Some(timeout))
-            .metrics(
-                |metrics| {
-                    metrics
-                        .current_leader
-                        .is_some_and(|leader| leader != node_id)
-                },
-                "leadership moved",
-            )
-            .await;
-        match moved {
-            Ok(metrics) => Ok(metrics.current_leader.unwrap_or(target)),
-            Err(error) => Err(Error::NoQuorum(format!(
-                "leadership transfer timed out after {timeout:?}: {error}"
-            ))),
         }
     }
 

@@ -10,7 +10,7 @@ use tonic::service::interceptor::InterceptedService;
 
 use super::adapter::backing::Backing;
 use super::adapter::blocking;
-use super::adapter::clocks::{Clock, Clocks};
+use super::adapter::clocks::{Clock, keeper};
 use super::begin::{Beginning, begin};
 use super::membership::{founding, roster};
 use super::recovery::claims::Claims;
@@ -108,6 +108,17 @@ pub async fn start(
     listener: Listener,
     dial: Arc<dyn Dial>,
 ) -> anyhow::Result<Running> {
+    start_with(config, parts, listener, dial, true).await
+}
+
+/// Like [`start`]. Without `auto_init`, an empty node creates the cluster only with a permit.
+pub(crate) async fn start_with(
+    config: Config,
+    parts: Parts,
+    listener: Listener,
+    dial: Arc<dyn Dial>,
+    auto_init: bool,
+) -> anyhow::Result<Running> {
     let claims = Claims::open(&config.dir)?;
     let known = claims.clone();
     let (ready, started) = tokio::sync::oneshot::channel();
@@ -128,7 +139,7 @@ pub async fn start(
             runtime.block_on(async move {
                 let serve = |service, inbox| serve_peers(listener, service, inbox);
                 let timeout = super::adapter::heartbeat::timeout(config.election_timeout.0);
-                let result = run(config, parts, known, dial, serve).await;
+                let result = run(config, parts, known, dial, auto_init, serve).await;
                 if let Ok(handle) = &result {
                     tokio::spawn(super::membership::monitor::run(handle.clone(), timeout));
                 }
@@ -160,14 +171,21 @@ pub async fn start_here(
 ) -> anyhow::Result<Handle> {
     use tower::ServiceExt;
     let claims = Claims::open(&config.dir)?;
-    run(config, parts, claims, dial, |service: PeerService, _| {
-        let service = ServiceExt::<http::Request<tonic::body::Body>>::map_err(
-            service.into_server(),
-            |never: std::convert::Infallible| match never {},
-        );
-        serve(tower::util::BoxCloneSyncService::new(service));
-        Ok(std::future::ready(()))
-    })
+    run(
+        config,
+        parts,
+        claims,
+        dial,
+        true,
+        |service: PeerService, _| {
+            let service = ServiceExt::<http::Request<tonic::body::Body>>::map_err(
+                service.into_server(),
+                |never: std::convert::Infallible| match never {},
+            );
+            serve(tower::util::BoxCloneSyncService::new(service));
+            Ok(std::future::ready(()))
+        },
+    )
     .await
 }
 
@@ -176,13 +194,14 @@ async fn run<S: Future<Output = ()> + Send + 'static>(
     parts: Parts,
     claims: Claims,
     dial: Arc<dyn Dial>,
+    auto_init: bool,
     serve: impl FnOnce(PeerService, Inbox) -> anyhow::Result<S>,
 ) -> anyhow::Result<Handle> {
     let identity = Identity {
         cluster_id: config.cluster_id,
         node_id: config.node_id,
     };
-    let clocks = Arc::new(Clocks::default());
+    let clocks = Arc::new(keeper::open(&config.dir));
     let network = Network::new(
         identity,
         Arc::clone(&parts.clock),
@@ -250,6 +269,11 @@ async fn run<S: Future<Output = ()> + Send + 'static>(
         vitals: parts.vitals.clone(),
         suspicion: parts.suspicion.clone(),
     };
+    tokio::spawn(keeper::run(
+        handle.clone(),
+        parts.storage.clone(),
+        config.dir.clone(),
+    ));
     let is_alone = circle.is_alone();
     let beginning = begin(Beginning {
         config,
@@ -260,6 +284,7 @@ async fn run<S: Future<Output = ()> + Send + 'static>(
         handle: handle.clone(),
         slot,
         initialized,
+        auto_init,
         ending: ending.clone(),
     });
     if is_alone {

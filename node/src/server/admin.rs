@@ -13,6 +13,7 @@ use super::access::Access;
 use super::context::{Context, deadline, storage_failed};
 use super::{backup, level, members, status, verify};
 use crate::consensus::Error;
+use crate::consensus::clocks::keeper::AcceptError;
 
 /// How long a transfer of leadership may take: it can stick when the target falls behind meanwhile.
 const TRANSFER_MAX: Duration = Duration::from_secs(5);
@@ -89,6 +90,10 @@ impl Admin for Service {
             .saturating_duration_since(std::time::Instant::now())
             .min(TRANSFER_MAX);
         match self.0.consensus().hand_over(to, timeout).await {
+            Ok(leader_id) if to.is_some_and(|target| target != leader_id) => {
+                let message = format!("node {leader_id} was elected instead of the target");
+                Err(Refused::new(Reason::LeaderTransferFailed, message).into())
+            }
             Ok(leader_id) => {
                 let term = self.0.consensus().status().term;
                 Ok(self.0.reply(v1::TransferLeaderReply { leader_id, term }))
@@ -277,6 +282,36 @@ impl v1::members_server::Members for Service {
         Ok(self
             .0
             .reply(members::set_address(&self.0, request.into_inner(), until).await?))
+    }
+}
+
+#[tonic::async_trait]
+impl v1::time_server::Time for Service {
+    async fn accept_time(
+        &self,
+        request: Request<v1::AcceptTimeRequest>,
+    ) -> Result<Response<v1::AcceptTimeReply>, Status> {
+        if let Some(reply) = super::forward::unary(&self.0, &request).await? {
+            return Ok(reply);
+        }
+        let step_max = Duration::from_millis(request.into_inner().step_max_ms);
+        let step_ns = self
+            .0
+            .consensus()
+            .accept_time(step_max)
+            .await
+            .map_err(|error| {
+                let reason = match error {
+                    AcceptError::NoSystemTime => Reason::NoLeader,
+                    AcceptError::TooLarge(_) => Reason::InvalidField,
+                    AcceptError::OlderVersion(_) => Reason::Unsupported,
+                    AcceptError::Unconfirmed => Reason::OutcomeUnknown,
+                };
+                Refused::new(reason, error.to_string())
+            })?;
+        Ok(self.0.reply(v1::AcceptTimeReply {
+            step_ms: step_ns / 1_000_000,
+        }))
     }
 }
 

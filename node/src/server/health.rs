@@ -15,7 +15,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// Services that change something: clients find the leader by them.
 const WRITE_SERVICES: [&str; 1] = ["farthing.v1.Write"];
-const READ_SERVICES: [&str; 18] = [
+const READ_SERVICES: [&str; 19] = [
     "",
     "farthing.v1.Packed",
     "farthing.v1.Ledgers",
@@ -34,6 +34,7 @@ const READ_SERVICES: [&str; 18] = [
     "farthing.v1.Admin",
     "farthing.v1.Backups",
     "farthing.v1.Members",
+    "farthing.v1.Time",
 ];
 
 pub(super) async fn start(context: Context) -> (HealthServer<impl Health>, JoinHandle<()>) {

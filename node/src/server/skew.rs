@@ -1,7 +1,7 @@
 //! How far the system clock and the ledger are from the cluster's time, for alarms and metrics.
 
 use super::context::Context;
-use crate::consensus::clocks::NoTime;
+use crate::consensus::clocks::keeper::Problem;
 
 /// Above the error of a sample and the margin of a proposal.
 const ALARM_S: f64 = 1.0;
@@ -11,7 +11,9 @@ pub(super) struct Skew {
     pub(super) system_s: f64,
     /// Seconds by which the ledger's last timestamp is ahead; never negative.
     pub(super) ledger_s: f64,
-    pub(super) voters_disagree: bool,
+    /// Seconds by which the voters' system clocks are ahead.
+    voters_s: f64,
+    problem: Option<(Problem, String)>,
 }
 
 impl Skew {
@@ -27,20 +29,28 @@ impl Skew {
         Self {
             system_s: ahead(consensus.system_time_ns()),
             ledger_s: ahead(last_ns).max(0.0),
-            voters_disagree: time.err() == Some(NoTime::Disagreement),
+            voters_s: time.ok().and_then(|time| time.system_ns).map_or(0.0, ahead),
+            problem: consensus.clock_problem(),
         }
+    }
+
+    pub(super) fn has(&self, problem: Problem) -> bool {
+        self.problem
+            .as_ref()
+            .is_some_and(|(found, _)| *found == problem)
     }
 
     pub(super) fn alarms(&self) -> Vec<String> {
         let mut alarms = Vec::new();
-        if self.system_s.abs() > ALARM_S {
+        let is_shared = self.problem.is_some() && (self.system_s - self.voters_s).abs() <= ALARM_S;
+        if self.system_s.abs() > ALARM_S && !is_shared {
             let direction = if self.system_s > 0.0 {
                 "ahead of"
             } else {
                 "behind"
             };
             alarms.push(format!(
-                "clock skew: the system clock is {:.1} s {direction} the cluster's time and is ignored; check NTP before restarting this node",
+                "clock skew: the system clock is {:.1} s {direction} the cluster's time and is ignored; check NTP on this node",
                 self.system_s.abs()
             ));
         }
@@ -50,11 +60,8 @@ impl Skew {
                 self.ledger_s
             ));
         }
-        if self.voters_disagree {
-            alarms.push(format!(
-                "clock skew: writes fail because {}",
-                NoTime::Disagreement
-            ));
+        if let Some((_, text)) = &self.problem {
+            alarms.push(format!("clock skew: {text}"));
         }
         alarms
     }

@@ -177,6 +177,8 @@ fn seeds() -> Vec<Vec<u8>> {
     };
     let vitals = wire::Vitals {
         wall_clock_ns: 0,
+        system_clock_ns: 0,
+        accepted_time_ns: 0,
         clock_confirmed: false,
         disk_level: 1,
         sync_p50_us: 300,
@@ -224,6 +226,7 @@ fn seeds() -> Vec<Vec<u8>> {
         }
         .encode_to_vec(),
         wire::ProbeReply {
+            cannot_lead: false,
             feature_level_max: 0,
             initialized: true,
             last_log_index: 6,

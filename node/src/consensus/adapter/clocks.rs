@@ -1,18 +1,27 @@
 //! Cluster time, which a minority of wrong clocks cannot move. `docs/operating/clocks.md` states the guarantees.
 //!
-//! Peers' responses carry their clocks. A sample is corrected by half the round trip and advanced by our monotonic clock, so a step
-//! of our own wall clock does not affect it. The samples bound the true time, and a proposal stays within [`AHEAD_MAX`] of that
-//! bound. While they do not determine the time, nothing is proposed.
+//! Each node counts the cluster's time with its monotonic clock, and steers it gradually towards the voters' system clocks.
+//! Peers' responses carry both times. A sample is corrected by half the round trip and advanced by our monotonic clock, so a step
+//! of our system clock does not affect it. While the samples do not determine the time, nothing is proposed.
 
+mod agreement;
+#[cfg(test)]
+mod correction_tests;
+pub(crate) mod keeper;
 mod own;
+mod saved;
+mod source;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
+use self::agreement::Interval;
 use self::own::OwnClock;
+pub(crate) use self::own::{FOLLOWED_NS, SLEW};
+pub use self::source::{Clock, SkewedClock, SystemClock};
 
 /// A sample over a longer round trip does not replace a live one.
 pub const ROUND_TRIP_MAX: Duration = Duration::from_millis(400);
@@ -22,73 +31,33 @@ const ROUND_TRIP_USABLE: Duration = Duration::from_secs(2);
 pub const AHEAD_MAX: Duration = Duration::from_millis(500);
 /// Clocks that differ by more than this do not determine the time.
 const SPREAD_MAX_NS: u64 = 1_000_000_000;
-/// A clock this close to the quorum's time becomes confirmed.
-const CONFIRMED_NS: u64 = 300_000_000;
 /// A voter silent for longer than this is not live and its clock does not count.
 pub const SAMPLE_AGE_MAX: Duration = Duration::from_secs(5);
-
-/// Source of time; a trait so that tests and the simulator can jump, freeze or strobe it.
-pub trait Clock: Send + Sync + 'static {
-    /// Nanoseconds since 1970 by the machine's wall clock.
-    fn wall_ns(&self) -> u64;
-    /// A clock that never goes back.
-    fn monotonic(&self) -> Instant;
-}
-
-/// The machine's own clocks.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct SystemClock;
-
-impl Clock for SystemClock {
-    fn wall_ns(&self) -> u64 {
-        let since = SystemTime::now()
-            .duration_since(UNIX_EPOCH)
-            .unwrap_or_default();
-        u64::try_from(since.as_nanos()).unwrap_or(u64::MAX)
-    }
-
-    /// Includes suspended time, which would otherwise look like a step of the wall clock.
-    #[cfg(target_os = "linux")]
-    fn monotonic(&self) -> Instant {
-        fn since_boot() -> Duration {
-            Duration::try_from(rustix::time::clock_gettime(rustix::time::ClockId::Boottime))
-                .unwrap_or_default()
-        }
-        static START: std::sync::LazyLock<(Instant, Duration)> =
-            std::sync::LazyLock::new(|| (Instant::now(), since_boot()));
-        let (start, offset) = *START;
-        start + since_boot().saturating_sub(offset)
-    }
-
-    #[cfg(not(target_os = "linux"))]
-    fn monotonic(&self) -> Instant {
-        Instant::now()
-    }
-}
-
-/// A system clock moved by a fixed amount: for tests of clock faults and for demonstrations.
-#[derive(Debug, Clone, Copy)]
-pub struct SkewedClock {
-    /// Nanoseconds added to the wall clock; negative for a clock that is behind.
-    pub offset_ns: i64,
-}
-
-impl Clock for SkewedClock {
-    fn wall_ns(&self) -> u64 {
-        SystemClock.wall_ns().saturating_add_signed(self.offset_ns)
-    }
-
-    fn monotonic(&self) -> Instant {
-        Instant::now()
-    }
-}
 
 /// The time on one node.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Reading {
+    /// The cluster's time as that node counts it.
     pub(crate) time_ns: u64,
-    /// Its clock agreed with a quorum's when they were last compared.
+    /// `None` from releases before 0.4.0.
+    pub(crate) system_ns: Option<u64>,
+    /// The node has compared its time with a quorum's since it started.
     pub(crate) is_confirmed: bool,
+}
+
+impl Reading {
+    fn after(self, elapsed: Duration) -> Self {
+        let advance = |time_ns: u64| time_ns.saturating_add(nanoseconds(elapsed));
+        Self {
+            time_ns: advance(self.time_ns),
+            system_ns: self.system_ns.map(advance),
+            ..self
+        }
+    }
+
+    fn system_or_time_ns(&self) -> u64 {
+        self.system_ns.unwrap_or(self.time_ns)
+    }
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -103,22 +72,19 @@ impl Sample {
     }
 
     fn at(&self, now: Instant) -> Reading {
-        let age = nanoseconds(now.saturating_duration_since(self.taken));
-        Reading {
-            time_ns: self.reading.time_ns.saturating_add(age),
-            ..self.reading
-        }
+        self.reading
+            .after(now.saturating_duration_since(self.taken))
     }
 }
+
+pub(crate) const DISAGREEMENT: &str = "the clocks of the reachable voters disagree";
 
 /// Why the cluster's time is unknown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NoTime {
     #[error("the clocks of a majority are unknown")]
     TooFewClocks,
-    #[error(
-        "the clocks of the reachable voters disagree; correct them, or start the missing voters"
-    )]
+    #[error("{DISAGREEMENT}")]
     Disagreement,
 }
 
@@ -127,12 +93,41 @@ pub(crate) enum NoTime {
 pub(crate) struct Time {
     pub(crate) agreed_ns: u64,
     pub(crate) proposed_ns: u64,
+    /// The time by the voters' system clocks, if they determine one.
+    pub(crate) system_ns: Option<u64>,
+}
+
+impl Time {
+    /// How far the voters' system clocks are ahead of the cluster's time.
+    pub(crate) fn step_ns(&self) -> Option<i64> {
+        Some(difference_ns(self.system_ns?, self.agreed_ns))
+    }
 }
 
 #[derive(Debug, Default)]
 struct State {
     own: OwnClock,
     peers: BTreeMap<u64, Sample>,
+    /// The ledger's last timestamp.
+    ledger_ns: u64,
+    /// The system time that an operator last accepted, and when.
+    accepted: Option<(u64, Instant)>,
+}
+
+impl State {
+    /// The only two jumps of the cluster's time towards the system clocks.
+    fn jump(&self, agreed_ns: u64, system_ns: u64, now: Instant) -> Option<u64> {
+        // An acceptance outlasts the samples taken before it, and covers no further step.
+        if let Some((accepted_ns, at)) = self.accepted
+            && now.saturating_duration_since(at) <= SAMPLE_AGE_MAX
+            && system_ns.abs_diff(accepted_ns) <= nanoseconds(SAMPLE_AGE_MAX)
+        {
+            return Some(system_ns);
+        }
+        // Skipping time that the ledger has already passed charges nothing.
+        let passed_ns = self.ledger_ns.min(system_ns);
+        (passed_ns.saturating_sub(agreed_ns) > SPREAD_MAX_NS).then_some(passed_ns)
+    }
 }
 
 /// This node's clock and the latest sample of each peer.
@@ -149,6 +144,7 @@ impl Clocks {
             round_trip,
             Reading {
                 time_ns: peer_wall_ns,
+                system_ns: None,
                 is_confirmed: false,
             },
             now,
@@ -168,7 +164,7 @@ impl Clocks {
         let peers = &mut self.lock().peers;
         // A slow response has usually waited for the peer's disk, and the peer read its clock after that.
         if round_trip <= ROUND_TRIP_MAX {
-            reading.time_ns = reading.time_ns.saturating_add(nanoseconds(round_trip / 2));
+            reading = reading.after(round_trip / 2);
         } else if peers.get(&peer).is_some_and(|old| old.is_live(now)) {
             return;
         }
@@ -179,6 +175,11 @@ impl Clocks {
                 taken: now,
             },
         );
+    }
+
+    /// Lets the cluster's time jump to the voters' system clocks, if they show about `system_ns`.
+    pub(crate) fn accept(&self, system_ns: u64, now: Instant) {
+        self.lock().accepted = Some((system_ns, now));
     }
 
     /// What this node tells its peers.
@@ -198,7 +199,7 @@ impl Clocks {
         Some(self.time(own, configs, wall_ns, now).ok()?.proposed_ns)
     }
 
-    /// Compares the clocks, which also confirms or refutes this node's.
+    /// Compares the clocks, and corrects this node's time by the result.
     pub(crate) fn time(
         &self,
         own_id: u64,
@@ -206,57 +207,28 @@ impl Clocks {
         wall_ns: u64,
         now: Instant,
     ) -> Result<Time, NoTime> {
-        let State {
-            own: own_clock,
-            peers,
-        } = &mut *self.lock();
-        let own = own_clock.read(wall_ns, now);
-        let reading = |voter: &u64| match *voter == own_id {
-            true => Some(own),
-            false => peers
-                .get(voter)
-                .filter(|sample| sample.is_live(now))
-                .map(|sample| sample.at(now)),
-        };
-        let mut bounds = Vec::new();
-        for voters in configs {
-            let mut times: Vec<u64> = voters
-                .iter()
-                .filter_map(reading)
-                .map(|clock| clock.time_ns)
-                .collect();
-            times.sort_unstable();
-            // Every quorum holds a correct clock. With all of an odd number of voters, both bounds are the median.
-            let quorum = voters.len() / 2 + 1;
-            let spare = times
-                .len()
-                .checked_sub(quorum)
-                .ok_or(NoTime::TooFewClocks)?;
-            bounds.extend([times[spare], times[quorum - 1]]);
+        let state = &mut *self.lock();
+        let mut readings: Vec<(u64, Reading)> = state
+            .peers
+            .iter()
+            .filter(|(_, sample)| sample.is_live(now))
+            .map(|(id, sample)| (*id, sample.at(now)))
+            .collect();
+        readings.push((own_id, state.own.read(wall_ns, now)));
+        let system_ns = agreement::system_time(configs, &readings);
+        state.own.steer(system_ns, now);
+        let own = state.own.read(wall_ns, now);
+        readings.pop();
+        readings.push((own_id, own));
+
+        let mut agreed = agreement::cluster_time(configs, &readings, system_ns)?;
+        if let Some(time_ns) =
+            system_ns.and_then(|system_ns| state.jump(agreed.earliest_ns, system_ns, now))
+        {
+            agreed = Interval::at(time_ns);
         }
-        if bounds.is_empty() {
-            return Err(NoTime::TooFewClocks);
-        }
-        let margin = nanoseconds(AHEAD_MAX);
-        let agreed_ns = match agreement(bounds.iter().copied()) {
-            Some(earliest) => {
-                let distances = bounds.iter().map(|bound| bound.abs_diff(own.time_ns));
-                if distances.clone().max() <= Some(CONFIRMED_NS) {
-                    own_clock.confirm(own.time_ns, now);
-                } else if distances.min() > Some(margin) {
-                    own_clock.refute();
-                }
-                earliest
-            }
-            None => {
-                let confirmed = configs
-                    .iter()
-                    .flatten()
-                    .filter_map(reading)
-                    .filter(|clock| clock.is_confirmed);
-                agreement(confirmed.map(|clock| clock.time_ns)).ok_or(NoTime::Disagreement)?
-            }
-        };
+        state.own.adopt(agreed, wall_ns, now);
+        let (agreed_ns, margin) = (agreed.earliest_ns, nanoseconds(AHEAD_MAX));
         let proposed_ns = match crate::planted::is("expiry-by-own-clock") {
             true => wall_ns,
             false => own.time_ns.clamp(
@@ -267,15 +239,13 @@ impl Clocks {
         Ok(Time {
             agreed_ns,
             proposed_ns,
+            system_ns,
         })
     }
 
-    /// How far each peer's clock is ahead of the own one, which shows `wall_ns`, for status and metrics.
+    /// How far each peer's system clock is ahead of the own one, which shows `wall_ns`, for status and metrics.
     pub fn offsets_ns(&self, wall_ns: u64, now: Instant) -> Vec<(u64, i64)> {
-        let offset = |sample: &Sample| {
-            let offset = i128::from(sample.at(now).time_ns) - i128::from(wall_ns);
-            i64::try_from(offset).unwrap_or(if offset > 0 { i64::MAX } else { i64::MIN })
-        };
+        let offset = |sample: &Sample| difference_ns(sample.at(now).system_or_time_ns(), wall_ns);
         self.lock()
             .peers
             .iter()
@@ -290,10 +260,13 @@ impl Clocks {
     }
 }
 
-/// The earliest of these times, if they are close together.
-fn agreement(times: impl Iterator<Item = u64> + Clone) -> Option<u64> {
-    let (earliest, latest) = times.clone().min().zip(times.max())?;
-    (latest - earliest <= SPREAD_MAX_NS).then_some(earliest)
+fn difference_ns(time_ns: u64, base_ns: u64) -> i64 {
+    let distance = i64::try_from(time_ns.abs_diff(base_ns)).unwrap_or(i64::MAX);
+    if time_ns < base_ns {
+        -distance
+    } else {
+        distance
+    }
 }
 
 fn nanoseconds(time: Duration) -> u64 {

@@ -101,8 +101,6 @@ pub(crate) async fn run(
         exchange::round(&network, &handle.vitals, &peers, membership).await;
 
         handle.vitals.conclude(handle.voters());
-        // The comparison confirms this node's clock, also while nothing asks for the time.
-        let _ = handle.time();
         if handle.vitals.is_stalled() != was_stalled {
             was_stalled = !was_stalled;
             match was_stalled {
@@ -180,12 +178,12 @@ fn reason(handle: &Handle, verdict: Verdict) -> (Option<Why>, Vec<u64>) {
 }
 
 async fn hand_over(handle: &Handle, why: Option<Why>, targets: &[u64]) {
-    let Some(target) = handle.status().furthest_of(targets) else {
+    if targets.is_empty() {
         return;
-    };
-    match handle.hand_over(Some(target), HAND_OVER_MAX).await {
+    }
+    match handle.hand_over_to_any(targets, HAND_OVER_MAX).await {
         Ok(leader) => tracing::warn!(?why, leader, "transferred leadership"),
-        Err(error) => tracing::warn!(?why, target, %error, "leadership transfer failed"),
+        Err(error) => tracing::warn!(?why, ?targets, %error, "leadership transfer failed"),
     }
 }
 

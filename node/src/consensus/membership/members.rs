@@ -243,13 +243,12 @@ impl Handle {
     /// A leader that removed itself would leave the others without one for an election.
     async fn step_aside(&self, after: &BTreeSet<u64>) -> Result<(), ChangeError> {
         let status = self.status();
-        let successor = status
-            .members
-            .iter()
-            .filter(|found| found.voter && found.id != self.node_id && after.contains(&found.id))
-            .max_by_key(|found| found.matched_index)
-            .map(|found| found.id);
-        let leader = self.hand_over(successor, HAND_OVER_MAX).await?;
+        let mut successors = self.voters();
+        // If no current voter stays, any other one can carry out the change.
+        if successors.iter().any(|id| after.contains(id)) {
+            successors.retain(|id| after.contains(id));
+        }
+        let leader = self.hand_over_to_any(&successors, HAND_OVER_MAX).await?;
         let leader = status.member(leader).map(|member| (leader, member));
         Err(Error::NotLeader { leader }.into())
     }

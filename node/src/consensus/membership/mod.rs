@@ -5,3 +5,4 @@ pub(super) mod guard;
 pub(super) mod members;
 pub(crate) mod monitor;
 pub(super) mod roster;
+mod transfer;

@@ -226,7 +226,7 @@ pub(crate) async fn probe(network: &Network, id: u64, address: &str) -> Result<D
     ask(network, id, address).await.map(|_| began.elapsed())
 }
 
-async fn ask(network: &Network, id: u64, address: &str) -> Result<ProbeReply, String> {
+pub(super) async fn ask(network: &Network, id: u64, address: &str) -> Result<ProbeReply, String> {
     let mut client = network.control(address)?;
     match timeout(
         PROBE_TIMEOUT,

@@ -197,6 +197,7 @@ pub(crate) fn append_result_to_wire(
     };
     wire::AppendReply {
         clock_confirmed: false,
+        system_clock_ns: 0,
         outcome: Some(outcome),
         wall_clock_ns,
         ..Default::default()

@@ -78,6 +78,29 @@ pub(crate) async fn round(
     if let Some((index, membership)) = membership {
         (own.membership_index, own.membership) = (index, membership);
     }
+    send(network, vitals, peers, own).await;
+}
+
+/// An extra round, which says that an operator accepts this system time. Returns how many peers responded.
+pub(crate) async fn accept_time(
+    network: &Network,
+    vitals: &Handle,
+    peers: &[(u64, Member)],
+    accepted_time_ns: u64,
+) -> usize {
+    let own = wire::Vitals {
+        accepted_time_ns,
+        ..to_wire(&vitals.own())
+    };
+    send(network, vitals, peers, own).await
+}
+
+async fn send(
+    network: &Network,
+    vitals: &Handle,
+    peers: &[(u64, Member)],
+    own: wire::Vitals,
+) -> usize {
     let calls = peers.iter().map(|(id, member)| {
         let own = own.clone();
         async move {
@@ -92,15 +115,19 @@ pub(crate) async fn round(
             let now = network.clock.monotonic();
             let reading = Reading {
                 time_ns: reply.wall_clock_ns,
+                system_ns: Some(reply.system_clock_ns).filter(|time_ns| *time_ns != 0),
                 is_confirmed: reply.clock_confirmed,
             };
             network.clocks.record_reading(*id, now - sent, reading, now);
             Some((*id, from_wire(reply)))
         }
     });
+    let mut responses = 0;
     for (id, told) in join_all(calls).await.into_iter().flatten() {
         vitals.heard(id, told);
+        responses += 1;
     }
+    responses
 }
 
 #[cfg(test)]

@@ -159,6 +159,11 @@ const RULES: &[(&str, Needs)] = &[
         Needs::One(Verb::Operate),
     ),
     ("/farthing.v1.Members/SetAddress", Needs::One(Verb::Operate)),
+    // It affects the streams and holds of every ledger.
+    (
+        "/farthing.v1.Time/AcceptTime",
+        Needs::Anywhere(Verb::Operate),
+    ),
     // Everything there is, roles included.
     ("/farthing.v1.Backups/Take", Needs::Anywhere(Verb::Operate)),
     ("/farthing.v1.Admin/Backup", Needs::Anywhere(Verb::Operate)),

@@ -19,6 +19,11 @@ impl Context {
             Refusal::DiskFull { retry_after, .. } => {
                 Refused::new(Reason::DiskFull, message).with_retry_after(retry_after)
             }
+            // Every released SDK knows this reason as a definite refusal that is worth retrying.
+            Refusal::Suspect(consensus::clocks::DISAGREEMENT) => {
+                Refused::new(Reason::NoLeader, self.consensus().describe_disagreement())
+                    .with_retry_after(Duration::from_millis(500))
+            }
             Refusal::Suspect(_) => Refused::new(Reason::NodeSuspect, message),
             Refusal::NotLeader {
                 leader: Some((id, member)),

@@ -2,11 +2,13 @@
 
 use farthing_proto::v1;
 use farthing_support::metrics::Labels;
+use farthing_tls::Acceptor;
 use prometheus_client::metrics::MetricType as Kind;
 
 use super::super::access::CURSORS;
 use super::super::context::Context;
 use super::super::status;
+use crate::consensus::clocks::keeper::Problem;
 use crate::consensus::monitor::PeerHealth;
 use crate::consensus::{Role, Status};
 use crate::listener::Readings;
@@ -77,6 +79,7 @@ pub(super) fn of(context: &Context) -> Result<Vec<Figure>, storage::Error> {
     figures.extend(health(context, &reply));
     figures.extend(held(context, &reply)?);
     figures.extend(connections(context));
+    figures.extend(certificates(context));
     figures.push(cursors(context)?);
     figures.push(counter(
         "rows_examined",
@@ -237,7 +240,12 @@ fn health(context: &Context, reply: &v1::StatusReply) -> Vec<Figure> {
         gauge(
             "clocks_disagree",
             "1 while writes fail because the reachable voters' clocks disagree",
-            skew.voters_disagree.into(),
+            skew.has(Problem::Disagreement).into(),
+        ),
+        gauge(
+            "clock_step_waiting",
+            "1 while a step of the voters' system clocks waits for an operator",
+            skew.has(Problem::Waiting).into(),
         ),
         one(
             Kind::Gauge,
@@ -291,6 +299,36 @@ fn health(context: &Context, reply: &v1::StatusReply) -> Vec<Figure> {
             "scrub_duration_seconds",
             "Duration of the last complete scrub",
             reply.scrub_took_s,
+        ),
+    ]
+}
+
+fn certificates(context: &Context) -> [Figure; 2] {
+    let mut all: Vec<_> = context
+        .doors()
+        .acceptors
+        .iter()
+        .flat_map(Acceptor::expiries)
+        .collect();
+    // Both listeners have a certificate of this node.
+    all.sort_by_key(|expiry| (expiry.principal.clone(), !expiry.is_due, expiry.unix_s));
+    all.dedup_by(|next, first| next.principal == first.principal);
+    [
+        each(
+            Kind::Gauge,
+            "certificate_expiry_timestamp_seconds",
+            "Unix time at which the certificate of this node or of a recent client expires",
+            "principal",
+            all.iter()
+                .map(|expiry| (expiry.principal.to_string(), real(expiry.unix_s))),
+        ),
+        each(
+            Kind::Gauge,
+            "certificate_expiring",
+            "1 in the certificate's last 14 days, or the last quarter of its lifetime if that is shorter",
+            "principal",
+            all.iter()
+                .map(|expiry| (expiry.principal.to_string(), expiry.is_due.into())),
         ),
     ]
 }

@@ -22,6 +22,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio_stream::StreamExt as _;
 
 use super::context::Context;
+use crate::consensus::clocks::keeper::Problem;
 use crate::listener::{Connection, Listener};
 
 /// Connections at a time: a few scrapers and their retries.
@@ -96,7 +97,12 @@ async fn respond(request: &Request<Body>, context: &Context) -> Response<Full<By
             .reader(Consistency::Linearizable, Instant::now() + READY_WITHIN)
             .await
         {
-            Ok(_) => text(StatusCode::OK, "yes\n"),
+            Ok(_) => match context.consensus().clock_problem() {
+                Some((Problem::Disagreement, why)) => {
+                    text(StatusCode::SERVICE_UNAVAILABLE, format!("no: {why}\n"))
+                }
+                _ => text(StatusCode::OK, "yes\n"),
+            },
             Err(refused) => {
                 let why = refused.into_status();
                 let why = format!("no: {}\n", why.message());

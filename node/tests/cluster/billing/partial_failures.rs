@@ -1,5 +1,8 @@
 //! Billing on nodes that are cut off, have wrong clocks, or have full or hung disks.
 
+mod clocks;
+mod transfers;
+
 use std::time::{Duration, Instant};
 
 use farthing_proto::access::{NAMESPACE, Verb};
@@ -67,7 +70,7 @@ async fn one_wrong_clock_changes_no_charge() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_step_of_every_clock_is_reported_and_adopted_only_by_a_restart() {
+async fn a_step_of_every_clock_is_reported_and_adopted_only_by_an_operator() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let cluster = Cluster::start_with(3, &[("--clock-file", file.path().to_str().unwrap())]);
     cluster.leader_client().await.prepare_billing().await;
@@ -77,11 +80,18 @@ async fn a_step_of_every_clock_is_reported_and_adopted_only_by_a_restart() {
         for node in cluster.nodes() {
             alarmed(&node.client(), "and is ignored").await;
         }
+        clocks::restart_all(&cluster).await;
     })
     .await;
-    for _ in ["wrong", "corrected"] {
-        cluster.nodes().iter().for_each(|node| node.kill());
-        cluster.nodes().iter().for_each(|node| node.start());
+    for step_s in [172_800, -172_800] {
+        for node in cluster.nodes() {
+            alarmed(&node.client(), "accept-time").await;
+        }
+        let refused = clocks::accept(&cluster, 3_600).await.unwrap_err();
+        assert_eq!(refused.code(), Code::InvalidArgument);
+        let accepted_s = clocks::accept(&cluster, 172_810).await.unwrap();
+        assert!(accepted_s.abs_diff(step_s) <= 2, "{accepted_s}");
+        clocks::wait_until_saved(&cluster, false).await;
         assert_eq!(
             cluster
                 .leader_client()

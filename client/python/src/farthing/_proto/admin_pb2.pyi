@@ -31,6 +31,18 @@ MEMBER_ROLE_UNSPECIFIED: MemberRole
 MEMBER_ROLE_VOTER: MemberRole
 MEMBER_ROLE_LEARNER: MemberRole
 
+class AcceptTimeRequest(_message.Message):
+    __slots__ = ("step_max_ms",)
+    STEP_MAX_MS_FIELD_NUMBER: _ClassVar[int]
+    step_max_ms: int
+    def __init__(self, step_max_ms: _Optional[int] = ...) -> None: ...
+
+class AcceptTimeReply(_message.Message):
+    __slots__ = ("step_ms",)
+    STEP_MS_FIELD_NUMBER: _ClassVar[int]
+    step_ms: int
+    def __init__(self, step_ms: _Optional[int] = ...) -> None: ...
+
 class SetAddressRequest(_message.Message):
     __slots__ = ("node_id", "client_address", "peer_address")
     NODE_ID_FIELD_NUMBER: _ClassVar[int]

@@ -73,6 +73,7 @@ fn of_two_that_disagree_only_a_confirmed_clock_counts() {
             Duration::ZERO,
             Reading {
                 time_ns,
+                system_ns: None,
                 is_confirmed: true,
             },
             now,

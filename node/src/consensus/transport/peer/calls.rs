@@ -136,8 +136,14 @@ impl Peer for PeerService {
             convert::vote_from_wire(request.from_leader).map_err(|error| malformed(&error))?;
         speaks_for_itself(from, &vote)?;
         let last = request.last_log_id.as_ref().map(convert::log_id_from_wire);
-        if self.suspicion.is_active() {
-            let reason = "this node has lost part of its log".to_owned();
+        // A transfer makes openraft campaign even while elections are disabled.
+        let is_unfit = request.to == self.identity.node_id
+            && self
+                .started
+                .get()
+                .is_some_and(|(_, handle)| !handle.may_take_over());
+        if is_unfit || self.suspicion.is_active() {
+            let reason = "this node is stalled or its data is being repaired".to_owned();
             return Ok(Response::new(wire::TransferLeaderReply {
                 accepted: false,
                 reason,
@@ -214,6 +220,7 @@ impl Peer for PeerService {
             None => wire::ProbeReply {
                 initialized: self.initialized,
                 last_log_index: 0,
+                cannot_lead: true,
                 feature_level_max,
             },
             Some((_, handle)) => {
@@ -222,6 +229,7 @@ impl Peer for PeerService {
                 wire::ProbeReply {
                     initialized,
                     last_log_index: status.last_log_index.unwrap_or(0),
+                    cannot_lead: !handle.may_take_over(),
                     feature_level_max,
                 }
             }
@@ -239,11 +247,16 @@ impl Peer for PeerService {
         }
         let told = request.into_inner();
         self.learn_members(&told);
+        if told.accepted_time_ns != 0 {
+            self.clocks
+                .accept(told.accepted_time_ns, self.clock.monotonic());
+        }
         self.vitals.heard(from, exchange::from_wire(told));
         let (vitals, clock) = (self.vitals.own(), self.clocks.own(&*self.clock));
         Ok(Response::new(wire::Vitals {
             wall_clock_ns: clock.time_ns,
             clock_confirmed: clock.is_confirmed,
+            system_clock_ns: clock.system_ns.unwrap_or(0),
             ..exchange::to_wire(&vitals)
         }))
     }
