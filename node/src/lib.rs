@@ -24,6 +24,8 @@ pub mod fuzzing;
 pub mod inspect;
 pub mod log;
 mod log_dir;
+#[doc(hidden)]
+pub mod maintenance;
 pub mod meta;
 mod node;
 #[doc(hidden)]

@@ -4,21 +4,28 @@
 //! Exit codes: 0 stopped, 1 failure, 2 usage or configuration, 3 storage failed while running, 4 damaged data,
 //! 5 the directory belongs to another node or cluster, 6 the directory is older than what the node has promised,
 //! 7 damage was found that the next start repairs, and the process could not start itself again, 8 the cluster uses what
-//! only a newer program knows.
+//! only a newer program knows, 9 a log entry cannot be applied.
 
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use clap::FromArgMatches as _;
+use clap::{FromArgMatches as _, Subcommand as _};
 use farthing_node::config::{Command, Config, Flags, ResourceFlags, Settings};
-use farthing_node::{inspect, restore, telemetry};
+use farthing_node::{inspect, maintenance, restore, telemetry};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
 fn main() -> ExitCode {
-    let matches = farthing_node::config::command()
+    let matches = maintenance::Command::augment_subcommands(farthing_node::config::command())
         .version(farthing_version::version!())
         .get_matches();
+    if matches
+        .subcommand_name()
+        .is_some_and(maintenance::Command::has_subcommand)
+    {
+        let command = maintenance::Command::from_arg_matches(&matches);
+        return maintain(command.unwrap_or_else(|error| error.exit()));
+    }
     let flags = match Flags::from_arg_matches(&matches) {
         Ok(flags) => flags,
         Err(error) => error.exit(),
@@ -30,7 +37,10 @@ fn main() -> ExitCode {
         }
         Some(Command::Inspect { dir, verify }) => {
             return match inspect::inspect(dir, *verify) {
-                Ok(report) => answer(&report, if report.ok { 0 } else { 4 }),
+                Ok(report) => answer(
+                    &maintenance::inspection(dir, &report),
+                    if report.ok { 0 } else { 4 },
+                ),
                 Err(error) => answer(&Refused::from(&error), 1),
             };
         }
@@ -66,7 +76,9 @@ fn main() -> ExitCode {
         let trace = std::backtrace::Backtrace::capture();
         telemetry::tell(format_args!("{info}\n{trace}"));
         telemetry::flush();
-        std::process::abort();
+        if !farthing_node::state::is_applying() {
+            std::process::abort();
+        }
     }));
     let runtime = match tokio::runtime::Builder::new_multi_thread()
         .worker_threads(resources.worker_threads)
@@ -122,6 +134,21 @@ fn main() -> ExitCode {
     // Returning would run C++'s static destructors under threads that still use RocksDB, which then abort. Whatever must
     // last is on disk by now; what is not, recovery does without.
     signal_hook::low_level::exit(i32::from(code))
+}
+
+fn maintain(command: maintenance::Command) -> ExitCode {
+    match command.run() {
+        Ok(result) => answer(&result, 0),
+        Err(error) => {
+            let (refused, status) = match error {
+                maintenance::Error::Refused(_) => ("unsafe", 2),
+                _ => ("failed", 1),
+            };
+            let what = error.to_string();
+            telemetry::tell(format_args!("farthing-node: {what}"));
+            answer(&Refused { refused, what }, status)
+        }
+    }
 }
 
 /// Makes a node's directory out of something else, and says what came of it.

@@ -12,6 +12,7 @@ use crate::consensus::channel::Tcp;
 use crate::consensus::clocks::{Clock, SkewedClock, SystemClock};
 use crate::listener::{self, Listener, TooFewFiles};
 use crate::log::{Log, OpenError};
+use crate::maintenance::{DiscardPending, Run};
 use crate::server::{Context, Doors, Identity, Layers};
 use crate::storage::DurableLog;
 use crate::{
@@ -85,6 +86,11 @@ impl Error {
             Self::Forgot(_) => 6,
             Self::Repair(_) => 7,
             Self::Newer(_) => 8,
+            Self::Other(error)
+                if error.is::<state::FatalEntry>() || error.is::<DiscardPending>() =>
+            {
+                9
+            }
             Self::Directory(_)
             | Self::Listen { .. }
             | Self::Files(_)
@@ -159,6 +165,11 @@ pub async fn run_with_log_dir(
     ready: impl FnOnce(&Ready),
 ) -> Result<(), Error> {
     let claim = meta::claim(&config.dir, config.cluster_id, config.node_id)?;
+    if let Some(pending) = DiscardPending::find(&config.dir).map_err(anyhow::Error::from)? {
+        claim.take_back(&config.dir)?;
+        return Err(Error::Other(pending.into()));
+    }
+    let mut run = Run::begin(&config.dir, claim.meta);
     crate::log_dir::place(&config, log_dir).map_err(|error| anyhow::anyhow!("{error:#}"))?;
     let limits = server::limits(
         config.connections.keepalive,
@@ -213,8 +224,18 @@ pub async fn run_with_log_dir(
         applied = ?storage.applied().log_id,
         "opened"
     );
+    run.begin_applying(&log);
     let (state, apply_thread) =
         state::start(writer, storage.clone()).map_err(anyhow::Error::from)?;
+    let applied = || storage.applied().log_id.map(|id| id.index);
+    // Raft reports a fatal entry as a storage failure, while it starts or later.
+    let or_fatal = |error: Error| match state.fatal_entry() {
+        Some(fatal) => {
+            run.end(applied(), Some(fatal));
+            Error::Other(fatal.clone().into())
+        }
+        None => error,
+    };
     let events = events::start(
         &config.dir,
         config.cluster_id,
@@ -227,7 +248,7 @@ pub async fn run_with_log_dir(
         Arc::new(storage.clone()),
     )
     .map_err(anyhow::Error::from)?;
-    let raft = consensus::start(
+    let raft = consensus::start_with(
         raft_config(&config, claim.meta.incarnation),
         consensus::Parts {
             log: log.clone(),
@@ -242,8 +263,10 @@ pub async fn run_with_log_dir(
         Arc::new(Tcp {
             tls: security.map(|security| security.dialer),
         }),
+        resources.auto_init,
     )
-    .await?;
+    .await
+    .map_err(|error| or_fatal(error.into()))?;
     let door = admission::Config {
         bytes_max: config.admission_bytes,
         ..admission::Config::default()
@@ -320,14 +343,15 @@ pub async fn run_with_log_dir(
     result.map_err(|error| match repair::left(&config.dir, &storage) {
         Some(what) if has_others() => Error::Repair(what),
         Some(what) => Error::Found(what),
-        None => error,
+        None => or_fatal(error),
     })?;
     raft.stop().await;
     let _ = close.send(());
     let _ = tokio::time::timeout(Duration::from_secs(3), serving).await;
     state.stop().await;
+    let _ = tokio::task::spawn_blocking(move || apply_thread.join()).await;
+    run.end(applied(), state.fatal_entry());
     let _ = tokio::task::spawn_blocking(move || {
-        let _ = apply_thread.join();
         storage.shutdown();
         log.close();
     })

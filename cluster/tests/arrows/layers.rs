@@ -35,6 +35,7 @@ const ROOTS: &[&str] = &[
     "inspect",
     "clock_file",
     "log_dir",
+    "maintenance",
     "fuzzing",
 ];
 

@@ -20,6 +20,7 @@ pub(super) struct File {
     pub(super) insecure: bool,
     pub(super) members: Vec<FileMember>,
     pub(super) join: bool,
+    pub(super) auto_init: Option<bool>,
     pub(super) log: FileLog,
     pub(super) disk: FileDisk,
     pub(super) connections: FileConnections,

@@ -37,6 +37,9 @@ pub struct ResourceFlags {
     /// Existing directory for the log, usually on a separate disk. The node moves its log there at startup.
     #[arg(long, env = "FARTHING_NODE_LOG_DIR")]
     log_dir: Option<PathBuf>,
+    /// Create the cluster when all initial members are empty. If false, they wait for `farthing-node init`.
+    #[arg(long, env = "FARTHING_NODE_AUTO_INIT", value_name = "BOOL")]
+    auto_init: Option<bool>,
 }
 
 impl ResourceFlags {
@@ -68,6 +71,8 @@ pub struct Resources {
     pub nodes_on_host: usize,
     /// Whether other hosts may read metrics and probes without a certificate.
     pub metrics_public: bool,
+    /// Whether empty initial members create the cluster without `farthing-node init`.
+    pub auto_init: bool,
 }
 
 impl Default for Resources {
@@ -90,6 +95,7 @@ impl Resources {
             background_bytes_per_s: 256 * MIB,
             nodes_on_host,
             metrics_public: false,
+            auto_init: true,
         }
     }
 
@@ -112,6 +118,10 @@ impl Resources {
                 .unwrap_or(default.background_bytes_per_s),
             nodes_on_host,
             metrics_public: flags.metrics_public || file.metrics_public,
+            auto_init: flags
+                .auto_init
+                .or(file.auto_init)
+                .unwrap_or(default.auto_init),
         })
     }
 

@@ -36,6 +36,7 @@ pub(super) struct Beginning {
     pub(super) handle: Handle,
     pub(super) slot: Arc<OnceLock<(Raft, Handle)>>,
     pub(super) initialized: bool,
+    pub(super) auto_init: bool,
     pub(super) ending: watch::Sender<Option<Ended>>,
 }
 
@@ -100,8 +101,15 @@ pub(super) async fn begin(mut it: Beginning) -> anyhow::Result<()> {
     let keep_bytes = it.config.log_keep_bytes;
     let holds = it.network.holds.clone();
     let staleness = it.network.staleness.clone();
-    if !it.initialized {
-        tokio::spawn(founding::found(raft.clone(), it.network, it.config));
+    if it.initialized {
+        founding::remove_permit(&it.config.dir);
+    } else {
+        tokio::spawn(founding::found(
+            raft.clone(),
+            it.network,
+            it.config,
+            it.auto_init,
+        ));
     }
     tokio::spawn(members::finish_changes(raft.clone()));
     tokio::spawn(retention::run(

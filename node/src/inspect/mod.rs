@@ -51,6 +51,11 @@ pub enum Error {
 /// When it is no node's directory, is in use, or cannot be read. Damage is part of the report.
 pub fn inspect(dir: &Path, everything: bool) -> Result<Report, Error> {
     let _lock = lock(dir)?;
+    inspect_locked(dir, everything)
+}
+
+/// Like [`inspect`], for a caller that holds the directory's lock.
+pub(crate) fn inspect_locked(dir: &Path, everything: bool) -> Result<Report, Error> {
     let mut report = Report::new(dir, everything);
     let (identities, wrong) = meta::look(dir);
     report.problems.extend(wrong);
@@ -79,7 +84,7 @@ pub fn inspect(dir: &Path, everything: bool) -> Result<Report, Error> {
 }
 
 /// The lock of the directory, if there is one to hold; it is not made.
-fn lock(dir: &Path) -> Result<Option<DirLock>, Error> {
+pub(crate) fn lock(dir: &Path) -> Result<Option<DirLock>, Error> {
     let path = dir.join("LOCK");
     let io = |source| Error::Io {
         path: path.clone(),

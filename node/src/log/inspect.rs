@@ -117,7 +117,11 @@ fn spares(disk: &Arc<dyn Disk>, config: &Config) -> io::Result<(u64, u64)> {
     let mut bytes = 0;
     let names = disk.list(&dir)?;
     for name in &names {
-        bytes += std::fs::metadata(dir.join(name))?.len();
+        match std::fs::metadata(dir.join(name)) {
+            // `init` looks at the log of a running node, which renames its spares.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            spare => bytes += spare?.len(),
+        }
     }
     Ok((names.len() as u64, bytes))
 }

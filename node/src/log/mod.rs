@@ -238,6 +238,17 @@ impl Log {
     }
 }
 
+/// Submits one operation and blocks until it is durable.
+pub(crate) fn wait(submit: impl FnOnce(Done)) -> io::Result<()> {
+    let (done, synced) = std::sync::mpsc::sync_channel(1);
+    submit(Box::new(move |result| {
+        let _ = done.send(result);
+    }));
+    synced
+        .recv()
+        .map_err(|_| io::Error::other("the log is closed"))?
+}
+
 impl std::fmt::Debug for Log {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Log")

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::mpsc;
 
 use super::{Error, Identity, Report};
 use crate::config::Config;
@@ -79,25 +78,13 @@ pub(super) fn begin_log(
     let mut settings = log::Config::new(&path, identity.cluster_id, identity.node_id);
     settings.segment_bytes = u32::try_from(config.log_segment_bytes).unwrap_or(1 << 30);
     let log = Log::open(Arc::new(RealDisk), settings)?;
-    let wait = |begin: &dyn Fn(log::Done)| {
-        let (done, synced) = mpsc::sync_channel(1);
-        begin(Box::new(move |result| {
-            let _ = done.send(result);
-        }));
-        let closed = || std::io::Error::other("the log is closed");
-        let synced = synced
-            .recv()
-            .map_err(|_| closed())
-            .and_then(|synced| synced);
-        synced.map_err(Error::io(&path))
-    };
     let vote = Vote {
         term: end.term,
         node: identity.node_id,
         committed: false,
     };
-    wait(&|done| log.purge(end, done))?;
-    wait(&|done| log.save_vote(vote, done))?;
+    log::wait(|done| log.purge(end, done)).map_err(Error::io(&path))?;
+    log::wait(|done| log.save_vote(vote, done)).map_err(Error::io(&path))?;
     log.close();
     Ok(())
 }

@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use farthing_ledger::billing::{BillingStatus, has_unknown_command};
-use farthing_ledger::{Applied, Applier, EntryReader, RequestResults};
+use farthing_ledger::{Applied, Applier, EntryBuilder, EntryReader, RequestResults};
 
 use super::Error;
+use super::fatal::catch_bugs;
 use crate::storage::{self, AppliedState, LogId, Manifest, SealTicket, Writer};
 
 /// A state that takes entries in order: RocksDB and its window in a node, memory in a simulator. An error stops the
@@ -83,6 +84,10 @@ impl Stored {
         let view = self.writer.prefetch(entry)?;
         fail::fail_point!("state.before_apply");
         let applied = self.applier.apply(&view, entry);
+        #[cfg(feature = "failpoints")]
+        if let Ok(applied) = &applied {
+            super::fatal::plant(index, &view, applied)?;
+        }
         // First of all: a rule that asked for what was not gathered may have been answered wrongly.
         view.check()?;
         let applied = applied.map_err(|broken| Error::Broken {
@@ -107,6 +112,33 @@ impl Stored {
         }
         Ok(applied)
     }
+
+    /// Names the request at which an entry fails, so that the operator can stop its client. Changes no state.
+    fn failing_request(&mut self, index: u64, entry: &EntryReader<'_>) -> Option<String> {
+        let lengths: Vec<usize> = (1..=entry.request_count()).collect();
+        let position = lengths.partition_point(|&length| {
+            let mut prefix = EntryBuilder::new(entry.proposed_time());
+            let mut requests = entry.requests().take(length);
+            // The failure may have left the applier's buffers in use.
+            self.applier = Applier::new();
+            requests.all(|request| prefix.push(request.bytes()).is_ok())
+                && EntryReader::new(&prefix.finish())
+                    .is_ok_and(|prefix| catch_bugs(index, || self.work_out(index, &prefix)).is_ok())
+        });
+        let request = entry.requests().nth(position)?;
+        let source = match request.pulse_count() {
+            0 => format!(
+                "principal {:?}",
+                String::from_utf8_lossy(request.principal())
+            ),
+            _ => "the expiry of pending transfers".to_owned(),
+        };
+        Some(format!(
+            " (request {} of {}, {source})",
+            position + 1,
+            lengths.len()
+        ))
+    }
 }
 
 impl Backend for Stored {
@@ -120,8 +152,13 @@ impl Backend for Stored {
         _bytes: &Bytes,
         entry: &EntryReader<'_>,
     ) -> Result<Vec<RequestResults>, Error> {
-        let Applied { results, changes } = self.work_out(log_id.index, entry)?;
-        self.writer.push(log_id, &changes, None)?;
+        let index = log_id.index;
+        let mut applied = catch_bugs(index, || self.work_out(index, entry));
+        if let Err(Error::Broken { why, .. }) = &mut applied {
+            why.extend(self.failing_request(index, entry));
+        }
+        let Applied { results, changes } = applied?;
+        catch_bugs(index, || Ok(self.writer.push(log_id, &changes, None)?))?;
         Ok(results)
     }
 

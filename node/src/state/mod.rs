@@ -7,6 +7,7 @@
 mod backend;
 #[cfg(test)]
 mod billing_tests;
+mod fatal;
 mod offline;
 #[cfg(test)]
 mod tests;
@@ -24,6 +25,8 @@ use tokio::sync::{oneshot, watch};
 
 pub use backend::Backend;
 use backend::Stored;
+pub(crate) use fatal::FatalEntry;
+pub use fatal::is_applying;
 pub(crate) use offline::{Offline, Until};
 
 use crate::storage;
@@ -127,6 +130,7 @@ pub struct Handle {
     asked: Arc<AtomicU64>,
     store: Arc<dyn Store>,
     newer: Arc<OnceLock<u16>>,
+    fatal: Arc<OnceLock<FatalEntry>>,
 }
 
 /// Where jobs are done.
@@ -147,6 +151,7 @@ pub fn start(
     let store: Arc<dyn Store> = Arc::new(storage);
     let (worker, applied) = Worker::new(Box::new(Stored::new(writer)), Arc::clone(&store));
     let (newer, failure) = (Arc::clone(&worker.newer), worker.failure.subscribe());
+    let fatal = Arc::clone(&worker.fatal);
     let thread = std::thread::Builder::new()
         .name("apply".into())
         .spawn(move || worker.run(&receiver))?;
@@ -157,6 +162,7 @@ pub fn start(
         asked: Arc::default(),
         store,
         newer,
+        fatal,
     };
     Ok((handle, thread))
 }
@@ -166,6 +172,7 @@ pub fn start_inline(backend: Box<dyn Backend>, store: Arc<dyn Store>) -> Handle 
     let (worker, applied) = Worker::new(backend, Arc::clone(&store));
     Handle {
         newer: Arc::clone(&worker.newer),
+        fatal: Arc::clone(&worker.fatal),
         failure: worker.failure.subscribe(),
         jobs: Jobs::Inline(Arc::new(Mutex::new(Some(worker)))),
         applied,
@@ -203,6 +210,11 @@ impl Handle {
     /// The feature level of an entry that this program does not know, after which nothing is applied any more.
     pub fn met_newer(&self) -> Option<u16> {
         self.newer.get().copied()
+    }
+
+    /// The entry that could not be applied. Neither it nor any later entry has changed the state.
+    pub(crate) fn fatal_entry(&self) -> Option<&FatalEntry> {
+        self.fatal.get()
     }
 
     /// How often [`Handle::wait_applied`] was called: while it rises, somebody cares how soon entries are applied here.
@@ -282,6 +294,7 @@ struct Worker {
     failure: watch::Sender<Option<String>>,
     store: Arc<dyn Store>,
     newer: Arc<OnceLock<u16>>,
+    fatal: Arc<OnceLock<FatalEntry>>,
 }
 
 impl Worker {
@@ -296,6 +309,7 @@ impl Worker {
             failure: watch::Sender::new(None),
             store,
             newer: Arc::default(),
+            fatal: Arc::default(),
         };
         (worker, receiver)
     }
@@ -325,7 +339,11 @@ impl Worker {
     fn perform(&mut self, job: Job) -> bool {
         match job {
             Job::Apply { items, done } => {
-                let applied = items.into_iter().try_for_each(|item| self.apply(item));
+                let applied = items.into_iter().try_for_each(|item| {
+                    let log_id = item.log_id;
+                    self.apply(item)
+                        .inspect_err(|error| self.note_fatal(log_id, error))
+                });
                 if let Err(Error::Storage(error)) = &applied {
                     self.store.note_damage(error);
                 }
@@ -338,6 +356,16 @@ impl Worker {
                 done,
             } => answer(done, self.install(dir, manifest)),
             Job::Stop => false,
+        }
+    }
+
+    fn note_fatal(&self, log_id: LogId, error: &Error) {
+        let is_next = self.backend.applied_index() == log_id.index.checked_sub(1);
+        if is_next
+            && self.newer.get().is_none()
+            && let Some(fatal) = FatalEntry::new(log_id, error)
+        {
+            let _ = self.fatal.set(fatal);
         }
     }
 

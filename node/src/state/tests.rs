@@ -158,3 +158,38 @@ async fn an_entry_that_does_not_decode_ends_the_state_machine() {
     // Whoever waits for what cannot come is told so.
     assert!(matches!(handle.wait_applied(2).await, Err(Error::Stopped)));
 }
+
+#[cfg(feature = "failpoints")]
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fatal_entry_names_the_failing_request_of_its_batch() {
+    use farthing_ledger::{Transfer, TransferId};
+
+    fail::cfg("state.poison", "return(panic:666666)").unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let (handle, answers) = (open(&dir), Answers::default());
+    let mut batch = EntryBuilder::new(time_of(3));
+    for (principal, amount) in [("a", 1), ("b", 666_666), ("c", 3), ("d", 4)] {
+        let transfer = Transfer {
+            id: TransferId(amount),
+            debit_account_id: AccountId(1),
+            credit_account_id: AccountId(2),
+            amount,
+            ledger: 1,
+            code: 1,
+            ..Transfer::default()
+        };
+        let request = RequestBuilder::new(principal.as_bytes()).transfers(&[transfer]);
+        batch.push(&request.finish().unwrap()).unwrap();
+    }
+    let entries = (1..).zip([entry(1), entry(2), Bytes::from(batch.finish())]);
+    let items = entries.map(|(index, bytes)| item(&handle, &answers, index, Input::Command(bytes)));
+    handle.apply(items.collect()).await.unwrap_err();
+    let fatal = handle.fatal_entry().unwrap();
+    assert_eq!(fatal.index, 3);
+    assert_eq!(
+        fatal.reason,
+        r#"panic: planted bug (request 2 of 4, principal "b")"#
+    );
+    assert_eq!(answers.lock().unwrap().len(), 2);
+    assert_eq!(handle.storage.applied().clock.transfer_count, 0);
+}

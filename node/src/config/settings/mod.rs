@@ -16,7 +16,7 @@ use super::{Config, Error, Flags, ResourceFlags, Resources};
 use source::Source;
 
 /// Every key of the file, in the order in which they are told. With `_` for the dot it is the flag's name.
-const KEYS: [&str; 41] = [
+const KEYS: [&str; 42] = [
     "dir",
     "node_id",
     "cluster_id",
@@ -27,6 +27,7 @@ const KEYS: [&str; 41] = [
     "insecure",
     "members",
     "join",
+    "auto_init",
     "log.dir",
     "log.keep_bytes",
     "log.segment_bytes",
@@ -404,6 +405,7 @@ fn value((config, resources): &(Config, Resources), key: &str) -> Option<String>
             return (!members.is_empty()).then(|| members.join("; "));
         }
         "join" => config.members.is_empty().to_string(),
+        "auto_init" => resources.auto_init.to_string(),
         "log.keep_bytes" => config.log_keep_bytes.to_string(),
         "log.segment_bytes" => config.log_segment_bytes.to_string(),
         "disk.ballast_bytes" => config.disk_ballast_bytes.to_string(),

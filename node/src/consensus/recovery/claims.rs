@@ -63,6 +63,9 @@ impl Claim {
     /// Why a node that finds `own` in its directory has lost what it promised; `None` when it has not. `own` holds the
     /// start that is under way, the vote and the last entry.
     pub(crate) fn contradicts(&self, own: &Self) -> Option<String> {
+        if self.incarnation == u64::MAX {
+            return Some("it was declared lost when a log entry was discarded".into());
+        }
         if self.incarnation >= own.incarnation {
             return Some(format!(
                 "its directory was started {} times but records {}",
@@ -213,6 +216,22 @@ impl Claims {
             }
         }
     }
+}
+
+/// Makes the stopped node in `dir` turn away each of these peers, unless the peer's directory has counted that many
+/// starts. A peer asks before it applies anything. `u64::MAX` excludes it permanently.
+pub(crate) fn require_starts(dir: &Path, starts: &BTreeMap<u64, u64>) -> std::io::Result<()> {
+    let claims = Claims::open(dir)?;
+    for (&node, &incarnation) in starts {
+        claims.record(
+            node,
+            &Claim {
+                incarnation,
+                ..Claim::default()
+            },
+        );
+    }
+    claims.save()
 }
 
 fn to_row((node, claim): (&u64, &Claim)) -> Row {

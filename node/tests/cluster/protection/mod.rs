@@ -3,7 +3,10 @@
 #[cfg(feature = "failpoints")]
 mod digests;
 mod elections;
+#[cfg(feature = "failpoints")]
+mod fatal_entry;
 pub(crate) mod full_disks;
+mod init;
 mod log_lines;
 mod reads;
 mod repair;

@@ -100,6 +100,12 @@ impl Node {
         (ended.await.unwrap(), began.elapsed())
     }
 
+    /// Like [`Node::terminate`], for a process that may have exited by itself.
+    #[cfg(feature = "failpoints")]
+    pub(crate) fn stop(&self) {
+        self.process.lock().unwrap().take().expect("it runs").stop();
+    }
+
     /// SIGSTOP: it stays connected and says nothing.
     pub(crate) fn pause(&self) {
         self.signal(Signal::STOP);

@@ -174,6 +174,15 @@ impl Process {
         self.child.wait().unwrap();
     }
 
+    /// Sends SIGTERM unless it has exited, and waits until it is gone.
+    #[cfg(feature = "failpoints")]
+    pub(crate) fn stop(mut self) {
+        if self.child.try_wait().unwrap().is_none() {
+            kill_process(Pid::from_child(&self.child), Signal::TERM).unwrap();
+        }
+        self.wait(super::PATIENCE).expect("it ends after SIGTERM");
+    }
+
     /// Waits for its end; `None` when it still runs.
     pub(crate) fn wait(&mut self, within: Duration) -> Option<ExitStatus> {
         let began = Instant::now();
