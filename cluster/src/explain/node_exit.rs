@@ -13,7 +13,7 @@ pub(super) fn entries() -> Vec<Entry> {
 type Row = (u32, &'static str, &'static str, &'static str, &'static str);
 
 /// As `farthing-node` ends; the numbers are frozen.
-const ROWS: [Row; 9] = [
+const ROWS: [Row; 10] = [
     (
         0,
         "stopped",
@@ -76,5 +76,12 @@ const ROWS: [Row; 9] = [
         "This binary does not support the cluster's feature level.",
         "The feature level was raised after an upgrade, and this is the old binary.",
         "Run the same binary as the other nodes.",
+    ),
+    (
+        9,
+        "fatal_entry",
+        "A log entry cannot be applied.",
+        "The entry triggers a bug, or `discard-entry` was not finished. A restart fails in the same way.",
+        "Upgrade first. If no binary applies it, follow \"Fatal log entries\" in the recovery guide; `farthing inspect DIR` names the entry.",
     ),
 ];

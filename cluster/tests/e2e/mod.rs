@@ -31,6 +31,7 @@ mod prompt;
 mod queries;
 mod recipes;
 mod reconcile;
+mod recovery;
 mod resources;
 mod roles;
 mod samples;

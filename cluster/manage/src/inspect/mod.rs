@@ -48,7 +48,12 @@ impl Report for Inspection {
         for problem in &self.problems {
             let _ = writeln!(text, "WRONG: {problem}");
         }
-        if self.ok {
+        if let Some(index) = self.further.get("discard_prepared") {
+            let _ = writeln!(text, "STOPPED: discarding log entry {index} is unfinished");
+        }
+        if let Some(fatal) = self.fatal_entry() {
+            let _ = writeln!(text, "STOPPED: {fatal}");
+        } else if self.ok {
             text.push_str(if self.verified {
                 "All data was read and verified.\n"
             } else {
@@ -64,6 +69,15 @@ fn indented(text: &str) -> String {
 }
 
 impl Inspection {
+    /// Describes the log entry that stopped the node, if one did.
+    pub(crate) fn fatal_entry(&self) -> Option<String> {
+        let fatal = self.further.get("fatal_entry")?;
+        let (index, term, reason) = (&fatal["index"], &fatal["term"], fatal["reason"].as_str()?);
+        Some(format!(
+            "log entry {index} (term {term}) cannot be applied: {reason}"
+        ))
+    }
+
     fn head(&self) -> String {
         let mut pairs = vec![("directory", self.dir.clone())];
         match &self.identity {

@@ -67,6 +67,7 @@ pub(super) fn create(
     port: Option<u16>,
 ) -> Result<Description, Failure> {
     let description = describe_on_port(nodes, insecure, port)?;
+    super::first_start::permit(layout, &description)?;
     layout.write(&description)?;
     Ok(description)
 }

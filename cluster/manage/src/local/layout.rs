@@ -108,6 +108,14 @@ impl Layout {
         self.dir.join(format!("node-{id}"))
     }
 
+    /// Data directory of a node: `data`, unless the operator has changed its configuration.
+    pub(super) fn node_data(&self, id: u64) -> PathBuf {
+        let text = fs::read_to_string(self.node_config(id)).unwrap_or_default();
+        let config: toml::Table = text.parse().unwrap_or_default();
+        let dir = config.get("dir").and_then(toml::Value::as_str);
+        self.node_dir(id).join(dir.unwrap_or("data"))
+    }
+
     /// Where the directory of a node goes when the node is no member any more. Its id is never used again.
     #[must_use]
     pub fn removed_node_dir(&self, id: u64) -> PathBuf {
@@ -259,6 +267,9 @@ impl Layout {
         nodes: Vec<NodeEntry>,
     ) -> Result<Description, Failure> {
         let description = Description::new(cluster_id, insecure, nodes);
+        if !self.description_path().exists() {
+            super::first_start::permit(self, &description)?;
+        }
         self.write(&description)?;
         Ok(description)
     }

@@ -5,7 +5,7 @@
 //! DIR/new-cluster       present until the first start has raised the feature level
 //! DIR/lock              held by the command that is changing processes
 //! DIR/node-1/node.toml  configuration of node 1: written once, then the operator's to edit
-//! DIR/node-1/data/      the node's own directory, which this crate never touches
+//! DIR/node-1/data/      the node's own directory; this crate writes only the permit to create the cluster
 //! DIR/node-1/node.pid   process id and start time, so that a recycled id is never signalled
 //! DIR/node-1/ready.json what the node said when it began to listen
 //! DIR/node-1/node.log   its log on standard error; rotated at start
@@ -18,7 +18,9 @@
 mod actions;
 pub mod binary;
 pub mod create;
+pub mod discard;
 pub mod elsewhere;
+mod first_start;
 mod health;
 mod layout;
 pub mod members;

@@ -150,6 +150,7 @@ impl Started {
             Some(5) => " (data of another cluster or node)",
             Some(6) => " (stale directory: acknowledged writes or votes are missing)",
             Some(7) => " (repeated data corruption)",
+            Some(9) => " (a log entry cannot be applied)",
             _ => "",
         };
         Some(format!("{status}{meaning}"))
@@ -190,6 +191,7 @@ pub(super) fn start(
     if std::env::var_os(NODES_ON_HOST).is_none() {
         command.env(NODES_ON_HOST, nodes_on_host.to_string());
     }
+    command.env("FARTHING_NODE_AUTO_INIT", "false");
     command.args(["--config", "node.toml"]);
     if !says_how_to_speak(&layout.node_config(id)) {
         command.args(["--certificates", &format!("../certs/node-{id}")]);

@@ -85,6 +85,13 @@ pub async fn look(layout: &Layout, node: u64, bin: Option<PathBuf>) -> Result<Lo
     }
     let usable = found.values().filter(|found| found.ok).count() + answering.len();
     if usable > description.nodes.len() / 2 {
+        if let Some(fatal) = found.values().find_map(Inspection::fatal_entry) {
+            return Err(
+                Failure::new(Code::Usage, "a quorum has its data, so nothing is lost")
+                    .because(fatal)
+                    .advise("upgrade, or see `farthing cluster discard-entry --help`"),
+            );
+        }
         let what = format!(
             "{usable} of {} nodes have their data",
             description.nodes.len()
@@ -126,7 +133,7 @@ async fn answering(layout: &Layout, description: &Description) -> Result<Vec<u64
 
 /// What a stopped node has; `None` when it has no directory that could be read.
 fn inspect(layout: &Layout, program: &NodeProgram, id: u64) -> Option<Inspection> {
-    let data = layout.node_dir(id).join("data");
+    let data = layout.node_data(id);
     program.ask(["inspect".into(), data.into_os_string()]).ok()
 }
 

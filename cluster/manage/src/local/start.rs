@@ -37,6 +37,7 @@ pub(super) async fn start_nodes(
         return Err(Failure::new(Code::Usage, what)
             .advise(format!("resume it: `farthing cluster recover {node}`")));
     }
+    super::first_start::check(layout)?;
     let mut actions = Actions::default();
     create::ensure_certificates(layout, description)?;
     let mut started = Vec::new();
