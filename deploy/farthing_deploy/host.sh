@@ -122,7 +122,7 @@ restore() {
   chmod 0700 "$2/node-1/data"
   mv -T "$2/node-1/data" "$1"
   sync -f "$1"
-  rm -rf "$2"
+  rm -rf "$1".restoring-????????
   report restored report "$result"
 }
 
