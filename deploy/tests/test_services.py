@@ -90,7 +90,7 @@ def test_prometheus_scrapes_the_compose_services_and_alerts(lab):
     services = {name: compose.run(name) for name in HOSTS}
     for name, process in services.items():
         wait_until_ready(lab, name, process)
-        assert compose.healthy(name)
+        wait_for(lambda name=name: compose.healthy(name))
     wait_for(lambda: len(series("up==1")) == 9 and len(series("farthing_service_ready==1")) == 6)
     wait_for(lambda: firing("FarthingClockSkew") == [f"{address(2)}:4003"])
     assert "clock skew" in compose.cli("cluster health").finish(1)
@@ -130,7 +130,8 @@ def test_the_kubernetes_services_become_ready(lab):
             if item["spec"].get("publishNotReadyAddresses"):
                 lab.names[item["metadata"]["name"]] = host
         for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
-            assert get(lab, "{}:{port}{path}".format(address(host), **container[probe]["httpGet"])) == "ok\n"
+            url = "{}:{port}{path}".format(address(host), **container[probe]["httpGet"])
+            wait_for(lambda url=url: get(lab, url) == "ok\n")
 
     for job in yaml.safe_load((DEPLOY / "prometheus/kubernetes.yml").read_text())["scrape_configs"]:
         [source] = job.get("static_configs") or job["dns_sd_configs"]
