@@ -139,6 +139,7 @@ fn the_command_in_the_alarm_accepts_a_large_clock_step() {
     cluster.wait_for("the alarm", |status| status.to_string().contains(command));
     let refused = cluster.run("cluster accept-time --max-step 10m".split(' '));
     assert!(!refused.status.success(), "{refused:?}");
+    assert!(format!("{refused:?}").contains("exceeds the given maximum"));
     for expected_ms in [3_600_000, 0] {
         let step_ms = cluster.json(command.split(' '))["step_ms"]
             .as_i64()

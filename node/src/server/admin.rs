@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use farthing_proto::error::{Reason, Refused};
+use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::v1;
 use farthing_proto::v1::admin_server::Admin;
 use futures::stream::BoxStream;
@@ -303,7 +303,10 @@ impl v1::time_server::Time for Service {
             .map_err(|error| {
                 let reason = match error {
                     AcceptError::NoSystemTime => Reason::NoLeader,
-                    AcceptError::TooLarge(_) => Reason::InvalidField,
+                    AcceptError::TooLarge(_) => {
+                        let field = FieldError::new("step_max_ms", error.to_string());
+                        return Refused::invalid(vec![field]);
+                    }
                     AcceptError::OlderVersion(_) => Reason::Unsupported,
                     AcceptError::Unconfirmed => Reason::OutcomeUnknown,
                 };
