@@ -49,7 +49,8 @@ async fn a_requester_can_write_only_a_new_and_fully_funded_payout() {
         (record["id"], record["hold"], record["slot"]) =
             (json!(format_id(id)), json!(format_id(id)), json!(slot));
         record["safety"] = json!({"orders": 0});
-        *record.pointer_mut(path).unwrap() = value;
+        let (parent, field) = path.rsplit_once('/').unwrap();
+        record.pointer_mut(parent).unwrap()[field] = value;
         let (key, record) = (workflow_key(id).unwrap(), record.to_string());
         let (slot, entry) = (
             slot.to_be_bytes(),
@@ -81,6 +82,15 @@ async fn a_requester_can_write_only_a_new_and_fully_funded_payout() {
         ("/hold", json!(format_id(own)), 1_000, 978),
         ("/phase/is", json!("returned"), 1_000, 978),
         ("/safety", json!({"orders": 0, "restore": 1}), 1_000, 978),
+        ("/safety", json!([0]), 1_000, 978),
+        ("/safety/orders", json!(1), 1_000, 978),
+        ("/phase", json!(["ready", model.since]), 1_000, 978),
+        ("/phase/rail", json!("sepa"), 1_000, 978),
+        ("/patience", json!(1), 1_000, 978),
+        ("/shares", json!(2), 1_000, 978),
+        ("/avoid", json!([["sepa", 1]]), 1_000, 978),
+        ("/history", json!([null]), 1_000, 978),
+        ("/unknown", json!(1), 1_000, 978),
     ] {
         assert!(!request(&shop, path, value, units, payer).await, "{path}");
     }
