@@ -112,11 +112,11 @@ fn a_fatal_entry_is_discarded_and_the_backup_continues() {
     assert_eq!(credits(), "3.00");
     ok("verify");
 
-    let last = cluster.json(["events", "checkpoint"])["size"]
+    let last = cluster.wait_until_level()["nodes"][0]["applied_index"]
         .as_u64()
         .unwrap();
     let begun = Instant::now();
-    while cluster.json(["backup", "list", backup])[0]["reaches_sequence"].as_u64() < Some(last) {
+    while cluster.json(["backup", "list", backup])[0]["reaches_index"].as_u64() < Some(last) {
         assert!(
             begun.elapsed() < Duration::from_secs(120),
             "the backup stalls"
