@@ -85,7 +85,11 @@ const WIRE: (&str, &[&str]) = (
 );
 
 /// Text of ids is no message: configuration and logs show the same UUIDs as the wire.
-const NOT_WIRE: &str = "farthing_proto::convert::id::";
+/// A payout's record is a disk format, which storage indexes by payer.
+const NOT_WIRE: [&str; 2] = [
+    "farthing_proto::convert::id::",
+    "farthing_proto::services::payout::payer",
+];
 
 /// What would make equal entries give unequal results, or let money pass through a float.
 const NEVER_IN_LEDGER: &[&str] = &[
@@ -198,7 +202,11 @@ fn name_all(source: &Source, path: &str, reason: &str, wrong: &mut Vec<String>) 
     for at in positions(&source.code, path) {
         let after = source.code[at + path.len()..].chars().next();
         let longer = !path.ends_with(':') && after.is_some_and(|c| c.is_alphanumeric() || c == '_');
-        if !longer && !source.code[at..].starts_with(NOT_WIRE) {
+        if !longer
+            && !NOT_WIRE
+                .iter()
+                .any(|path| source.code[at..].starts_with(path))
+        {
             wrong.push(format!(
                 "{}:{}: must not name {path} ({reason})",
                 source.path,
