@@ -115,6 +115,12 @@ async fn a_requester_can_write_only_a_new_and_fully_funded_payout() {
             payer == 979
         );
     }
+    for (path, value) in [
+        ("/payment/rail", json!(null)),
+        ("/payment/account", json!(format!("{:032X}", 978))),
+    ] {
+        assert!(request(&shop, path, value, 1_000, 978).await, "{path}");
+    }
     site.cluster.ok(["verify"]);
     assert!(request(&site.client, "/payment/amount", json!(200), 1_000, 978).await);
     let output = site.cluster.run(["verify"]);
