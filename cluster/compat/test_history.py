@@ -3,10 +3,11 @@
 import os
 import shutil
 import subprocess
+import time
 from pathlib import Path
 
 import pytest
-from binaries import EDGE, NODE, Binaries, pay_at_edge, wait_until
+from binaries import EDGE, NODE, Binaries, environment_at, pay_at_edge, wait_until
 
 REFUSAL = "another history"
 WEBHOOK = "sink run webhook --url http://127.45.67.54:4009 --secret-file secret"
@@ -98,6 +99,24 @@ def test_restarted_services_refuse_another_history(today, disk):
         with pytest.raises(RuntimeError, match=REFUSAL):
             today.run("backup create other")
     assert sum(text.count(b"\n") for text in contents(today, "raw").values()) == until
+
+
+def test_a_rollback_is_noticed_while_ledger_time_is_frozen(today):
+    data = today.directory / "node"
+    ahead = Binaries(today.path, today.directory, environment=environment_at(int(time.time()) + 3600))
+    with ahead.node():
+        open_books(today)
+    shutil.copytree(data, data.with_name("snapshot"))
+    with today.node():
+        pay(today, 3)
+        deliver(today)
+    shutil.rmtree(data)
+    data.with_name("snapshot").rename(data)
+    with today.node():
+        pay(today, 20)
+        for command in ("backup create backup", f"sink run file --to raw --until {last_sequence(today)}"):
+            with pytest.raises(RuntimeError, match=REFUSAL):
+                today.run(command)
 
 
 def test_running_services_stop_and_the_backup_still_restores(today):

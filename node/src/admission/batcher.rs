@@ -10,6 +10,7 @@ use bytes::Bytes;
 use farthing_ledger::EntryBuilder;
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, oneshot};
 
+use super::offset::Offset;
 use super::queue::Receiver;
 use super::room::Permit;
 use super::share::{ENTRIES_MAX, Shares};
@@ -36,6 +37,7 @@ pub(super) async fn run(mut queue: Receiver, consensus: consensus::Handle) {
     let mut carried: Option<Waiting> = None;
     let wire = Arc::new(Semaphore::new(2 * PACED_ENTRIES as usize));
     let mut shares = Shares::default();
+    let mut offset = Offset::default();
     loop {
         let first = match carried.take() {
             Some(waiting) => waiting,
@@ -70,7 +72,7 @@ pub(super) async fn run(mut queue: Receiver, consensus: consensus::Handle) {
             return;
         };
         let time_ns = match consensus.wait_proposal_time_ns().await {
-            Ok(time_ns) => time_ns,
+            Ok(time_ns) => offset.apply(time_ns, consensus.state().timestamp_ns()),
             Err(error) => {
                 refuse(gathered, error);
                 continue;

@@ -6,6 +6,7 @@
 //! time of an entry is this node's clock, held to what the cluster's clocks allow. Nothing is decided about money here.
 
 mod batcher;
+mod offset;
 mod pulse;
 mod queue;
 mod room;

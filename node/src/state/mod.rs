@@ -248,6 +248,11 @@ impl Handle {
         self.store.next_due()
     }
 
+    /// The ledger's last timestamp.
+    pub(crate) fn timestamp_ns(&self) -> u64 {
+        self.store.applied().clock.timestamp
+    }
+
     /// Ends the thread after the jobs before; what is not in a committed run is replayed from the log at the next start.
     pub async fn stop(&self) {
         match self.jobs.clone() {
