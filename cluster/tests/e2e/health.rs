@@ -140,6 +140,23 @@ fn the_command_in_the_alarm_accepts_a_large_clock_step() {
     let refused = cluster.run("cluster accept-time --max-step 10m".split(' '));
     assert!(!refused.status.success(), "{refused:?}");
     assert!(format!("{refused:?}").contains("exceeds the given maximum"));
+    for setup in [
+        "cert client backup",
+        "role set backup operate",
+        "role assign client/backup backup",
+    ] {
+        cluster.ok(setup.split(' '));
+    }
+    let backup = cluster.path().join("cluster/certs/client-backup");
+    let denied = cluster.run(
+        command
+            .split(' ')
+            .chain(["--identity", backup.to_str().unwrap()]),
+    );
+    assert!(
+        format!("{denied:?}").contains("needs `transfer`"),
+        "{denied:?}"
+    );
     for expected_ms in [3_600_000, 0] {
         let step_ms = cluster.json(command.split(' '))["step_ms"]
             .as_i64()

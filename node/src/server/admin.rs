@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use farthing_proto::access::Verb;
 use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::v1;
 use farthing_proto::v1::admin_server::Admin;
@@ -294,6 +295,13 @@ impl v1::time_server::Time for Service {
         if let Some(reply) = super::forward::unary(&self.0, &request).await? {
             return Ok(reply);
         }
+        // A step moves money, and every backup has `operate`.
+        Access::of(&request)?
+            .require(|rights| {
+                (!rights.may_anywhere(Verb::Transfer))
+                    .then(|| "it needs `transfer` without limits".to_owned())
+            })
+            .await?;
         let step_max = Duration::from_millis(request.into_inner().step_max_ms);
         let step_ns = self
             .0
