@@ -53,6 +53,10 @@ def test_the_example_as_windows_saves_it(tmp_path, encoding):
         ("secrets/key.pem", "missing.pem", "gateway.options.tls-key cannot be read"),
         ("client.shop", "client.backup", "already has other permissions"),
         ("read,transfer", "read,transfre", "transfre"),
+        ("scale = 2", "scale = 99", "between 0 and 38"),
+        ("options.tls-", "# ", "allow-plaintext"),
+        ("options.decoded = true", 'options.dead-letters = "/srv/dead"', "writable must include /srv/dead"),
+        ('["127.0.75.8"]', '["127.0.75.1"]\nmetrics_port = 4001', "used by the node"),
     ],
 )
 def test_a_mistake_is_named_before_anything_is_written(tmp_path, old, new, message):

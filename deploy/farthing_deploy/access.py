@@ -2,14 +2,16 @@
 
 import json
 from dataclasses import asdict
+from typing import Any
 
 from . import services
 from .cluster import Cluster
-from .errors import Failed, Refused
+from .errors import Failed, Refused, warn
 from .host import File, Host
+from .model import NODE, Access
 from .node_files import CERTIFICATES
 
-# In the ops directory: the access that each principal was last given.
+# In the ops directory: the access that each principal was last given, and how the cluster stored it.
 RECORD = "roles.json"
 
 
@@ -48,19 +50,48 @@ def validate(cluster: Cluster) -> None:
             raise Refused(f"invalid grants for {principal}:\n{done.stderr.strip()}")
 
 
+def stored_roles(cluster: Cluster) -> dict[str, Any] | None:
+    """The cluster's roles and assignments by name. None in a plan that cannot read them."""
+    if cluster.options.plan and not any(node.host.is_running(NODE) for node in cluster.nodes.values()):
+        return None
+    try:
+        rows = json.loads(cluster.ops.farthing(*cluster.connection, "-o", "json", "role", "list"))
+    except Failed as error:
+        if not cluster.options.plan:
+            raise
+        warn(f"the plan does not cover the cluster's current roles: {error}")
+        return None
+    return {row["name"]: row.get("role") or row["member"] for row in rows}
+
+
 def assign_roles(cluster: Cluster) -> None:
-    """Applies only changes to the inventory, so that a routine run does not undo a revocation made with the CLI."""
-    applied = json.loads(cluster.ops.read(RECORD) or "{}")
+    """Grants only what changed in the inventory, so that a routine run does not undo a revocation made with the CLI."""
+    applied, stored = json.loads(cluster.ops.read(RECORD) or "{}"), stored_roles(cluster)
     wanted = {principal: access for principal, access in cluster.inventory.principals.items() if access.grants}
-    for principal in sorted(applied.keys() | wanted.keys()):
+    # A restore brings back assignments that the new ops directory does not know.
+    holders = {name for name, row in (stored or {}).items() if role(name) in row.get("roles", [])}
+    for principal in sorted(applied.keys() | wanted.keys() | holders):
+        last = applied.get(principal, {})
         if not (access := wanted.get(principal)):
             print(f"role: remove all from {principal}")
             cluster.admin("role", "assign", principal)
-            del applied[principal]
-        elif applied.get(principal) != asdict(access):
-            print(f"role: {principal} gets {'; '.join(access.grants)}")
-            limit = [f"--items-per-s={access.items_per_s}"] if access.items_per_s else []
-            cluster.admin("role", "set", role(principal), *access.grants)
-            cluster.admin("role", "assign", principal, role(principal), *limit)
-            applied[principal] = asdict(access)
+            applied.pop(principal, None)
+        elif last.get("access") != asdict(access):
+            applied[principal] = {"access": asdict(access), "stored": grant(cluster, principal, access)}
+        elif stored is not None and last["stored"] != [stored.get(role(principal)), stored.get(principal)]:
+            if cluster.options.reset_roles:
+                last["stored"] = grant(cluster, principal, access)
+            else:
+                warn(f"the permissions of {principal} differ from the inventory. --reset-roles restores them.")
         cluster.ops.write(RECORD, json.dumps(applied, indent=2))
+
+
+def grant(cluster: Cluster, principal: str, access: Access) -> list[Any]:
+    """Returns the stored role and assignment."""
+    print(f"role: {principal} gets {'; '.join(access.grants)}")
+    if cluster.options.plan:
+        return []
+    limit = [f"--items-per-s={access.items_per_s}"] if access.items_per_s else []
+    granted = cluster.admin("-o", "json", "role", "set", role(principal), *access.grants)
+    assigned = cluster.admin("-o", "json", "role", "assign", principal, role(principal), *limit)
+    return [json.loads(granted)[0]["role"], json.loads(assigned)[0]["member"]]

@@ -35,6 +35,7 @@ def parse() -> tuple[Inventory, Options]:
     add("--until-time", metavar="TIME", help="with --restore, stop at this time")
     add("--until-sequence", type=int, metavar="SEQUENCE", help="with --restore, stop at this event")
     add("--restart", action="store_true", help="also restart what has not changed")
+    add("--reset-roles", action="store_true", help="undo changes made with `farthing role` to the listed principals")
     add("--raise-level", action="store_true", help="raise the feature level, which rules out a rollback")
     for flag, default, what in (("timeout", 300, "each wait"), ("copy-timeout", 21600, "a restore or a catch-up")):
         name, text = flag.replace("-", "_") + "_s", f"limit for {what} (default: {default})"

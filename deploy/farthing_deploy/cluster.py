@@ -25,6 +25,7 @@ class Options:
     until_sequence: int | None
     restart: bool
     raise_level: bool
+    reset_roles: bool
     timeout_s: int
     copy_timeout_s: int
 

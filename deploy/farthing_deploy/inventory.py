@@ -108,6 +108,8 @@ def read_ledgers(inventory: Inventory, section: Table) -> None:
         ledger = Ledger(currency, table.get("number", int), table.get("scale", int))
         if ledger.number < 1 or any(other.number == ledger.number for other in inventory.ledgers):
             raise table.error("number", "must be positive and unique")
+        if not 0 <= ledger.scale <= 38:
+            raise table.error("scale", "must be between 0 and 38")
         inventory.ledgers.append(ledger)
 
 
@@ -129,6 +131,7 @@ def read_service(inventory: Inventory, table: Table, kind: str, label: str) -> N
         attach(service, table, "files", file)
     read_options(service, table.table("options"))
     read_environment(service, table.table("environment"))
+    check_options(table, service)
     add_principal(inventory, table, principal, Access(table.strings("grants", KINDS[kind].grant.split())))
     inventory.services.append(service)
 
@@ -140,6 +143,8 @@ def check_placement(inventory: Inventory, table: Table, service: Service) -> Non
         raise table.error("hosts", f"must name one host: two instances of one {service.kind} would conflict")
     for address in service.addresses:
         require_ipv4(address)
+        if address in inventory.nodes and service.metrics_port in (4001, 4002, 4003):
+            raise table.error("metrics_port", f"is used by the node on {address}")
         for other in inventory.services:
             if other.kind == service.kind == "edge" and (
                 address in other.addresses or other.principal == service.principal
@@ -147,6 +152,21 @@ def check_placement(inventory: Inventory, table: Table, service: Service) -> Non
                 raise table.error("hosts", f"and identity must differ from those of {other.principal}")
             if address in other.addresses and other.metrics_port == service.metrics_port:
                 raise table.error("metrics_port", f"must differ from {other.metrics_port}, which {other.name} uses")
+
+
+def check_options(table: Table, service: Service) -> None:
+    """Refuses what the service would refuse only after a restart has stopped the working one."""
+    prefix = "FARTHING_GATEWAY_"
+    options = {name.removeprefix(prefix).lower().replace("_", "-"): text for name, text in service.environment.items()}
+    options |= {flag[2:]: text for flag, _, text in (option.partition("=") for option in service.options)}
+    is_public = not options.get("listen", "127.").startswith(("127.", "[::1]"))
+    if service.kind == "gateway" and is_public and options.keys().isdisjoint(("tls-certificate", "allow-plaintext")):
+        raise table.error("options", "need tls-certificate and tls-key, or allow-plaintext, to listen beyond loopback")
+    state = f"/var/lib/{service.user}"
+    for flag in ("to", "dead-letters", "dir", "state-dir"):
+        path = Path(os.path.normpath(Path(state, options.get(flag, ""))))
+        if not any(path.is_relative_to(parent) for parent in (state, *service.writable)):
+            raise table.error("writable", f"must include {path}, because the service writes there")
 
 
 def attach(service: Service, table: Table, key: str, file: str) -> str:

@@ -57,6 +57,7 @@ def deploy(cluster: Cluster) -> None:
     node_files.validate(cluster)
     services.validate(cluster)
     access.validate(cluster)
+    ledgers.validate(cluster)
 
     is_new = not cluster.members and not options.restore
     if options.restore:

@@ -42,6 +42,15 @@ def test_deploy_change_and_restore(tmp_path):
         check_prometheus(fleet)
         assert run("--plan") == "This was a plan. Nothing was changed.\n"
 
+        cli("role set bootstrap.client.shop govern").finish()
+        assert "client/shop differ" in run("--plan")
+        run("--reset-roles")
+        assert "govern" not in cli("role show bootstrap.client.shop").finish()
+        inventory.write_text(inventory.read_text().replace("scale = 2", "scale = 6"))
+        assert "cannot be changed" in run("--plan", status=2)
+        # The backup holds an assignment that the inventory no longer has.
+        cli("role assign client/auditor bootstrap.client.auditor").finish()
+
         wait_for_backup(fleet, cli, "/srv/backup")
         fleet.crash(1, 2, 3)
         for host in (1, 2):
@@ -66,6 +75,7 @@ def test_deploy_change_and_restore(tmp_path):
         shutil.copytree(fleet.roots[4] / "srv/backup", fleet.roots[5] / "srv/backup")
         assert "sink@archive: start" not in run("--restore", "/srv/backup")
         cli = fleet.cli(5, 1, 2)
+        assert "no role" in cli("role show client/auditor").finish()
         assert "12.34" in cli("account get 2").finish()
         for key in ("first", "second"):
             pay(fleet, api_key, key)
