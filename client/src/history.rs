@@ -164,15 +164,17 @@ async fn keep_saved(client: Client, store: Arc<Store>) {
     let mut was_refused = false;
     loop {
         // Streams carry a position only when they open. This call needs no permission.
-        let refusal = client
-            .lookup_ledgers(&[1])
-            .await
-            .err()
-            .filter(|error| error.reason() == Some(Reason::HistoryMismatch));
-        if let Some(error) = refusal.as_ref().filter(|_| !was_refused) {
-            tracing::error!(%error, position = %store.path.display(), "refusing to work on this cluster");
+        match client.lookup_ledgers(&[1]).await {
+            Err(error) if !was_refused && error.reason() == Some(Reason::HistoryMismatch) => {
+                tracing::error!(%error, position = %store.path.display(), "refusing to work on this cluster");
+                was_refused = true;
+            }
+            Ok(_) if was_refused => {
+                tracing::warn!("the cluster has its history again; resuming");
+                was_refused = false;
+            }
+            _ => {}
         }
-        was_refused = refusal.is_some();
         let store = Arc::clone(&store);
         let _ = tokio::task::spawn_blocking(move || store.save()).await;
         tokio::time::sleep(SAVE_PERIOD).await;

@@ -85,7 +85,10 @@ impl HealthArgs {
                 .bases
                 .retain(|base| base.cluster_id == cluster.cluster_id);
             let Some((index, age)) = catalog.newest() else {
-                return Ok(Some(format!("{name} holds no backup of this cluster")));
+                let corrupt = check(&place, &catalog, false).await?.wrong.pop();
+                return Ok(
+                    corrupt.or_else(|| Some(format!("{name} holds no backup of this cluster")))
+                );
             };
             if let Some(client) = &client {
                 match catalog.bind(client).lookup_ledgers(&[1]).await {

@@ -64,7 +64,7 @@ pub(super) fn read_all(path: &Path) -> Result<Vec<Report>, Error> {
 /// Why a prepared node does not start.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "discarding log entry {index} is unfinished: repeat `farthing cluster discard-entry {index}`, or run `farthing-node discard-entry commit`"
+    "discarding log entry {index} is unfinished: repeat `farthing cluster discard-entry {index}`, or run `farthing-node discard-entry commit`. If the index is wrong or the discard was refused, run `farthing-node discard-entry cancel DIR`"
 )]
 pub(crate) struct DiscardPending {
     pub(super) index: u64,
