@@ -406,8 +406,12 @@ mod tests {
             .collect();
         variables.sort_unstable();
         variables.dedup();
-        // The node program and a file of payments are what several commands share.
-        let shared = ["FARTHING_NODE_BIN", "FARTHING_PAYMENTS"];
+        // The node program, a file of payments and the state directory are what several commands share.
+        let shared = [
+            "FARTHING_NODE_BIN",
+            "FARTHING_PAYMENTS",
+            "FARTHING_STATE_DIR",
+        ];
         let sharing = found
             .iter()
             .filter(|(variable, _)| shared.contains(&variable.as_str()));
