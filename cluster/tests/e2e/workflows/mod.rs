@@ -458,19 +458,3 @@ fn the_first_payment_of_a_ledger_may_come_before_any_worker() {
         assert!(started.unwrap());
     });
 }
-
-#[tokio::test]
-async fn a_worker_learns_the_time_although_a_failover_loses_the_response() {
-    let cluster = Cluster::start();
-    let client = cluster
-        .way()
-        .client()
-        .deadline(Duration::from_secs(60))
-        .connect()
-        .await
-        .unwrap();
-    let clock = Clock::of_cluster();
-    clock.set(&client).await.unwrap();
-    cluster.ok(["cluster", "pause", "leader"]);
-    clock.set(&client).await.unwrap();
-}

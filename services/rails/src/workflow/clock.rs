@@ -80,20 +80,11 @@ impl Clock {
             key: KEY,
             value: &[],
         };
-        let begun = Instant::now();
-        loop {
-            let asked = Instant::now();
-            match client.write_records(std::slice::from_ref(&item)).await {
-                // After a lost response the SDK cannot prove that the deletion failed. It never succeeds, so ask again.
-                Err(Error::UnknownOutcome { .. }) if begun.elapsed() < client.deadline() => {}
-                outcomes => {
-                    for outcome in outcomes? {
-                        self.heard(outcome.timestamp, asked);
-                    }
-                    return Ok(());
-                }
-            }
+        let asked = Instant::now();
+        for outcome in client.write_records(&[item]).await? {
+            self.heard(outcome.timestamp, asked);
         }
+        Ok(())
     }
 
     /// The cluster has answered with this time what was asked at that moment. It was this time at some point in between, which leaves so

@@ -56,6 +56,7 @@ use crate::registry::Rail;
 const ALERT_INTERVAL: Duration = Duration::from_secs(600);
 /// Ledger calls in flight for one report.
 const CONCURRENCY: usize = 128;
+const REGISTER_ATTEMPTS_MAX: u32 = 10;
 
 /// Why an operation on a file rail failed.
 #[derive(Debug, thiserror::Error)]
@@ -136,18 +137,29 @@ impl FileRail {
         transport: Arc<dyn Transport>,
     ) -> Result<Self, Error> {
         let currency = settings.complete(rail, &format).map_err(Error::Settings)?;
-        let mut chain = Chain::default();
-        chain.create(Key::head(&rail.name), &outbox::Head::default());
-        chain.commit(&*store).await?;
-        cash::Cash::register(
-            &*store,
-            &rail.name,
-            currency,
-            settings.statement_days,
-            clock.now(),
-        )
-        .await?;
-        collection::register(&*store, &rail.name).await?;
+        for attempt in 1.. {
+            let register = async {
+                let mut chain = Chain::default();
+                chain.create(Key::head(&rail.name), &outbox::Head::default());
+                chain.commit(&*store).await?;
+                cash::Cash::register(
+                    &*store,
+                    &rail.name,
+                    currency,
+                    settings.statement_days,
+                    clock.now(),
+                )
+                .await?;
+                collection::register(&*store, &rail.name).await
+            };
+            match register.await {
+                // After a failover, the SDK cannot tell who created an existing record. Every step is idempotent.
+                Err(Error::Client(farthing_client::Error::UnknownOutcome { .. }))
+                    if attempt < REGISTER_ATTEMPTS_MAX => {}
+                Err(error) => return Err(error),
+                Ok(()) => break,
+            }
+        }
         Ok(Self {
             name: rail.name.clone(),
             calendar: rail.calendar.clone(),

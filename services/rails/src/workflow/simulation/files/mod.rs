@@ -105,23 +105,26 @@ async fn open_rail(
         })
     };
     let rail = registry.rail(RAIL).unwrap();
-    loop {
-        let mut files = rail.settings.clone();
-        files.remove("debtor");
-        let settings = files.try_into().unwrap();
-        match FileRail::over(
-            world.ledger.clone(),
-            world.clock.clone(),
-            rail,
-            format.clone(),
-            settings,
-            directories.clone(),
-        )
-        .await
-        {
-            Err(crate::workflow::files::Error::Client(_)) => {}
-            opened => return Arc::new(opened.unwrap()),
-        }
+    let mut files = rail.settings.clone();
+    files.remove("debtor");
+    let opened = FileRail::over(
+        world.ledger.clone(),
+        world.clock.clone(),
+        rail,
+        format,
+        files.try_into().unwrap(),
+        directories.clone(),
+    );
+    Arc::new(opened.await.unwrap())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rail_opens_although_responses_are_lost() {
+    let site = Site::sepa("").await;
+    *lock(&site.world.ledger.faults) = 0.1;
+    for _ in 0..50 {
+        // It panics if the rail does not open.
+        open_rail(&site.world, &site.registry, false, &site.directories).await;
     }
 }
 
