@@ -87,7 +87,7 @@ test-full: test compat mixed otlp ## also run the long suites and those that nee
 test-fresh: ## run `make up` and `make test` in a minimal Debian root (needs root)
 	.ci/fresh
 
-test-systemd: dev $(PYTHON_ENV)/installed ## deploy, reboot, upgrade and restore under real systemd (needs root; FROM=DIR has a release's binaries)
+test-systemd: dev $(PYTHON_ENV)/installed ## deploy, reboot, upgrade and restore under real systemd (needs root; installs debootstrap and systemd-container; FROM=DIR has a release's binaries)
 	FARTHING_UPGRADE_FROM="$(FROM)" $(PYTEST) deploy/tests/real_systemd.py
 
 test-s3: dev $(PYTHON_ENV)/installed ## damage each object of a backup in a real S3 server (SeaweedFS, from conda-forge)
