@@ -7,6 +7,7 @@ import json
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
 from typing import Any
 from uuid import UUID
 
@@ -44,6 +45,8 @@ def leg(original: str = "", settle: bool = False, controlling_payee: str = "", *
         item["kind"] = {"capture": "settle"}.get(item["kind"], "invalid")
     if controlling_payee:
         item |= {"credit": controlling_payee, "payee_controls": True}
+    if "original_key" in item:
+        return f.Leg(original_id=f.ByKey(item.pop("original_key"), item.pop("original_index", None)), **item)
     return f.Leg(original_id=original, **item)
 
 
@@ -56,6 +59,8 @@ def wallet_change(key: str, account: str | None = None, **change: Any) -> f.Wall
     if action == "revoke":
         return f.RevokeCredit(key, body, account=account)
     if action == "limit":
+        if "anchor" in body:
+            body["anchor"] = datetime.fromisoformat(body["anchor"].replace("Z", "+00:00"))
         return f.SetLimit(key, account, body.pop("amount", None), **body)
     return {"grant": f.GrantCredit, "alert": f.SetAlert}[action](key, account, **body)
 
@@ -80,6 +85,12 @@ def shown(it: Any) -> Any:
             return {"debit": plain["debit_account_id"], "credit": plain["credit_account_id"], "units": plain["amount"]}
         case f.TransferView():
             return plain | {"hold_state": it.hold and it.hold.state}
+        case f.SpendingLimit():
+            return plain | {"resets_at_s": (it.resets_at or 0) // 10**9}
+        case f.WalletView():
+            return plain | {"limits": it.limits}
+        case f.TransactionResult() | f.StreamResult():
+            return plain | {"exceeded_limit": it.exceeded_limit}
         case f.BalanceChange():
             return it.balance
         case f.Event():
@@ -212,6 +223,8 @@ class Driver:
             case "get_stream":
                 return (await value(self.client.get_streams([request["id"]], **deadline)))[0]
             case "change_account_state" | "refund_transaction":
+                if "original_key" in request:
+                    request["original_id"] = f.ByKey(request.pop("original_key"))
                 try:
                     return await value(method(**request, **deadline))
                 except f.Declined as decline:

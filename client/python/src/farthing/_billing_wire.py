@@ -16,8 +16,10 @@ from .billing import (
     AccountUpdate,
     AccountView,
     BalanceChange,
+    ByKey,
     Draw,
     Event,
+    GrantPart,
     Hold,
     Leg,
     Money,
@@ -124,7 +126,11 @@ def _add_leg(it: Leg, transaction: pb.Transaction) -> None:
     )
     # Most legs have none of the other fields, and testing one is much cheaper than setting it.
     if it.original_id != "":
-        leg.original_id, leg.settle = reference(it.original_id), it.kind == "settle"
+        leg.settle = it.kind == "settle"
+        if isinstance(it.original_id, ByKey):
+            leg.MergeFrom(pb.Leg(original_key=it.original_id.key, original_index=it.original_id.index))
+        else:
+            leg.original_id = reference(it.original_id)
     if it.code or it.timeout_s or it.ledger:
         leg.code, leg.timeout_s, leg.ledger = it.code or 0, it.timeout_s or 0, it.ledger or 0
     if it.user_data_128 or it.user_data_64 or it.user_data_32:
@@ -136,6 +142,10 @@ def _add_leg(it: Leg, transaction: pb.Transaction) -> None:
         leg.fallback_accounts.extend(map(reference, several(it.fallback_accounts)))
     if it.on_shortfall != "decline":
         leg.MergeFrom(pb.Leg(on_shortfall=f"ON_SHORTFALL_{it.on_shortfall.upper()}"))
+    if it.incurred:
+        leg.incurred = it.incurred
+    if it.suspense_account:
+        leg.suspense_account = reference(it.suspense_account)
     if it.payee_controls:
         leg.controlling_payee, leg.credit_account = leg.credit_account, ""
     if it.risk_decline:
@@ -171,6 +181,10 @@ def refusal(result: Any) -> errors.Refused | None:
     return errors.Refused(result.refusal.reason, own(result.refusal.message), violations)
 
 
+def _draw(draw: pb.Draw) -> Draw:
+    return view(Draw, draw, grants=[view(GrantPart, part) for part in draw.grants])
+
+
 def transaction_result(it: pb.TransactionResult, log_index: int) -> TransactionResult:
     transfer_ids = [_wire.id_from(text) for text in it.transfer_ids]
     status, refused, failed_leg, limit = it.status, None, None, None
@@ -179,7 +193,7 @@ def transaction_result(it: pb.TransactionResult, log_index: int) -> TransactionR
         failed_leg = it.failed_leg if it.HasField("failed_leg") else None
         limit = view(SpendingLimit, it.exceeded_limit) if it.HasField("exceeded_limit") else None
     balances = [view(AccountBalance, row) for row in it.balances] if it.balances else ()
-    movements = [view(Movement, row, draw=view(Draw, row.draw)) for row in it.movements] if it.movements else ()
+    movements = [view(Movement, row, draw=_draw(row.draw)) for row in it.movements] if it.movements else ()
     return TransactionResult(
         status, it.replayed, refused, log_index, transfer_ids, failed_leg, it.timestamp, balances, movements, limit
     )
@@ -231,8 +245,9 @@ def transfer_view(it: pb.TransferView) -> TransferView:
         original_id=_wire.id_from(it.original_id) or None,
         refunded=_money(it.refunded),
         transfer=transfer,
-        draw=view(Draw, it.draw) if it.HasField("draw") else None,
+        draw=_draw(it.draw) if it.HasField("draw") else None,
         has_key=it.has_key or bool(it.key),
+        spender=it.spender,
     )
 
 

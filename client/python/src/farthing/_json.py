@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass
+from datetime import datetime
 from decimal import Decimal
 from enum import Enum
 from typing import Any
@@ -31,6 +32,8 @@ def _converted(value: object, name: str) -> Any:
             return str(value) if name.endswith(_WIDE) or abs(value) >= 1 << 53 else value
         case Decimal():
             return format(value, "f")
+        case datetime() if name == "anchor":
+            return value.isoformat()
         case UUID():
             return str(value)
         case bytes():

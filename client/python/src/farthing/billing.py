@@ -57,6 +57,15 @@ class AccountUpdate:
     expected_version: int | None = None
 
 
+@dataclass(frozen=True)
+class ByKey:
+    """Names a hold or payment by the idempotency key that this client sent it with, in place of its id."""
+
+    key: str
+    index: int | None = None
+    """Its position in that transaction's ``transfer_ids``. Required if there are several holds or payments."""
+
+
 class LegOptions(TypedDict, total=False):
     """The fields of Leg that its static methods pass on."""
 
@@ -69,6 +78,8 @@ class LegOptions(TypedDict, total=False):
     include_balances: bool
     payee_controls: bool
     risk_decline: str
+    incurred: bool
+    suspense_account: AccountRef
 
 
 @dataclass(frozen=True)
@@ -80,7 +91,7 @@ class Leg:
     debit: AccountRef = ""
     credit: AccountRef = ""
     amount: Money | None = None
-    original_id: Id | str = ""
+    original_id: Id | str | ByKey = ""
     timeout_s: int = 0
     code: int = 0
     ledger: int = 0
@@ -101,6 +112,10 @@ class Leg:
     """For a hold: only the payee can capture or void it."""
     risk_decline: str = ""
     """Book nothing, and store ``risk_denied``, ``risk_review`` or ``risk_not_scored`` as the result of the key."""
+    incurred: bool = False
+    """Book a transfer, settlement or refund in full despite limits, freezes and closures. Needs ``record_debt``."""
+    suspense_account: AccountRef = ""
+    """For a transfer: the account that receives the amount if the credit account cannot."""
 
     @staticmethod
     def transfer(debit: AccountRef, credit: AccountRef, amount: Money, **options: Unpack[LegOptions]) -> Leg:
@@ -115,22 +130,22 @@ class Leg:
         return Leg("hold", debit=debit, credit=credit, amount=amount, timeout_s=timeout_s, **options)
 
     @staticmethod
-    def capture(hold_id: Id | str, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
+    def capture(hold_id: Id | str | ByKey, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
         """Posts the amount, by default the whole hold, and releases the rest."""
         return Leg("capture", original_id=hold_id, amount=amount, **options)
 
     @staticmethod
-    def settle(hold_id: Id | str, amount: Money, **options: Unpack[LegOptions]) -> Leg:
+    def settle(hold_id: Id | str | ByKey, amount: Money, **options: Unpack[LegOptions]) -> Leg:
         """Charges the actual cost, which may exceed the hold. The hold may have expired."""
         return Leg("settle", original_id=hold_id, amount=amount, **options)
 
     @staticmethod
-    def void(hold_id: Id | str, **options: Unpack[LegOptions]) -> Leg:
+    def void(hold_id: Id | str | ByKey, **options: Unpack[LegOptions]) -> Leg:
         """Releases a hold."""
         return Leg("void", original_id=hold_id, **options)
 
     @staticmethod
-    def refund(transfer_id: Id | str, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
+    def refund(transfer_id: Id | str | ByKey, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
         """Returns money that a transfer or capture moved, by default all that remains."""
         return Leg("refund", original_id=transfer_id, amount=amount, **options)
 
@@ -182,12 +197,22 @@ class AccountBalance:
 
 
 @dataclass(frozen=True)
+class GrantPart:
+    """The part of a transfer's credit that belongs to one grant."""
+
+    grant_id: int
+    amount: Decimal
+
+
+@dataclass(frozen=True)
 class Draw:
     """How much of a transfer was granted credit, was not collected, or became debt."""
 
     credit_amount: Decimal
     shortfall: Decimal
     debt: Decimal
+    grants: Sequence[GrantPart] = field(default=(), compare=False)
+    """The grants of ``credit_amount`` in spending order, if the caller may read the wallet."""
 
 
 @dataclass(frozen=True)
@@ -197,6 +222,10 @@ class Movement:
     transfer_id: int
     amount: Decimal
     draw: Draw
+    spender: str = field(default="", compare=False)
+    """As in TransferView."""
+    suspended: bool = False
+    """The amount went to the suspense account."""
 
 
 @dataclass(frozen=True)
@@ -216,19 +245,21 @@ class TransactionResult(Result):
     """The result of a transaction."""
 
     transfer_ids: list[int]
-    """With ``ok``: one per leg, each followed by those of its fallback accounts or its cost above the hold."""
+    """With ``ok``: one per leg, each followed by those of its fallback accounts or its cost above the hold.
+    A refund of sold credit has a second transfer too."""
     failed_leg: int | None
     timestamp: int
     balances: Sequence[AccountBalance] = field(default=(), compare=False)
     """With ``include_balances``: the accounts that the caller may read. A decline has its debit account."""
     movements: Sequence[Movement] = field(default=(), compare=False)
-    """One per transfer, with ``include_balances``, ``fallback_accounts``, ``on_shortfall`` or a settlement."""
+    """One per transfer, with ``include_balances``, ``fallback_accounts``, ``on_shortfall``, ``incurred``,
+    ``suspense_account`` or a settlement."""
     exceeded_limit: SpendingLimit | None = None
     """The limit that caused ``exceeds_credits``, if one did."""
 
     def _decline(self) -> FarthingError:
         error = declined(self.status, self.failed_leg)
-        error.result = self
+        error.result, error.exceeded_limit = self, self.exceeded_limit
         return error
 
 
@@ -297,6 +328,8 @@ class TransferView:
     """None if it moved only cash, and in full."""
     has_key: bool = field(default=False, compare=False)
     """It has a key, even if only its sender sees it."""
+    spender: str = field(default="", compare=False)
+    """The label that it or its original was spent under, if the caller may read the wallet."""
 
 
 @dataclass(frozen=True)

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from .billing import TransactionResult
+    from .billing import SpendingLimit, TransactionResult
 
 
 class FarthingError(Exception):
@@ -98,6 +98,8 @@ class Declined(FarthingError):
 
     result: TransactionResult | None = None
     """For a transaction or a wallet change: its result, with ``balances`` and ``exceeded_limit``."""
+    exceeded_limit: SpendingLimit | None = None
+    """For a transaction or a stream change: the limit that caused ``exceeds_credits``, if one did."""
 
     def __init__(self, status: str, failed_leg: int | None) -> None:
         super().__init__(status, failed_leg)

@@ -17,7 +17,7 @@ from ._proto.billing_pb2 import TransactionResults
 from ._proto.queries_pb2 import PageRequest
 from ._queries import ANY_TRANSFER
 from ._reports import ReportCalls, transfer_filter
-from .billing import AccountRef, BalanceChange, TransactionResult
+from .billing import AccountRef, BalanceChange, ByKey, TransactionResult
 from .ids import Id
 from .types import Page, TransferFilter
 
@@ -87,16 +87,20 @@ class LifecycleCalls(BillingCalls, ReportCalls):
     async def refund_transaction(
         self,
         key: str,
-        original_id: Id | str,
+        original_id: Id | str | ByKey,
         *,
         description: str = "",
         metadata: Mapping[str, str] | None = None,
         deadline_s: float | None = None,
     ) -> TransactionResult:
-        """Refunds what remains of every leg, given any of the transaction's transfers. Raises as ``transact`` does."""
-        request = pb.TransactionRefund(
-            key=key, original_id=wire.reference(original_id), description=description, metadata=metadata
-        )
+        """Refunds what remains of a transaction, given its key or any transfer id. Raises as ``transact`` does."""
+        request = pb.TransactionRefund(key=key, description=description, metadata=metadata)
+        if not isinstance(original_id, ByKey):
+            request.original_id = wire.reference(original_id)
+        elif original_id.index is None:
+            request.original_key = original_id.key
+        else:
+            raise ValueError("a refund of a whole transaction takes no index; use Leg.refund for one payment")
         return (await self._write(_REFUND, request, [key], 1, wire.transaction_result, deadline_s))[0].check()
 
     async def list_statement_page(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Iterable
-from dataclasses import KW_ONLY, dataclass
+from dataclasses import KW_ONLY, dataclass, field
 from decimal import Decimal
 from operator import attrgetter
 from typing import Literal
@@ -16,7 +16,8 @@ from ._proto import streams_pb2 as pb
 from ._proto.lifecycle_pb2 import ListStreamsRequest
 from ._proto.queries_pb2 import PageRequest
 from ._reports import ReportCalls
-from .billing import AccountRef, Money, Result
+from .billing import AccountRef, Money, Result, SpendingLimit
+from .errors import FarthingError, declined
 from .ids import Id
 
 _CHANGE = Method("Streams/ChangeStreams", pb.StreamResults, attrgetter("results"), weight_max=1000)
@@ -74,6 +75,13 @@ class StreamResult(Result):
     transfer_ids: list[int]
     stream: StreamView | None
     """With ``ok``, if the caller may read it."""
+    exceeded_limit: SpendingLimit | None = field(default=None, compare=False)
+    """The limit that caused ``exceeds_credits``, if one did."""
+
+    def _decline(self) -> FarthingError:
+        error = declined(self.status)
+        error.exceeded_limit = self.exceeded_limit
+        return error
 
 
 class StreamCalls(BillingCalls, ReportCalls):
@@ -130,4 +138,5 @@ def _result(result: pb.StreamResult, log_index: int) -> StreamResult:
         log_index=log_index,
         transfer_ids=[_wire.id_from(text) for text in result.transfer_ids],
         stream=wire.view(StreamView, result.stream) if result.stream.id else None,
+        exceeded_limit=wire.view(SpendingLimit, result.exceeded_limit) if result.HasField("exceeded_limit") else None,
     )

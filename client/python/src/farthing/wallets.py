@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from operator import attrgetter
 from typing import Literal
@@ -19,6 +20,7 @@ from .ids import Id
 Period = Literal["hour", "day", "week", "month", "lifetime"]
 
 _CHANGE = Method("Wallets/ChangeWallets", TransactionResults, attrgetter("results"), weight_max=1000)
+_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 
 @dataclass(frozen=True)
@@ -30,7 +32,7 @@ class GrantCredit:
     amount: Money
     _: KW_ONLY
     from_account: AccountRef
-    """It pays for the credit, and gets back what is not used."""
+    """It pays for the credit, and by default gets back what is not used."""
     expires_at: int | None = None
     expires_in_s: int | None = None
     priority: int | None = None
@@ -39,11 +41,15 @@ class GrantCredit:
     """The only account that the credit may pay."""
     description: str = ""
     metadata: Mapping[str, str] = field(default_factory=dict)
+    remainder_to: AccountRef | None = None
+    """For sold credit: the account that receives what expires or is revoked. Only such a grant can be refunded."""
+    suspense_account: AccountRef | None = None
+    """It receives the amount, as cash, if the wallet cannot take the grant."""
 
 
 @dataclass(frozen=True)
 class RevokeCredit:
-    """Returns what is neither spent nor held to the account that funded the grant."""
+    """Returns what is neither spent nor held to the account that funded the grant, or to its ``remainder_to``."""
 
     key: str
     grant_id: Id | str
@@ -64,9 +70,10 @@ class SetLimit:
     period: Period
     _: KW_ONLY
     spender: str = ""
-    anchor: int = 0
-    """The start of any one window; 0 follows the calendar."""
+    anchor: int | datetime = 0
+    """The start of any one window; 0 follows the calendar. A datetime needs a time zone."""
     utc_offset_minutes: int | None = None
+    """By default, the offset of a datetime anchor. It does not follow daylight saving time."""
 
 
 @dataclass(frozen=True)
@@ -78,6 +85,9 @@ class SetAlert:
     below: Money
     rearm_at: Money | None = None
     """Funds must reach this before the next event. By default, a fifth above the threshold."""
+    _: KW_ONLY
+    ignore_holds: bool = False
+    """Count held funds too, so that only posted charges cause an event. ``rearm_at`` then defaults to ``below``."""
 
 
 WalletChange = GrantCredit | RevokeCredit | SetLimit | SetAlert
@@ -95,6 +105,8 @@ class CreditGrant:
     expires_at: int | None
     priority: int
     payee_id: int | None
+    remainder_to_id: int | None = None
+    """None if the remainder returns to the account that funded the grant."""
 
 
 @dataclass(frozen=True)
@@ -104,6 +116,7 @@ class LowBalanceAlert:
     below: Decimal
     rearm_at: Decimal
     is_low: bool
+    ignore_holds: bool = False
 
 
 @dataclass(frozen=True)
@@ -149,6 +162,32 @@ class WalletCalls(BillingCalls):
         return None
 
 
+def _optional_account(account: AccountRef | None, name: str) -> str:
+    if account == "":
+        raise ValueError(f"{name} is empty; pass an account's name or id, or None")
+    return wire.selector(account)
+
+
+def _limit_to(change: SetLimit) -> pb.SpendingLimitChange:
+    anchor, offset_minutes = change.anchor, change.utc_offset_minutes
+    if isinstance(anchor, datetime):
+        offset = anchor.utcoffset()
+        if offset is None or anchor <= _EPOCH:
+            raise ValueError(f"the anchor {anchor} must have a time zone and be after 1970-01-01T00:00:00Z")
+        if offset_minutes is None and offset:
+            offset_minutes, seconds = divmod(offset, timedelta(minutes=1))
+            if seconds:
+                raise ValueError(f"the UTC offset of the anchor {anchor} must be whole minutes")
+        anchor = (anchor - _EPOCH) // timedelta(microseconds=1) * 1000
+    return pb.SpendingLimitChange(
+        period=change.period,
+        spender=change.spender,
+        amount=wire.money_to(change.amount),
+        anchor=anchor,
+        utc_offset_minutes=offset_minutes,
+    )
+
+
 def _change_to(change: WalletChange) -> pb.WalletChange:
     match change:
         case GrantCredit():
@@ -159,22 +198,21 @@ def _change_to(change: WalletChange) -> pb.WalletChange:
                 expires_in_s=change.expires_in_s,
                 priority=change.priority,
                 payee=wire.selector(change.payee),
+                remainder_to=_optional_account(change.remainder_to, "remainder_to"),
+                suspense_account=_optional_account(change.suspense_account, "suspense_account"),
             )
             message = pb.WalletChange(grant=grant, description=change.description, metadata=change.metadata)
         case RevokeCredit():
             grant_id = wire.reference(change.grant_id)
             message = pb.WalletChange(revoke=grant_id, description=change.description, metadata=change.metadata)
         case SetLimit():
-            limit = pb.SpendingLimitChange(
-                period=change.period,
-                spender=change.spender,
-                amount=wire.money_to(change.amount),
-                anchor=change.anchor,
-                utc_offset_minutes=change.utc_offset_minutes,
-            )
-            message = pb.WalletChange(limit=limit)
+            message = pb.WalletChange(limit=_limit_to(change))
         case SetAlert():
-            alert = pb.LowBalanceAlert(below=wire.money_to(change.below), rearm_at=wire.money_to(change.rearm_at))
+            alert = pb.LowBalanceAlert(
+                below=wire.money_to(change.below),
+                rearm_at=wire.money_to(change.rearm_at),
+                ignore_holds=change.ignore_holds,
+            )
             message = pb.WalletChange(alert=alert)
         case _:
             raise TypeError(f"expected GrantCredit, RevokeCredit, SetLimit or SetAlert, not {type(change).__name__}")

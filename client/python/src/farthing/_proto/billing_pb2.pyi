@@ -195,7 +195,7 @@ class RiskDecline(_message.Message):
     def __init__(self, status: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
 
 class Leg(_message.Message):
-    __slots__ = ("kind", "risk_decline", "debit_account", "credit_account", "amount", "original_id", "code", "timeout_s", "ledger", "user_data_128", "user_data_64", "user_data_32", "controlling_payee", "fallback_accounts", "on_shortfall", "cash_only", "settle", "spender", "include_balances")
+    __slots__ = ("kind", "risk_decline", "debit_account", "credit_account", "amount", "original_id", "code", "timeout_s", "ledger", "user_data_128", "user_data_64", "user_data_32", "controlling_payee", "fallback_accounts", "on_shortfall", "cash_only", "settle", "spender", "include_balances", "incurred", "suspense_account", "original_key", "original_index")
     KIND_FIELD_NUMBER: _ClassVar[int]
     RISK_DECLINE_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -215,6 +215,10 @@ class Leg(_message.Message):
     SETTLE_FIELD_NUMBER: _ClassVar[int]
     SPENDER_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_BALANCES_FIELD_NUMBER: _ClassVar[int]
+    INCURRED_FIELD_NUMBER: _ClassVar[int]
+    SUSPENSE_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    ORIGINAL_KEY_FIELD_NUMBER: _ClassVar[int]
+    ORIGINAL_INDEX_FIELD_NUMBER: _ClassVar[int]
     kind: LegKind
     risk_decline: RiskDecline
     debit_account: str
@@ -234,7 +238,11 @@ class Leg(_message.Message):
     settle: bool
     spender: str
     include_balances: bool
-    def __init__(self, kind: _Optional[_Union[LegKind, str]] = ..., risk_decline: _Optional[_Union[RiskDecline, _Mapping]] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., original_id: _Optional[str] = ..., code: _Optional[int] = ..., timeout_s: _Optional[int] = ..., ledger: _Optional[int] = ..., user_data_128: _Optional[str] = ..., user_data_64: _Optional[int] = ..., user_data_32: _Optional[int] = ..., controlling_payee: _Optional[str] = ..., fallback_accounts: _Optional[_Iterable[str]] = ..., on_shortfall: _Optional[_Union[OnShortfall, str]] = ..., cash_only: bool = ..., settle: bool = ..., spender: _Optional[str] = ..., include_balances: bool = ...) -> None: ...
+    incurred: bool
+    suspense_account: str
+    original_key: str
+    original_index: int
+    def __init__(self, kind: _Optional[_Union[LegKind, str]] = ..., risk_decline: _Optional[_Union[RiskDecline, _Mapping]] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., original_id: _Optional[str] = ..., code: _Optional[int] = ..., timeout_s: _Optional[int] = ..., ledger: _Optional[int] = ..., user_data_128: _Optional[str] = ..., user_data_64: _Optional[int] = ..., user_data_32: _Optional[int] = ..., controlling_payee: _Optional[str] = ..., fallback_accounts: _Optional[_Iterable[str]] = ..., on_shortfall: _Optional[_Union[OnShortfall, str]] = ..., cash_only: bool = ..., settle: bool = ..., spender: _Optional[str] = ..., include_balances: bool = ..., incurred: bool = ..., suspense_account: _Optional[str] = ..., original_key: _Optional[str] = ..., original_index: _Optional[int] = ...) -> None: ...
 
 class Transaction(_message.Message):
     __slots__ = ("key", "legs", "description", "metadata")
@@ -300,24 +308,38 @@ class AccountBalance(_message.Message):
     def __init__(self, account_id: _Optional[str] = ..., name: _Optional[str] = ..., balance: _Optional[str] = ..., held: _Optional[str] = ...) -> None: ...
 
 class Draw(_message.Message):
-    __slots__ = ("credit_amount", "shortfall", "debt")
+    __slots__ = ("credit_amount", "shortfall", "debt", "grants")
     CREDIT_AMOUNT_FIELD_NUMBER: _ClassVar[int]
     SHORTFALL_FIELD_NUMBER: _ClassVar[int]
     DEBT_FIELD_NUMBER: _ClassVar[int]
+    GRANTS_FIELD_NUMBER: _ClassVar[int]
     credit_amount: str
     shortfall: str
     debt: str
-    def __init__(self, credit_amount: _Optional[str] = ..., shortfall: _Optional[str] = ..., debt: _Optional[str] = ...) -> None: ...
+    grants: _containers.RepeatedCompositeFieldContainer[GrantPart]
+    def __init__(self, credit_amount: _Optional[str] = ..., shortfall: _Optional[str] = ..., debt: _Optional[str] = ..., grants: _Optional[_Iterable[_Union[GrantPart, _Mapping]]] = ...) -> None: ...
+
+class GrantPart(_message.Message):
+    __slots__ = ("grant_id", "amount")
+    GRANT_ID_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    grant_id: str
+    amount: str
+    def __init__(self, grant_id: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
 
 class Movement(_message.Message):
-    __slots__ = ("transfer_id", "amount", "draw")
+    __slots__ = ("transfer_id", "amount", "draw", "spender", "suspended")
     TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     DRAW_FIELD_NUMBER: _ClassVar[int]
+    SPENDER_FIELD_NUMBER: _ClassVar[int]
+    SUSPENDED_FIELD_NUMBER: _ClassVar[int]
     transfer_id: str
     amount: str
     draw: Draw
-    def __init__(self, transfer_id: _Optional[str] = ..., amount: _Optional[str] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ...) -> None: ...
+    spender: str
+    suspended: bool
+    def __init__(self, transfer_id: _Optional[str] = ..., amount: _Optional[str] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., spender: _Optional[str] = ..., suspended: bool = ...) -> None: ...
 
 class SpendingLimit(_message.Message):
     __slots__ = ("spender", "period", "amount", "spent", "remaining", "resets_at")
@@ -358,7 +380,7 @@ class Hold(_message.Message):
     def __init__(self, state: _Optional[_Union[HoldState, str]] = ..., resolved_by: _Optional[str] = ..., posted_amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., payee_controls: bool = ...) -> None: ...
 
 class TransferView(_message.Message):
-    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key")
+    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key", "spender")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -380,6 +402,7 @@ class TransferView(_message.Message):
     SCALE_FIELD_NUMBER: _ClassVar[int]
     DRAW_FIELD_NUMBER: _ClassVar[int]
     HAS_KEY_FIELD_NUMBER: _ClassVar[int]
+    SPENDER_FIELD_NUMBER: _ClassVar[int]
     transfer: _transfers_pb2.Transfer
     kind: LegKind
     debit_account_name: str
@@ -394,7 +417,8 @@ class TransferView(_message.Message):
     scale: int
     draw: Draw
     has_key: bool
-    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ...) -> None: ...
+    spender: str
+    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ..., spender: _Optional[str] = ...) -> None: ...
 
 class GetRequest(_message.Message):
     __slots__ = ("references", "consistency")

@@ -48,7 +48,7 @@ class AccountStateChange(_message.Message):
     def __init__(self, key: _Optional[str] = ..., account: _Optional[str] = ..., action: _Optional[_Union[AccountAction, str]] = ..., sweep_to: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class TransactionRefund(_message.Message):
-    __slots__ = ("key", "original_id", "description", "metadata")
+    __slots__ = ("key", "original_id", "description", "metadata", "original_key")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -60,11 +60,13 @@ class TransactionRefund(_message.Message):
     ORIGINAL_ID_FIELD_NUMBER: _ClassVar[int]
     DESCRIPTION_FIELD_NUMBER: _ClassVar[int]
     METADATA_FIELD_NUMBER: _ClassVar[int]
+    ORIGINAL_KEY_FIELD_NUMBER: _ClassVar[int]
     key: str
     original_id: str
     description: str
     metadata: _containers.ScalarMap[str, str]
-    def __init__(self, key: _Optional[str] = ..., original_id: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
+    original_key: str
+    def __init__(self, key: _Optional[str] = ..., original_id: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., original_key: _Optional[str] = ...) -> None: ...
 
 class ListStatementRequest(_message.Message):
     __slots__ = ("filter", "posted_only", "page", "consistency")

@@ -26,27 +26,27 @@ from farthing._proto import billing_pb2 as farthing_dot_v1_dot_billing__pb2
 from farthing._proto import common_pb2 as farthing_dot_v1_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x66\x61rthing/v1/streams.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\x1a\x18\x66\x61rthing/v1/common.proto\"\x95\x01\n\x0cStreamChange\x12\x0b\n\x03key\x18\x01 \x01(\t\x12)\n\x06\x61\x63tion\x18\x02 \x01(\x0e\x32\x19.farthing.v1.StreamAction\x12\x11\n\tstream_id\x18\x03 \x01(\t\x12\r\n\x05payer\x18\x04 \x01(\t\x12\r\n\x05payee\x18\x05 \x01(\t\x12\x0e\n\x06\x61mount\x18\x06 \x01(\t\x12\x0c\n\x04rate\x18\x07 \x01(\t\"B\n\x14\x43hangeStreamsRequest\x12*\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x19.farthing.v1.StreamChange\"\xeb\x01\n\x0cStreamResult\x12\x0e\n\x06status\x18\x01 \x01(\t\x12\x10\n\x08replayed\x18\x02 \x01(\x08\x12%\n\x07refusal\x18\x03 \x01(\x0b\x32\x14.farthing.v1.Refusal\x12\x11\n\ttimestamp\x18\x04 \x01(\x04\x12\x11\n\tstream_id\x18\x05 \x01(\t\x12\x0c\n\x04paid\x18\x06 \x01(\t\x12\x10\n\x08refunded\x18\x07 \x01(\t\x12\x14\n\x0ctransfer_ids\x18\x08 \x03(\t\x12\r\n\x05scale\x18\t \x01(\r\x12\'\n\x06stream\x18\n \x01(\x0b\x32\x17.farthing.v1.StreamView\"N\n\rStreamResults\x12*\n\x07results\x18\x01 \x03(\x0b\x32\x19.farthing.v1.StreamResult\x12\x11\n\tlog_index\x18\x02 \x01(\x04\"\xcc\x02\n\nStreamView\x12\n\n\x02id\x18\x01 \x01(\t\x12\x10\n\x08payer_id\x18\x02 \x01(\t\x12\x10\n\x08payee_id\x18\x03 \x01(\t\x12\x0e\n\x06ledger\x18\x04 \x01(\r\x12\x10\n\x08\x63urrency\x18\x05 \x01(\t\x12\r\n\x05scale\x18\x06 \x01(\r\x12\r\n\x05state\x18\x07 \x01(\t\x12\x0c\n\x04rate\x18\x08 \x01(\t\x12\x0e\n\x06\x66unded\x18\t \x01(\t\x12\x0c\n\x04paid\x18\n \x01(\t\x12\x0b\n\x03\x64ue\x18\x0b \x01(\t\x12\x11\n\tremaining\x18\x0c \x01(\t\x12\x10\n\x08refunded\x18\r \x01(\t\x12\x0f\n\x07\x61rrears\x18\x0e \x01(\t\x12\x18\n\x0bruns_dry_at\x18\x0f \x01(\x04H\x00\x88\x01\x01\x12\r\n\x05\x61s_of\x18\x10 \x01(\x04\x12\x12\n\npayer_name\x18\x14 \x01(\t\x12\x12\n\npayee_name\x18\x15 \x01(\tB\x0e\n\x0c_runs_dry_at\"f\n\nStreamPage\x12(\n\x07streams\x18\x01 \x03(\x0b\x32\x17.farthing.v1.StreamView\x12\x15\n\rapplied_index\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x14 \x01(\t*\xe1\x01\n\x0cStreamAction\x12\x1d\n\x19STREAM_ACTION_UNSPECIFIED\x10\x00\x12\x16\n\x12STREAM_ACTION_OPEN\x10\x01\x12\x18\n\x14STREAM_ACTION_TOP_UP\x10\x02\x12\x1a\n\x16STREAM_ACTION_SET_RATE\x10\x03\x12\x17\n\x13STREAM_ACTION_PAUSE\x10\x04\x12\x18\n\x14STREAM_ACTION_RESUME\x10\x05\x12\x18\n\x14STREAM_ACTION_SETTLE\x10\x06\x12\x17\n\x13STREAM_ACTION_CLOSE\x10\x07\x32\x99\x01\n\x07Streams\x12N\n\rChangeStreams\x12!.farthing.v1.ChangeStreamsRequest\x1a\x1a.farthing.v1.StreamResults\x12>\n\nGetStreams\x12\x17.farthing.v1.GetRequest\x1a\x17.farthing.v1.StreamPageb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x66\x61rthing/v1/streams.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\x1a\x18\x66\x61rthing/v1/common.proto\"\x95\x01\n\x0cStreamChange\x12\x0b\n\x03key\x18\x01 \x01(\t\x12)\n\x06\x61\x63tion\x18\x02 \x01(\x0e\x32\x19.farthing.v1.StreamAction\x12\x11\n\tstream_id\x18\x03 \x01(\t\x12\r\n\x05payer\x18\x04 \x01(\t\x12\r\n\x05payee\x18\x05 \x01(\t\x12\x0e\n\x06\x61mount\x18\x06 \x01(\t\x12\x0c\n\x04rate\x18\x07 \x01(\t\"B\n\x14\x43hangeStreamsRequest\x12*\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x19.farthing.v1.StreamChange\"\x9f\x02\n\x0cStreamResult\x12\x0e\n\x06status\x18\x01 \x01(\t\x12\x10\n\x08replayed\x18\x02 \x01(\x08\x12%\n\x07refusal\x18\x03 \x01(\x0b\x32\x14.farthing.v1.Refusal\x12\x11\n\ttimestamp\x18\x04 \x01(\x04\x12\x11\n\tstream_id\x18\x05 \x01(\t\x12\x0c\n\x04paid\x18\x06 \x01(\t\x12\x10\n\x08refunded\x18\x07 \x01(\t\x12\x14\n\x0ctransfer_ids\x18\x08 \x03(\t\x12\r\n\x05scale\x18\t \x01(\r\x12\'\n\x06stream\x18\n \x01(\x0b\x32\x17.farthing.v1.StreamView\x12\x32\n\x0e\x65xceeded_limit\x18\x0b \x01(\x0b\x32\x1a.farthing.v1.SpendingLimit\"N\n\rStreamResults\x12*\n\x07results\x18\x01 \x03(\x0b\x32\x19.farthing.v1.StreamResult\x12\x11\n\tlog_index\x18\x02 \x01(\x04\"\xcc\x02\n\nStreamView\x12\n\n\x02id\x18\x01 \x01(\t\x12\x10\n\x08payer_id\x18\x02 \x01(\t\x12\x10\n\x08payee_id\x18\x03 \x01(\t\x12\x0e\n\x06ledger\x18\x04 \x01(\r\x12\x10\n\x08\x63urrency\x18\x05 \x01(\t\x12\r\n\x05scale\x18\x06 \x01(\r\x12\r\n\x05state\x18\x07 \x01(\t\x12\x0c\n\x04rate\x18\x08 \x01(\t\x12\x0e\n\x06\x66unded\x18\t \x01(\t\x12\x0c\n\x04paid\x18\n \x01(\t\x12\x0b\n\x03\x64ue\x18\x0b \x01(\t\x12\x11\n\tremaining\x18\x0c \x01(\t\x12\x10\n\x08refunded\x18\r \x01(\t\x12\x0f\n\x07\x61rrears\x18\x0e \x01(\t\x12\x18\n\x0bruns_dry_at\x18\x0f \x01(\x04H\x00\x88\x01\x01\x12\r\n\x05\x61s_of\x18\x10 \x01(\x04\x12\x12\n\npayer_name\x18\x14 \x01(\t\x12\x12\n\npayee_name\x18\x15 \x01(\tB\x0e\n\x0c_runs_dry_at\"f\n\nStreamPage\x12(\n\x07streams\x18\x01 \x03(\x0b\x32\x17.farthing.v1.StreamView\x12\x15\n\rapplied_index\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x14 \x01(\t*\xe1\x01\n\x0cStreamAction\x12\x1d\n\x19STREAM_ACTION_UNSPECIFIED\x10\x00\x12\x16\n\x12STREAM_ACTION_OPEN\x10\x01\x12\x18\n\x14STREAM_ACTION_TOP_UP\x10\x02\x12\x1a\n\x16STREAM_ACTION_SET_RATE\x10\x03\x12\x17\n\x13STREAM_ACTION_PAUSE\x10\x04\x12\x18\n\x14STREAM_ACTION_RESUME\x10\x05\x12\x18\n\x14STREAM_ACTION_SETTLE\x10\x06\x12\x17\n\x13STREAM_ACTION_CLOSE\x10\x07\x32\x99\x01\n\x07Streams\x12N\n\rChangeStreams\x12!.farthing.v1.ChangeStreamsRequest\x1a\x1a.farthing.v1.StreamResults\x12>\n\nGetStreams\x12\x17.farthing.v1.GetRequest\x1a\x17.farthing.v1.StreamPageb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'farthing.v1.streams_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_STREAMACTION']._serialized_start=1073
-  _globals['_STREAMACTION']._serialized_end=1298
+  _globals['_STREAMACTION']._serialized_start=1125
+  _globals['_STREAMACTION']._serialized_end=1350
   _globals['_STREAMCHANGE']._serialized_start=96
   _globals['_STREAMCHANGE']._serialized_end=245
   _globals['_CHANGESTREAMSREQUEST']._serialized_start=247
   _globals['_CHANGESTREAMSREQUEST']._serialized_end=313
   _globals['_STREAMRESULT']._serialized_start=316
-  _globals['_STREAMRESULT']._serialized_end=551
-  _globals['_STREAMRESULTS']._serialized_start=553
-  _globals['_STREAMRESULTS']._serialized_end=631
-  _globals['_STREAMVIEW']._serialized_start=634
-  _globals['_STREAMVIEW']._serialized_end=966
-  _globals['_STREAMPAGE']._serialized_start=968
-  _globals['_STREAMPAGE']._serialized_end=1070
-  _globals['_STREAMS']._serialized_start=1301
-  _globals['_STREAMS']._serialized_end=1454
+  _globals['_STREAMRESULT']._serialized_end=603
+  _globals['_STREAMRESULTS']._serialized_start=605
+  _globals['_STREAMRESULTS']._serialized_end=683
+  _globals['_STREAMVIEW']._serialized_start=686
+  _globals['_STREAMVIEW']._serialized_end=1018
+  _globals['_STREAMPAGE']._serialized_start=1020
+  _globals['_STREAMPAGE']._serialized_end=1122
+  _globals['_STREAMS']._serialized_start=1353
+  _globals['_STREAMS']._serialized_end=1506
 # @@protoc_insertion_point(module_scope)

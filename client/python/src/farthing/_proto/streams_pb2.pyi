@@ -53,7 +53,7 @@ class ChangeStreamsRequest(_message.Message):
     def __init__(self, changes: _Optional[_Iterable[_Union[StreamChange, _Mapping]]] = ...) -> None: ...
 
 class StreamResult(_message.Message):
-    __slots__ = ("status", "replayed", "refusal", "timestamp", "stream_id", "paid", "refunded", "transfer_ids", "scale", "stream")
+    __slots__ = ("status", "replayed", "refusal", "timestamp", "stream_id", "paid", "refunded", "transfer_ids", "scale", "stream", "exceeded_limit")
     STATUS_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     REFUSAL_FIELD_NUMBER: _ClassVar[int]
@@ -64,6 +64,7 @@ class StreamResult(_message.Message):
     TRANSFER_IDS_FIELD_NUMBER: _ClassVar[int]
     SCALE_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
+    EXCEEDED_LIMIT_FIELD_NUMBER: _ClassVar[int]
     status: str
     replayed: bool
     refusal: _common_pb2.Refusal
@@ -74,7 +75,8 @@ class StreamResult(_message.Message):
     transfer_ids: _containers.RepeatedScalarFieldContainer[str]
     scale: int
     stream: StreamView
-    def __init__(self, status: _Optional[str] = ..., replayed: bool = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., timestamp: _Optional[int] = ..., stream_id: _Optional[str] = ..., paid: _Optional[str] = ..., refunded: _Optional[str] = ..., transfer_ids: _Optional[_Iterable[str]] = ..., scale: _Optional[int] = ..., stream: _Optional[_Union[StreamView, _Mapping]] = ...) -> None: ...
+    exceeded_limit: _billing_pb2.SpendingLimit
+    def __init__(self, status: _Optional[str] = ..., replayed: bool = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., timestamp: _Optional[int] = ..., stream_id: _Optional[str] = ..., paid: _Optional[str] = ..., refunded: _Optional[str] = ..., transfer_ids: _Optional[_Iterable[str]] = ..., scale: _Optional[int] = ..., stream: _Optional[_Union[StreamView, _Mapping]] = ..., exceeded_limit: _Optional[_Union[_billing_pb2.SpendingLimit, _Mapping]] = ...) -> None: ...
 
 class StreamResults(_message.Message):
     __slots__ = ("results", "log_index")
