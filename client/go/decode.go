@@ -127,7 +127,7 @@ func (d *decoder) transferView(v *wire.TransferView) *TransferView {
 		Transfer: d.transfer(v.Transfer, v.Scale), Kind: LegKind(v.Kind), Refunded: d.decimal(v.Refunded),
 		DebitName: v.DebitAccountName, CreditName: v.CreditAccountName, Original: d.id(v.OriginalId),
 		Key: v.Key, Description: v.Description, Metadata: v.Metadata, Currency: v.Currency, Scale: uint8(v.Scale),
-		HasKey: v.GetHasKey() || v.Key != "",
+		HasKey: v.GetHasKey() || v.Key != "", Grants: d.grantParts(v.Draw), Spender: v.Spender,
 	}
 	view.Amount = view.Units.Decimal(view.Scale)
 	if h := v.Hold; h != nil {

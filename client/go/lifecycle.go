@@ -15,7 +15,7 @@ type AccountAction int32
 const (
 	FreezeAccount AccountAction = iota + 1 // Stops new debits and credits.
 	UnfreezeAccount
-	CloseAccount // Declined while it has holds, or funds and no SweepTo.
+	CloseAccount // Declined while it has holds, unfinished streams, or funds and no SweepTo.
 	ReopenAccount
 )
 
@@ -33,6 +33,7 @@ type AccountStateChange struct {
 type TransactionRefund struct {
 	Key         string // A transaction key.
 	Original    ID     // Any transfer of the transaction.
+	OriginalKey string // The transaction's key, instead of Original. See [Leg].
 	Description string
 	Metadata    map[string]string
 }
@@ -71,7 +72,8 @@ func (c *Client) ChangeAccountState(ctx context.Context, change AccountStateChan
 // RefundTransaction applies a refund atomically and at most once. The error is nil only if its status is "ok".
 func (c *Client) RefundTransaction(ctx context.Context, refund TransactionRefund) (TransactionResult, error) {
 	request := &wire.TransactionRefund{
-		Key: refund.Key, OriginalId: refund.Original.orEmpty(), Description: refund.Description, Metadata: refund.Metadata,
+		Key: refund.Key, OriginalId: refund.Original.orEmpty(), OriginalKey: refund.OriginalKey,
+		Description: refund.Description, Metadata: refund.Metadata,
 	}
 	return single(write(ctx, c, "Lifecycle/RefundTransaction", request, (*decoder).transactionResults, refund.Key))
 }

@@ -43,12 +43,12 @@ func (r Result) refused() bool { return r.Status == "refused" }
 // TransactionResult is the result of one transaction.
 type TransactionResult struct {
 	Result
-	TransferIDs []ID    // With "ok": one per leg, each followed by those of its fallbacks or its overrun.
+	TransferIDs []ID    // With "ok": one per leg, each followed by those of its fallbacks or its overrun. A refund of sold credit has two.
 	FailedLeg   *uint32 // The index of the declined leg, if any.
 	Timestamp   uint64
 
 	Balances      []AccountBalance // With IncludeBalances: the readable accounts, as the transaction left them.
-	Movements     []Movement       // With IncludeBalances, Fallbacks, OnShortfall or Settle: one per transfer.
+	Movements     []Movement       // With IncludeBalances, Fallbacks, OnShortfall, Settle, Incurred or SuspenseAccount: one per transfer.
 	ExceededLimit *SpendingLimit   // The limit that caused "exceeds_credits", if one did.
 }
 
@@ -65,6 +65,9 @@ type Movement struct {
 	TransferID ID
 	Amount     Decimal
 	Draw       Draw
+	Grants     GrantParts // The grants of Draw.CreditAmount. Empty unless the caller may read the wallet.
+	Spender    string     // The label that it was spent under. Empty unless the caller may read the wallet.
+	Suspended  bool       // It went to the suspense account.
 }
 
 // Draw is what a transfer did beyond moving cash.
@@ -136,11 +139,12 @@ func (d *decoder) transactionResults(reply *wire.TransactionResults) []Transacti
 			result.Balances = append(result.Balances, AccountBalance{d.id(b.AccountId), b.Name, d.total(b.Balance), d.total(b.Held)})
 		}
 		for _, m := range r.Movements {
-			result.Movements = append(result.Movements, Movement{d.id(m.TransferId), d.total(m.Amount), d.draw(m.Draw)})
+			result.Movements = append(result.Movements, Movement{
+				TransferID: d.id(m.TransferId), Amount: d.total(m.Amount), Draw: d.draw(m.Draw),
+				Grants: d.grantParts(m.Draw), Spender: m.Spender, Suspended: m.Suspended,
+			})
 		}
-		if r.ExceededLimit != nil {
-			result.ExceededLimit = new(d.spendingLimit(r.ExceededLimit))
-		}
+		result.ExceededLimit = d.exceededLimit(r.ExceededLimit)
 	}
 	return results
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
 )
@@ -18,6 +19,12 @@ var _ map[struct {
 	Transfer
 	Account
 	Outcome
+	Movement
+	Draw
+	Grant
+	NewGrant
+	LimitChange
+	Alert
 }]bool
 
 func TestAKeyConflictIsADistinctDecline(t *testing.T) {
@@ -63,6 +70,8 @@ func TestAmbiguousWalletChangesAreNotSent(t *testing.T) {
 	for _, change := range []WalletChange{
 		{}, {Grant: &NewGrant{}, Revoke: ID{1}}, {Alert: &Alert{}},
 		{Limit: &LimitChange{Period: PerDay}}, {Limit: &LimitChange{Amount: MustDecimal("1"), Remove: true}},
+		{Revoke: ID{1}, RemainderTo: "a"}, {Revoke: ID{1}, SuspenseAccount: "a"}, {Grant: &NewGrant{}, IgnoreHolds: true},
+		{Limit: &LimitChange{Amount: MustDecimal("1"), Anchor: 1, ZonedAnchor: time.Unix(1, 0)}},
 	} {
 		_, err := c.ChangeWallet(t.Context(), change)
 		is(t, err, ErrInvalid)

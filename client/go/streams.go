@@ -38,7 +38,8 @@ type StreamResult struct {
 	Paid, Refunded Decimal // What this change moved to the payee and the payer.
 	TransferIDs    []ID
 	Timestamp      uint64
-	Stream         *Stream // As it is now. Nil after a failure, or if the caller may not read it.
+	Stream         *Stream        // As it is now. Nil after a failure, or if the caller may not read it.
+	ExceededLimit  *SpendingLimit // The limit that caused "exceeds_credits", if one did.
 }
 
 // Stream pays a payee at a rate per second. Funded = Paid + Due + Remaining + Refunded.
@@ -102,6 +103,7 @@ func (d *decoder) streamResults(reply *wire.StreamResults) []StreamResult {
 			Result:   d.result(r.Status, r.Replayed, r.Refusal, reply.LogIndex),
 			StreamID: d.id(r.StreamId), Paid: d.total(r.Paid), Refunded: d.total(r.Refunded),
 			TransferIDs: convert(r.TransferIds, d.id), Timestamp: r.Timestamp, Stream: d.stream(r.Stream),
+			ExceededLimit: d.exceededLimit(r.ExceededLimit),
 		}
 	})
 }

@@ -59,6 +59,18 @@ type Leg struct {
 	// RiskDecline stores "risk_denied", "risk_review" or "risk_not_scored" as the result of the transaction's key,
 	// and books nothing. A key that was used before keeps its first result.
 	RiskDecline string
+
+	// Incurred marks a transfer, settlement or refund that records what has already happened. It is booked in full
+	// despite spending limits, freezes and closures, as debt if necessary. It needs the record_debt permission.
+	Incurred bool
+	// SuspenseAccount receives a transfer that Credit cannot take. Its [Movement] is then Suspended.
+	SuspenseAccount string
+	// OriginalKey replaces Original with the key of an earlier transaction of the same principal.
+	// An unknown key is an [ErrInvalid], and leaves the key of this transaction unused.
+	OriginalKey string
+	// OriginalIndex is a position in the TransferIDs of OriginalKey. It is required if that transaction
+	// has several holds or, for a refund, several payments.
+	OriginalIndex *uint32
 }
 
 // Transaction applies 1 to 64 legs atomically.
@@ -135,7 +147,8 @@ func (l Leg) toWire() *wire.Leg {
 		OriginalId: l.Original.orEmpty(), Code: uint32(l.Code), TimeoutS: l.TimeoutSeconds, Ledger: l.Ledger,
 		UserData_128: l.UserData128.orEmpty(), UserData_64: l.UserData64, UserData_32: l.UserData32,
 		OnShortfall: wire.OnShortfall(l.OnShortfall), Spender: l.Spender, CashOnly: l.CashOnly, Settle: l.Settle,
-		IncludeBalances: l.IncludeBalances,
+		IncludeBalances: l.IncludeBalances, Incurred: l.Incurred, SuspenseAccount: l.SuspenseAccount,
+		OriginalKey: l.OriginalKey, OriginalIndex: l.OriginalIndex,
 	}
 	if l.Fallbacks != nil {
 		leg.FallbackAccounts = *l.Fallbacks

@@ -35,8 +35,10 @@ type TransferView struct {
 	Hold                  *Hold // For a hold.
 	Currency              string
 	Scale                 uint8
-	Draw                  *Draw // Nil if it moved only cash, and in full.
-	HasKey                bool  // Also if Key is not shown.
+	Draw                  *Draw      // Nil if it moved only cash, and in full.
+	HasKey                bool       // Also if Key is not shown.
+	Grants                GrantParts // As in [Movement].
+	Spender               string     // As in [Movement].
 }
 
 // Hold is the current state of a hold.

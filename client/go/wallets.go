@@ -2,6 +2,9 @@ package farthing
 
 import (
 	"context"
+	"errors"
+	"math"
+	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
 )
@@ -32,6 +35,17 @@ type WalletChange struct {
 
 	Description string // With Metadata: for the transfer of a grant or revocation.
 	Metadata    map[string]string
+
+	// NewGrant and Alert cannot gain fields, because programs convert their own structs to them.
+
+	// RemainderTo marks Grant as sold credit, which can be refunded. This account, instead of Grant.From,
+	// receives what expires or is revoked.
+	RemainderTo string
+	// SuspenseAccount receives the amount of Grant, as cash, if the wallet cannot take it.
+	SuspenseAccount string
+	// IgnoreHolds makes Alert count held funds, so that only posted charges cause an event.
+	// Alert.RearmAt then defaults to Alert.Below.
+	IgnoreHolds bool
 }
 
 // NewGrant gives a wallet credit, which it spends before cash.
@@ -52,6 +66,9 @@ type LimitChange struct {
 	Remove           bool   // Instead of Amount.
 	Anchor           uint64 // The timestamp at which any one window starts; 0 = the calendar.
 	UTCOffsetMinutes *int32 // From -840 to 840. Without this and Anchor, an edit keeps both.
+	// ZonedAnchor replaces Anchor. Its UTC offset at that instant is the default of UTCOffsetMinutes.
+	// The offset stays fixed when daylight saving time starts or ends.
+	ZonedAnchor time.Time
 }
 
 // Alert emits a wallet.low_balance event when a wallet's funds fall below a threshold.
@@ -70,6 +87,7 @@ type Wallet struct {
 	Grants         []Grant         // Unexpired, in spending order.
 	Limits         []SpendingLimit // The account's own, then those of its spenders.
 	Alert          *Alert
+	IgnoreHolds    bool // Alert counts held funds.
 }
 
 // Grant is credit in a wallet.
@@ -79,6 +97,7 @@ type Grant struct {
 	ExpiresAt               uint64 // 0 = never.
 	Priority                uint32
 	Payee                   ID // Zero = any.
+	RemainderTo             ID // Zero if the remainder returns to the account that funded it.
 }
 
 // SpendingLimit is a limit in its current window.
@@ -107,6 +126,15 @@ func (c *Client) ChangeWallets(ctx context.Context, changes ...WalletChange) ([]
 			return nil, invalid("change %d: a limit needs either Amount or Remove", i)
 		case change.Alert != nil && !change.Alert.Below.IsSet():
 			return nil, invalid("change %d: an alert needs Below", i)
+		case change.Grant == nil && (change.RemainderTo != "" || change.SuspenseAccount != ""):
+			return nil, invalid("change %d: RemainderTo and SuspenseAccount are only for a grant", i)
+		case change.Alert == nil && change.IgnoreHolds:
+			return nil, invalid("change %d: IgnoreHolds is only for an alert", i)
+		}
+		if change.Limit != nil && !change.Limit.ZonedAnchor.IsZero() {
+			if err := setZonedAnchor(converted.GetLimit(), change.Limit.ZonedAnchor); err != nil {
+				return nil, invalid("change %d: %v", i, err)
+			}
 		}
 		request.Changes = append(request.Changes, converted)
 	}
@@ -144,7 +172,7 @@ func (w WalletChange) toWire() (change *wire.WalletChange, actions int) {
 		actions++
 		change.Action = &wire.WalletChange_Grant{Grant: &wire.NewCreditGrant{
 			FromAccount: g.From, Amount: g.Amount.String(), ExpiresAt: g.ExpiresAt, ExpiresInS: g.ExpiresInSeconds,
-			Priority: g.Priority, Payee: g.Payee,
+			Priority: g.Priority, Payee: g.Payee, RemainderTo: w.RemainderTo, SuspenseAccount: w.SuspenseAccount,
 		}}
 	}
 	if w.Revoke != (ID{}) {
@@ -159,15 +187,35 @@ func (w WalletChange) toWire() (change *wire.WalletChange, actions int) {
 	}
 	if a := w.Alert; a != nil {
 		actions++
-		change.Action = &wire.WalletChange_Alert{Alert: &wire.LowBalanceAlert{Below: a.Below.String(), RearmAt: a.RearmAt.String()}}
+		change.Action = &wire.WalletChange_Alert{Alert: &wire.LowBalanceAlert{
+			Below: a.Below.String(), RearmAt: a.RearmAt.String(), IgnoreHolds: w.IgnoreHolds,
+		}}
 	}
 	return change, actions
+}
+
+func setZonedAnchor(limit *wire.SpendingLimitChange, anchor time.Time) error {
+	if limit.Anchor != 0 {
+		return errors.New("a limit cannot have both Anchor and ZonedAnchor")
+	}
+	// A timestamp of 0 would select the calendar.
+	if !anchor.After(time.Unix(0, 0)) || anchor.After(time.Unix(0, math.MaxInt64)) {
+		return errors.New("ZonedAnchor must be between the years 1970 and 2262")
+	}
+	limit.Anchor = uint64(anchor.UnixNano())
+	if _, seconds := anchor.Zone(); seconds != 0 && limit.UtcOffsetMinutes == nil {
+		if seconds%60 != 0 {
+			return errors.New("the UTC offset of ZonedAnchor must be a whole number of minutes")
+		}
+		limit.UtcOffsetMinutes = new(int32(seconds / 60))
+	}
+	return nil
 }
 
 func (d *decoder) wallet(v *wire.WalletView) *Wallet {
 	wallet := &Wallet{
 		ID: d.id(v.AccountId), Name: v.Name, Currency: v.Currency, Cash: d.total(v.Cash), Credit: d.total(v.Credit),
-		Grants: convert(v.Grants, d.grant), Limits: convert(v.Limits, d.spendingLimit),
+		Grants: convert(v.Grants, d.grant), Limits: convert(v.Limits, d.spendingLimit), IgnoreHolds: v.Alert.GetIgnoreHolds(),
 	}
 	if a := v.Alert; a != nil {
 		wallet.Alert = &Alert{d.decimal(a.Below), d.decimal(a.RearmAt), a.IsLow}
@@ -178,8 +226,15 @@ func (d *decoder) wallet(v *wire.WalletView) *Wallet {
 func (d *decoder) grant(g *wire.CreditGrant) Grant {
 	return Grant{
 		ID: d.id(g.Id), Amount: d.total(g.Amount), Remaining: d.total(g.Remaining), Held: d.total(g.Held),
-		ExpiresAt: g.ExpiresAt, Priority: g.Priority, Payee: d.id(g.PayeeId),
+		ExpiresAt: g.ExpiresAt, Priority: g.Priority, Payee: d.id(g.PayeeId), RemainderTo: d.id(g.RemainderToId),
 	}
+}
+
+func (d *decoder) exceededLimit(l *wire.SpendingLimit) *SpendingLimit {
+	if l == nil {
+		return nil
+	}
+	return new(d.spendingLimit(l))
 }
 
 func (d *decoder) spendingLimit(l *wire.SpendingLimit) SpendingLimit {

@@ -877,6 +877,10 @@ type Leg struct {
 	Settle           bool                   `protobuf:"varint,33,opt,name=settle,proto3" json:"settle,omitempty"`
 	Spender          string                 `protobuf:"bytes,34,opt,name=spender,proto3" json:"spender,omitempty"`
 	IncludeBalances  bool                   `protobuf:"varint,35,opt,name=include_balances,json=includeBalances,proto3" json:"include_balances,omitempty"`
+	Incurred         bool                   `protobuf:"varint,50,opt,name=incurred,proto3" json:"incurred,omitempty"`
+	SuspenseAccount  string                 `protobuf:"bytes,51,opt,name=suspense_account,json=suspenseAccount,proto3" json:"suspense_account,omitempty"`
+	OriginalKey      string                 `protobuf:"bytes,52,opt,name=original_key,json=originalKey,proto3" json:"original_key,omitempty"`
+	OriginalIndex    *uint32                `protobuf:"varint,53,opt,name=original_index,json=originalIndex,proto3,oneof" json:"original_index,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1042,6 +1046,34 @@ func (x *Leg) GetIncludeBalances() bool {
 		return x.IncludeBalances
 	}
 	return false
+}
+
+func (x *Leg) GetIncurred() bool {
+	if x != nil {
+		return x.Incurred
+	}
+	return false
+}
+
+func (x *Leg) GetSuspenseAccount() string {
+	if x != nil {
+		return x.SuspenseAccount
+	}
+	return ""
+}
+
+func (x *Leg) GetOriginalKey() string {
+	if x != nil {
+		return x.OriginalKey
+	}
+	return ""
+}
+
+func (x *Leg) GetOriginalIndex() uint32 {
+	if x != nil && x.OriginalIndex != nil {
+		return *x.OriginalIndex
+	}
+	return 0
 }
 
 type Transaction struct {
@@ -1353,6 +1385,7 @@ type Draw struct {
 	CreditAmount  string                 `protobuf:"bytes,1,opt,name=credit_amount,json=creditAmount,proto3" json:"credit_amount,omitempty"`
 	Shortfall     string                 `protobuf:"bytes,2,opt,name=shortfall,proto3" json:"shortfall,omitempty"`
 	Debt          string                 `protobuf:"bytes,3,opt,name=debt,proto3" json:"debt,omitempty"`
+	Grants        []*GrantPart           `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1408,18 +1441,79 @@ func (x *Draw) GetDebt() string {
 	return ""
 }
 
+func (x *Draw) GetGrants() []*GrantPart {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
+type GrantPart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GrantId       string                 `protobuf:"bytes,1,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	Amount        string                 `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GrantPart) Reset() {
+	*x = GrantPart{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GrantPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GrantPart) ProtoMessage() {}
+
+func (x *GrantPart) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GrantPart.ProtoReflect.Descriptor instead.
+func (*GrantPart) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *GrantPart) GetGrantId() string {
+	if x != nil {
+		return x.GrantId
+	}
+	return ""
+}
+
+func (x *GrantPart) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
 type Movement struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
 	Amount        string                 `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
 	Draw          *Draw                  `protobuf:"bytes,3,opt,name=draw,proto3" json:"draw,omitempty"`
+	Spender       string                 `protobuf:"bytes,4,opt,name=spender,proto3" json:"spender,omitempty"`
+	Suspended     bool                   `protobuf:"varint,5,opt,name=suspended,proto3" json:"suspended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Movement) Reset() {
 	*x = Movement{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	mi := &file_farthing_v1_billing_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1525,7 @@ func (x *Movement) String() string {
 func (*Movement) ProtoMessage() {}
 
 func (x *Movement) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	mi := &file_farthing_v1_billing_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1538,7 @@ func (x *Movement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Movement.ProtoReflect.Descriptor instead.
 func (*Movement) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{14}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Movement) GetTransferId() string {
@@ -1468,6 +1562,20 @@ func (x *Movement) GetDraw() *Draw {
 	return nil
 }
 
+func (x *Movement) GetSpender() string {
+	if x != nil {
+		return x.Spender
+	}
+	return ""
+}
+
+func (x *Movement) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
+	}
+	return false
+}
+
 type SpendingLimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spender       string                 `protobuf:"bytes,1,opt,name=spender,proto3" json:"spender,omitempty"`
@@ -1482,7 +1590,7 @@ type SpendingLimit struct {
 
 func (x *SpendingLimit) Reset() {
 	*x = SpendingLimit{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	mi := &file_farthing_v1_billing_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1602,7 @@ func (x *SpendingLimit) String() string {
 func (*SpendingLimit) ProtoMessage() {}
 
 func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	mi := &file_farthing_v1_billing_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1615,7 @@ func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendingLimit.ProtoReflect.Descriptor instead.
 func (*SpendingLimit) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{15}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SpendingLimit) GetSpender() string {
@@ -1562,7 +1670,7 @@ type TransactionResults struct {
 
 func (x *TransactionResults) Reset() {
 	*x = TransactionResults{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[16]
+	mi := &file_farthing_v1_billing_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1574,7 +1682,7 @@ func (x *TransactionResults) String() string {
 func (*TransactionResults) ProtoMessage() {}
 
 func (x *TransactionResults) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[16]
+	mi := &file_farthing_v1_billing_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1587,7 +1695,7 @@ func (x *TransactionResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResults.ProtoReflect.Descriptor instead.
 func (*TransactionResults) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{16}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TransactionResults) GetResults() []*TransactionResult {
@@ -1617,7 +1725,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[17]
+	mi := &file_farthing_v1_billing_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1629,7 +1737,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[17]
+	mi := &file_farthing_v1_billing_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1642,7 +1750,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{17}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Hold) GetState() HoldState {
@@ -1696,13 +1804,14 @@ type TransferView struct {
 	Scale             uint32                 `protobuf:"varint,12,opt,name=scale,proto3" json:"scale,omitempty"`
 	Draw              *Draw                  `protobuf:"bytes,30,opt,name=draw,proto3" json:"draw,omitempty"`
 	HasKey            *bool                  `protobuf:"varint,31,opt,name=has_key,json=hasKey,proto3,oneof" json:"has_key,omitempty"`
+	Spender           string                 `protobuf:"bytes,32,opt,name=spender,proto3" json:"spender,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *TransferView) Reset() {
 	*x = TransferView{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[18]
+	mi := &file_farthing_v1_billing_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1714,7 +1823,7 @@ func (x *TransferView) String() string {
 func (*TransferView) ProtoMessage() {}
 
 func (x *TransferView) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[18]
+	mi := &file_farthing_v1_billing_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1727,7 +1836,7 @@ func (x *TransferView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferView.ProtoReflect.Descriptor instead.
 func (*TransferView) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{18}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TransferView) GetTransfer() *Transfer {
@@ -1828,6 +1937,13 @@ func (x *TransferView) GetHasKey() bool {
 	return false
 }
 
+func (x *TransferView) GetSpender() string {
+	if x != nil {
+		return x.Spender
+	}
+	return ""
+}
+
 type GetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	References    []string               `protobuf:"bytes,1,rep,name=references,proto3" json:"references,omitempty"`
@@ -1838,7 +1954,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[19]
+	mi := &file_farthing_v1_billing_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +1966,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[19]
+	mi := &file_farthing_v1_billing_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +1979,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{19}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetRequest) GetReferences() []string {
@@ -1891,7 +2007,7 @@ type AccountPage struct {
 
 func (x *AccountPage) Reset() {
 	*x = AccountPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[20]
+	mi := &file_farthing_v1_billing_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +2019,7 @@ func (x *AccountPage) String() string {
 func (*AccountPage) ProtoMessage() {}
 
 func (x *AccountPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[20]
+	mi := &file_farthing_v1_billing_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +2032,7 @@ func (x *AccountPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountPage.ProtoReflect.Descriptor instead.
 func (*AccountPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{20}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AccountPage) GetAccounts() []*AccountView {
@@ -1951,7 +2067,7 @@ type TransferPage struct {
 
 func (x *TransferPage) Reset() {
 	*x = TransferPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[21]
+	mi := &file_farthing_v1_billing_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2079,7 @@ func (x *TransferPage) String() string {
 func (*TransferPage) ProtoMessage() {}
 
 func (x *TransferPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[21]
+	mi := &file_farthing_v1_billing_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2092,7 @@ func (x *TransferPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferPage.ProtoReflect.Descriptor instead.
 func (*TransferPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{21}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TransferPage) GetTransfers() []*TransferView {
@@ -2013,7 +2129,7 @@ type ListAccountsRequest struct {
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[22]
+	mi := &file_farthing_v1_billing_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2025,7 +2141,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[22]
+	mi := &file_farthing_v1_billing_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2038,7 +2154,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{22}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListAccountsRequest) GetFilter() *AccountFilter {
@@ -2089,7 +2205,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[23]
+	mi := &file_farthing_v1_billing_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2101,7 +2217,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[23]
+	mi := &file_farthing_v1_billing_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2114,7 +2230,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{23}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListTransfersRequest) GetFilter() *TransferFilter {
@@ -2163,7 +2279,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[24]
+	mi := &file_farthing_v1_billing_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2175,7 +2291,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[24]
+	mi := &file_farthing_v1_billing_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2188,7 +2304,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{24}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -2223,7 +2339,7 @@ type ListBalancesRequest struct {
 
 func (x *ListBalancesRequest) Reset() {
 	*x = ListBalancesRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[25]
+	mi := &file_farthing_v1_billing_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2351,7 @@ func (x *ListBalancesRequest) String() string {
 func (*ListBalancesRequest) ProtoMessage() {}
 
 func (x *ListBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[25]
+	mi := &file_farthing_v1_billing_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2364,7 @@ func (x *ListBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBalancesRequest.ProtoReflect.Descriptor instead.
 func (*ListBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{25}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListBalancesRequest) GetFilter() *TransferFilter {
@@ -2285,7 +2401,7 @@ type BalanceChange struct {
 
 func (x *BalanceChange) Reset() {
 	*x = BalanceChange{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[26]
+	mi := &file_farthing_v1_billing_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2297,7 +2413,7 @@ func (x *BalanceChange) String() string {
 func (*BalanceChange) ProtoMessage() {}
 
 func (x *BalanceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[26]
+	mi := &file_farthing_v1_billing_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2310,7 +2426,7 @@ func (x *BalanceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalanceChange.ProtoReflect.Descriptor instead.
 func (*BalanceChange) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{26}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BalanceChange) GetTimestamp() uint64 {
@@ -2359,7 +2475,7 @@ type BalancePage struct {
 
 func (x *BalancePage) Reset() {
 	*x = BalancePage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[27]
+	mi := &file_farthing_v1_billing_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2371,7 +2487,7 @@ func (x *BalancePage) String() string {
 func (*BalancePage) ProtoMessage() {}
 
 func (x *BalancePage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[27]
+	mi := &file_farthing_v1_billing_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2384,7 +2500,7 @@ func (x *BalancePage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalancePage.ProtoReflect.Descriptor instead.
 func (*BalancePage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{27}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BalancePage) GetRows() []*BalanceChange {
@@ -2424,7 +2540,7 @@ type ListTotalsRequest struct {
 
 func (x *ListTotalsRequest) Reset() {
 	*x = ListTotalsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[28]
+	mi := &file_farthing_v1_billing_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2436,7 +2552,7 @@ func (x *ListTotalsRequest) String() string {
 func (*ListTotalsRequest) ProtoMessage() {}
 
 func (x *ListTotalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[28]
+	mi := &file_farthing_v1_billing_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2449,7 +2565,7 @@ func (x *ListTotalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTotalsRequest.ProtoReflect.Descriptor instead.
 func (*ListTotalsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{28}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListTotalsRequest) GetLedger() uint32 {
@@ -2523,7 +2639,7 @@ type TotalsRow struct {
 
 func (x *TotalsRow) Reset() {
 	*x = TotalsRow{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[29]
+	mi := &file_farthing_v1_billing_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2535,7 +2651,7 @@ func (x *TotalsRow) String() string {
 func (*TotalsRow) ProtoMessage() {}
 
 func (x *TotalsRow) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[29]
+	mi := &file_farthing_v1_billing_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2548,7 +2664,7 @@ func (x *TotalsRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TotalsRow.ProtoReflect.Descriptor instead.
 func (*TotalsRow) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{29}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TotalsRow) GetLedger() uint32 {
@@ -2611,7 +2727,7 @@ type TotalsPage struct {
 
 func (x *TotalsPage) Reset() {
 	*x = TotalsPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[30]
+	mi := &file_farthing_v1_billing_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2623,7 +2739,7 @@ func (x *TotalsPage) String() string {
 func (*TotalsPage) ProtoMessage() {}
 
 func (x *TotalsPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[30]
+	mi := &file_farthing_v1_billing_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2636,7 +2752,7 @@ func (x *TotalsPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TotalsPage.ProtoReflect.Descriptor instead.
 func (*TotalsPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{30}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TotalsPage) GetRows() []*TotalsRow {
@@ -2673,7 +2789,7 @@ type PollEventsRequest struct {
 
 func (x *PollEventsRequest) Reset() {
 	*x = PollEventsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[31]
+	mi := &file_farthing_v1_billing_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2801,7 @@ func (x *PollEventsRequest) String() string {
 func (*PollEventsRequest) ProtoMessage() {}
 
 func (x *PollEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[31]
+	mi := &file_farthing_v1_billing_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +2814,7 @@ func (x *PollEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollEventsRequest.ProtoReflect.Descriptor instead.
 func (*PollEventsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{31}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PollEventsRequest) GetAfterSequence() uint64 {
@@ -2753,7 +2869,7 @@ type BillingEvent struct {
 
 func (x *BillingEvent) Reset() {
 	*x = BillingEvent{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[32]
+	mi := &file_farthing_v1_billing_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +2881,7 @@ func (x *BillingEvent) String() string {
 func (*BillingEvent) ProtoMessage() {}
 
 func (x *BillingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[32]
+	mi := &file_farthing_v1_billing_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +2894,7 @@ func (x *BillingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BillingEvent.ProtoReflect.Descriptor instead.
 func (*BillingEvent) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{32}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BillingEvent) GetSequence() uint64 {
@@ -2877,7 +2993,7 @@ type EventPage struct {
 
 func (x *EventPage) Reset() {
 	*x = EventPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[33]
+	mi := &file_farthing_v1_billing_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2889,7 +3005,7 @@ func (x *EventPage) String() string {
 func (*EventPage) ProtoMessage() {}
 
 func (x *EventPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[33]
+	mi := &file_farthing_v1_billing_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2902,7 +3018,7 @@ func (x *EventPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPage.ProtoReflect.Descriptor instead.
 func (*EventPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{33}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *EventPage) GetEvents() []*BillingEvent {
@@ -2934,7 +3050,7 @@ type IdentifyRequest struct {
 
 func (x *IdentifyRequest) Reset() {
 	*x = IdentifyRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[34]
+	mi := &file_farthing_v1_billing_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2946,7 +3062,7 @@ func (x *IdentifyRequest) String() string {
 func (*IdentifyRequest) ProtoMessage() {}
 
 func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[34]
+	mi := &file_farthing_v1_billing_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2959,7 +3075,7 @@ func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyRequest.ProtoReflect.Descriptor instead.
 func (*IdentifyRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{34}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{35}
 }
 
 type IdentifyReply struct {
@@ -2971,7 +3087,7 @@ type IdentifyReply struct {
 
 func (x *IdentifyReply) Reset() {
 	*x = IdentifyReply{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[35]
+	mi := &file_farthing_v1_billing_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2983,7 +3099,7 @@ func (x *IdentifyReply) String() string {
 func (*IdentifyReply) ProtoMessage() {}
 
 func (x *IdentifyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[35]
+	mi := &file_farthing_v1_billing_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2996,7 +3112,7 @@ func (x *IdentifyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyReply.ProtoReflect.Descriptor instead.
 func (*IdentifyReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{35}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *IdentifyReply) GetPrincipal() string {
@@ -3080,7 +3196,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x10_overdraft_limit\"=\n" +
 	"\vRiskDecline\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
-	"\x06amount\x18\x02 \x01(\tR\x06amount\"\xc3\x05\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"\xec\x06\n" +
 	"\x03Leg\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12;\n" +
 	"\frisk_decline\x18( \x01(\v2\x18.farthing.v1.RiskDeclineR\vriskDecline\x12#\n" +
@@ -3104,8 +3220,13 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\tcash_only\x18  \x01(\bR\bcashOnly\x12\x16\n" +
 	"\x06settle\x18! \x01(\bR\x06settle\x12\x18\n" +
 	"\aspender\x18\" \x01(\tR\aspender\x12)\n" +
-	"\x10include_balances\x18# \x01(\bR\x0fincludeBalancesB\t\n" +
-	"\a_amount\"\xe8\x01\n" +
+	"\x10include_balances\x18# \x01(\bR\x0fincludeBalances\x12\x1a\n" +
+	"\bincurred\x182 \x01(\bR\bincurred\x12)\n" +
+	"\x10suspense_account\x183 \x01(\tR\x0fsuspenseAccount\x12!\n" +
+	"\foriginal_key\x184 \x01(\tR\voriginalKey\x12*\n" +
+	"\x0eoriginal_index\x185 \x01(\rH\x01R\roriginalIndex\x88\x01\x01B\t\n" +
+	"\a_amountB\x11\n" +
+	"\x0f_original_index\"\xe8\x01\n" +
 	"\vTransaction\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12$\n" +
 	"\x04legs\x18\x02 \x03(\v2\x10.farthing.v1.LegR\x04legs\x12 \n" +
@@ -3135,16 +3256,22 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"account_id\x18\x01 \x01(\tR\taccountId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
 	"\abalance\x18\x03 \x01(\tR\abalance\x12\x12\n" +
-	"\x04held\x18\x04 \x01(\tR\x04held\"]\n" +
+	"\x04held\x18\x04 \x01(\tR\x04held\"\x8d\x01\n" +
 	"\x04Draw\x12#\n" +
 	"\rcredit_amount\x18\x01 \x01(\tR\fcreditAmount\x12\x1c\n" +
 	"\tshortfall\x18\x02 \x01(\tR\tshortfall\x12\x12\n" +
-	"\x04debt\x18\x03 \x01(\tR\x04debt\"j\n" +
+	"\x04debt\x18\x03 \x01(\tR\x04debt\x12.\n" +
+	"\x06grants\x18\x04 \x03(\v2\x16.farthing.v1.GrantPartR\x06grants\">\n" +
+	"\tGrantPart\x12\x19\n" +
+	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"\xa2\x01\n" +
 	"\bMovement\x12\x1f\n" +
 	"\vtransfer_id\x18\x01 \x01(\tR\n" +
 	"transferId\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12%\n" +
-	"\x04draw\x18\x03 \x01(\v2\x11.farthing.v1.DrawR\x04draw\"\xaa\x01\n" +
+	"\x04draw\x18\x03 \x01(\v2\x11.farthing.v1.DrawR\x04draw\x12\x18\n" +
+	"\aspender\x18\x04 \x01(\tR\aspender\x12\x1c\n" +
+	"\tsuspended\x18\x05 \x01(\bR\tsuspended\"\xaa\x01\n" +
 	"\rSpendingLimit\x12\x18\n" +
 	"\aspender\x18\x01 \x01(\tR\aspender\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\tR\x06period\x12\x16\n" +
@@ -3162,7 +3289,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\rposted_amount\x18\x03 \x01(\tR\fpostedAmount\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x04 \x01(\x04R\texpiresAt\x12%\n" +
-	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\xe6\x04\n" +
+	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\x80\x05\n" +
 	"\fTransferView\x121\n" +
 	"\btransfer\x18\x01 \x01(\v2\x15.farthing.v1.TransferR\btransfer\x12(\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12,\n" +
@@ -3179,7 +3306,8 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\bcurrency\x18\v \x01(\tR\bcurrency\x12\x14\n" +
 	"\x05scale\x18\f \x01(\rR\x05scale\x12%\n" +
 	"\x04draw\x18\x1e \x01(\v2\x11.farthing.v1.DrawR\x04draw\x12\x1c\n" +
-	"\ahas_key\x18\x1f \x01(\bH\x00R\x06hasKey\x88\x01\x01\x1a;\n" +
+	"\ahas_key\x18\x1f \x01(\bH\x00R\x06hasKey\x88\x01\x01\x12\x18\n" +
+	"\aspender\x18  \x01(\tR\aspender\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
@@ -3332,7 +3460,7 @@ func file_farthing_v1_billing_proto_rawDescGZIP() []byte {
 }
 
 var file_farthing_v1_billing_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_farthing_v1_billing_proto_goTypes = []any{
 	(LegKind)(0),                      // 0: farthing.v1.LegKind
 	(OnShortfall)(0),                  // 1: farthing.v1.OnShortfall
@@ -3352,135 +3480,137 @@ var file_farthing_v1_billing_proto_goTypes = []any{
 	(*TransactionResult)(nil),         // 15: farthing.v1.TransactionResult
 	(*AccountBalance)(nil),            // 16: farthing.v1.AccountBalance
 	(*Draw)(nil),                      // 17: farthing.v1.Draw
-	(*Movement)(nil),                  // 18: farthing.v1.Movement
-	(*SpendingLimit)(nil),             // 19: farthing.v1.SpendingLimit
-	(*TransactionResults)(nil),        // 20: farthing.v1.TransactionResults
-	(*Hold)(nil),                      // 21: farthing.v1.Hold
-	(*TransferView)(nil),              // 22: farthing.v1.TransferView
-	(*GetRequest)(nil),                // 23: farthing.v1.GetRequest
-	(*AccountPage)(nil),               // 24: farthing.v1.AccountPage
-	(*TransferPage)(nil),              // 25: farthing.v1.TransferPage
-	(*ListAccountsRequest)(nil),       // 26: farthing.v1.ListAccountsRequest
-	(*ListTransfersRequest)(nil),      // 27: farthing.v1.ListTransfersRequest
-	(*ListHoldsRequest)(nil),          // 28: farthing.v1.ListHoldsRequest
-	(*ListBalancesRequest)(nil),       // 29: farthing.v1.ListBalancesRequest
-	(*BalanceChange)(nil),             // 30: farthing.v1.BalanceChange
-	(*BalancePage)(nil),               // 31: farthing.v1.BalancePage
-	(*ListTotalsRequest)(nil),         // 32: farthing.v1.ListTotalsRequest
-	(*TotalsRow)(nil),                 // 33: farthing.v1.TotalsRow
-	(*TotalsPage)(nil),                // 34: farthing.v1.TotalsPage
-	(*PollEventsRequest)(nil),         // 35: farthing.v1.PollEventsRequest
-	(*BillingEvent)(nil),              // 36: farthing.v1.BillingEvent
-	(*EventPage)(nil),                 // 37: farthing.v1.EventPage
-	(*IdentifyRequest)(nil),           // 38: farthing.v1.IdentifyRequest
-	(*IdentifyReply)(nil),             // 39: farthing.v1.IdentifyReply
-	nil,                               // 40: farthing.v1.NewAccount.MetadataEntry
-	nil,                               // 41: farthing.v1.AccountUpdate.MetadataEntry
-	nil,                               // 42: farthing.v1.AccountView.MetadataEntry
-	nil,                               // 43: farthing.v1.Transaction.MetadataEntry
-	nil,                               // 44: farthing.v1.TransferView.MetadataEntry
-	nil,                               // 45: farthing.v1.ListAccountsRequest.MetadataEntry
-	nil,                               // 46: farthing.v1.ListTransfersRequest.MetadataEntry
-	(AccountFlag)(0),                  // 47: farthing.v1.AccountFlag
-	(*Refusal)(nil),                   // 48: farthing.v1.Refusal
-	(*Account)(nil),                   // 49: farthing.v1.Account
-	(*Transfer)(nil),                  // 50: farthing.v1.Transfer
-	(*Consistency)(nil),               // 51: farthing.v1.Consistency
-	(*AccountFilter)(nil),             // 52: farthing.v1.AccountFilter
-	(*PageRequest)(nil),               // 53: farthing.v1.PageRequest
-	(*TransferFilter)(nil),            // 54: farthing.v1.TransferFilter
-	(*BalanceAmounts)(nil),            // 55: farthing.v1.BalanceAmounts
+	(*GrantPart)(nil),                 // 18: farthing.v1.GrantPart
+	(*Movement)(nil),                  // 19: farthing.v1.Movement
+	(*SpendingLimit)(nil),             // 20: farthing.v1.SpendingLimit
+	(*TransactionResults)(nil),        // 21: farthing.v1.TransactionResults
+	(*Hold)(nil),                      // 22: farthing.v1.Hold
+	(*TransferView)(nil),              // 23: farthing.v1.TransferView
+	(*GetRequest)(nil),                // 24: farthing.v1.GetRequest
+	(*AccountPage)(nil),               // 25: farthing.v1.AccountPage
+	(*TransferPage)(nil),              // 26: farthing.v1.TransferPage
+	(*ListAccountsRequest)(nil),       // 27: farthing.v1.ListAccountsRequest
+	(*ListTransfersRequest)(nil),      // 28: farthing.v1.ListTransfersRequest
+	(*ListHoldsRequest)(nil),          // 29: farthing.v1.ListHoldsRequest
+	(*ListBalancesRequest)(nil),       // 30: farthing.v1.ListBalancesRequest
+	(*BalanceChange)(nil),             // 31: farthing.v1.BalanceChange
+	(*BalancePage)(nil),               // 32: farthing.v1.BalancePage
+	(*ListTotalsRequest)(nil),         // 33: farthing.v1.ListTotalsRequest
+	(*TotalsRow)(nil),                 // 34: farthing.v1.TotalsRow
+	(*TotalsPage)(nil),                // 35: farthing.v1.TotalsPage
+	(*PollEventsRequest)(nil),         // 36: farthing.v1.PollEventsRequest
+	(*BillingEvent)(nil),              // 37: farthing.v1.BillingEvent
+	(*EventPage)(nil),                 // 38: farthing.v1.EventPage
+	(*IdentifyRequest)(nil),           // 39: farthing.v1.IdentifyRequest
+	(*IdentifyReply)(nil),             // 40: farthing.v1.IdentifyReply
+	nil,                               // 41: farthing.v1.NewAccount.MetadataEntry
+	nil,                               // 42: farthing.v1.AccountUpdate.MetadataEntry
+	nil,                               // 43: farthing.v1.AccountView.MetadataEntry
+	nil,                               // 44: farthing.v1.Transaction.MetadataEntry
+	nil,                               // 45: farthing.v1.TransferView.MetadataEntry
+	nil,                               // 46: farthing.v1.ListAccountsRequest.MetadataEntry
+	nil,                               // 47: farthing.v1.ListTransfersRequest.MetadataEntry
+	(AccountFlag)(0),                  // 48: farthing.v1.AccountFlag
+	(*Refusal)(nil),                   // 49: farthing.v1.Refusal
+	(*Account)(nil),                   // 50: farthing.v1.Account
+	(*Transfer)(nil),                  // 51: farthing.v1.Transfer
+	(*Consistency)(nil),               // 52: farthing.v1.Consistency
+	(*AccountFilter)(nil),             // 53: farthing.v1.AccountFilter
+	(*PageRequest)(nil),               // 54: farthing.v1.PageRequest
+	(*TransferFilter)(nil),            // 55: farthing.v1.TransferFilter
+	(*BalanceAmounts)(nil),            // 56: farthing.v1.BalanceAmounts
 }
 var file_farthing_v1_billing_proto_depIdxs = []int32{
-	47, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
-	40, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
+	48, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
+	41, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
 	4,  // 2: farthing.v1.OpenAccountsRequest.accounts:type_name -> farthing.v1.NewAccount
-	41, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
+	42, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
 	6,  // 4: farthing.v1.UpdateAccountsRequest.updates:type_name -> farthing.v1.AccountUpdate
-	48, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
+	49, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
 	10, // 6: farthing.v1.AccountResult.account:type_name -> farthing.v1.AccountView
 	8,  // 7: farthing.v1.AccountResults.results:type_name -> farthing.v1.AccountResult
-	49, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
-	42, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
+	50, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
+	43, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
 	0,  // 10: farthing.v1.Leg.kind:type_name -> farthing.v1.LegKind
 	11, // 11: farthing.v1.Leg.risk_decline:type_name -> farthing.v1.RiskDecline
 	1,  // 12: farthing.v1.Leg.on_shortfall:type_name -> farthing.v1.OnShortfall
 	12, // 13: farthing.v1.Transaction.legs:type_name -> farthing.v1.Leg
-	43, // 14: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
+	44, // 14: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
 	13, // 15: farthing.v1.CreateTransactionsRequest.transactions:type_name -> farthing.v1.Transaction
-	48, // 16: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
-	50, // 17: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
+	49, // 16: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
+	51, // 17: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
 	16, // 18: farthing.v1.TransactionResult.balances:type_name -> farthing.v1.AccountBalance
-	18, // 19: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
-	19, // 20: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
-	17, // 21: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
-	15, // 22: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
-	2,  // 23: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
-	50, // 24: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
-	0,  // 25: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
-	44, // 26: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
-	21, // 27: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
-	17, // 28: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
-	51, // 29: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
-	10, // 30: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
-	22, // 31: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
-	52, // 32: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
-	45, // 33: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
-	53, // 34: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 35: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
-	54, // 36: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
-	46, // 37: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
-	53, // 38: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 39: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
-	53, // 40: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 41: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
-	54, // 42: farthing.v1.ListBalancesRequest.filter:type_name -> farthing.v1.TransferFilter
-	53, // 43: farthing.v1.ListBalancesRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 44: farthing.v1.ListBalancesRequest.consistency:type_name -> farthing.v1.Consistency
-	22, // 45: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
-	55, // 46: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
-	30, // 47: farthing.v1.BalancePage.rows:type_name -> farthing.v1.BalanceChange
-	3,  // 48: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
-	53, // 49: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 50: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
-	55, // 51: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
-	33, // 52: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
-	22, // 53: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
-	22, // 54: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
-	10, // 55: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
-	10, // 56: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
-	36, // 57: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
-	5,  // 58: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
-	7,  // 59: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
-	14, // 60: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
-	23, // 61: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
-	23, // 62: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
-	23, // 63: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
-	26, // 64: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
-	27, // 65: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
-	28, // 66: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
-	29, // 67: farthing.v1.Billing.ListBalances:input_type -> farthing.v1.ListBalancesRequest
-	32, // 68: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
-	35, // 69: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
-	38, // 70: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
-	9,  // 71: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
-	9,  // 72: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
-	20, // 73: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
-	20, // 74: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
-	24, // 75: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
-	25, // 76: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
-	24, // 77: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
-	25, // 78: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
-	25, // 79: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
-	31, // 80: farthing.v1.Billing.ListBalances:output_type -> farthing.v1.BalancePage
-	34, // 81: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
-	37, // 82: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
-	39, // 83: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
-	71, // [71:84] is the sub-list for method output_type
-	58, // [58:71] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	19, // 19: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
+	20, // 20: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
+	18, // 21: farthing.v1.Draw.grants:type_name -> farthing.v1.GrantPart
+	17, // 22: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
+	15, // 23: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
+	2,  // 24: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
+	51, // 25: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
+	0,  // 26: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
+	45, // 27: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
+	22, // 28: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
+	17, // 29: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
+	52, // 30: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
+	10, // 31: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
+	23, // 32: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
+	53, // 33: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
+	46, // 34: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
+	54, // 35: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
+	52, // 36: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
+	55, // 37: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
+	47, // 38: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
+	54, // 39: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
+	52, // 40: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
+	54, // 41: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
+	52, // 42: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
+	55, // 43: farthing.v1.ListBalancesRequest.filter:type_name -> farthing.v1.TransferFilter
+	54, // 44: farthing.v1.ListBalancesRequest.page:type_name -> farthing.v1.PageRequest
+	52, // 45: farthing.v1.ListBalancesRequest.consistency:type_name -> farthing.v1.Consistency
+	23, // 46: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
+	56, // 47: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
+	31, // 48: farthing.v1.BalancePage.rows:type_name -> farthing.v1.BalanceChange
+	3,  // 49: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
+	54, // 50: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
+	52, // 51: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
+	56, // 52: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
+	34, // 53: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
+	23, // 54: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
+	23, // 55: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
+	10, // 56: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
+	10, // 57: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
+	37, // 58: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
+	5,  // 59: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
+	7,  // 60: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
+	14, // 61: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
+	24, // 62: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
+	24, // 63: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
+	24, // 64: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
+	27, // 65: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
+	28, // 66: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
+	29, // 67: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
+	30, // 68: farthing.v1.Billing.ListBalances:input_type -> farthing.v1.ListBalancesRequest
+	33, // 69: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
+	36, // 70: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
+	39, // 71: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
+	9,  // 72: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
+	9,  // 73: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
+	21, // 74: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
+	21, // 75: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
+	25, // 76: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
+	26, // 77: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
+	25, // 78: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
+	26, // 79: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
+	26, // 80: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
+	32, // 81: farthing.v1.Billing.ListBalances:output_type -> farthing.v1.BalancePage
+	35, // 82: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
+	38, // 83: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
+	40, // 84: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
+	72, // [72:85] is the sub-list for method output_type
+	59, // [59:72] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_billing_proto_init() }
@@ -3497,8 +3627,8 @@ func file_farthing_v1_billing_proto_init() {
 	file_farthing_v1_billing_proto_msgTypes[6].OneofWrappers = []any{}
 	file_farthing_v1_billing_proto_msgTypes[8].OneofWrappers = []any{}
 	file_farthing_v1_billing_proto_msgTypes[11].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[18].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[32].OneofWrappers = []any{
+	file_farthing_v1_billing_proto_msgTypes[19].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[33].OneofWrappers = []any{
 		(*BillingEvent_TransferCreated)(nil),
 		(*BillingEvent_HoldExpired)(nil),
 		(*BillingEvent_AccountCreated)(nil),
@@ -3510,7 +3640,7 @@ func file_farthing_v1_billing_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_billing_proto_rawDesc), len(file_farthing_v1_billing_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   43,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

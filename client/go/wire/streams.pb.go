@@ -233,6 +233,7 @@ type StreamResult struct {
 	TransferIds   []string               `protobuf:"bytes,8,rep,name=transfer_ids,json=transferIds,proto3" json:"transfer_ids,omitempty"`
 	Scale         uint32                 `protobuf:"varint,9,opt,name=scale,proto3" json:"scale,omitempty"`
 	Stream        *StreamView            `protobuf:"bytes,10,opt,name=stream,proto3" json:"stream,omitempty"`
+	ExceededLimit *SpendingLimit         `protobuf:"bytes,11,opt,name=exceeded_limit,json=exceededLimit,proto3" json:"exceeded_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -333,6 +334,13 @@ func (x *StreamResult) GetScale() uint32 {
 func (x *StreamResult) GetStream() *StreamView {
 	if x != nil {
 		return x.Stream
+	}
+	return nil
+}
+
+func (x *StreamResult) GetExceededLimit() *SpendingLimit {
+	if x != nil {
+		return x.ExceededLimit
 	}
 	return nil
 }
@@ -643,7 +651,7 @@ const file_farthing_v1_streams_proto_rawDesc = "" +
 	"\x06amount\x18\x06 \x01(\tR\x06amount\x12\x12\n" +
 	"\x04rate\x18\a \x01(\tR\x04rate\"K\n" +
 	"\x14ChangeStreamsRequest\x123\n" +
-	"\achanges\x18\x01 \x03(\v2\x19.farthing.v1.StreamChangeR\achanges\"\xc7\x02\n" +
+	"\achanges\x18\x01 \x03(\v2\x19.farthing.v1.StreamChangeR\achanges\"\x8a\x03\n" +
 	"\fStreamResult\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12.\n" +
@@ -655,7 +663,8 @@ const file_farthing_v1_streams_proto_rawDesc = "" +
 	"\ftransfer_ids\x18\b \x03(\tR\vtransferIds\x12\x14\n" +
 	"\x05scale\x18\t \x01(\rR\x05scale\x12/\n" +
 	"\x06stream\x18\n" +
-	" \x01(\v2\x17.farthing.v1.StreamViewR\x06stream\"a\n" +
+	" \x01(\v2\x17.farthing.v1.StreamViewR\x06stream\x12A\n" +
+	"\x0eexceeded_limit\x18\v \x01(\v2\x1a.farthing.v1.SpendingLimitR\rexceededLimit\"a\n" +
 	"\rStreamResults\x123\n" +
 	"\aresults\x18\x01 \x03(\v2\x19.farthing.v1.StreamResultR\aresults\x12\x1b\n" +
 	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\"\xe0\x03\n" +
@@ -725,24 +734,26 @@ var file_farthing_v1_streams_proto_goTypes = []any{
 	(*StreamView)(nil),           // 5: farthing.v1.StreamView
 	(*StreamPage)(nil),           // 6: farthing.v1.StreamPage
 	(*Refusal)(nil),              // 7: farthing.v1.Refusal
-	(*GetRequest)(nil),           // 8: farthing.v1.GetRequest
+	(*SpendingLimit)(nil),        // 8: farthing.v1.SpendingLimit
+	(*GetRequest)(nil),           // 9: farthing.v1.GetRequest
 }
 var file_farthing_v1_streams_proto_depIdxs = []int32{
 	0, // 0: farthing.v1.StreamChange.action:type_name -> farthing.v1.StreamAction
 	1, // 1: farthing.v1.ChangeStreamsRequest.changes:type_name -> farthing.v1.StreamChange
 	7, // 2: farthing.v1.StreamResult.refusal:type_name -> farthing.v1.Refusal
 	5, // 3: farthing.v1.StreamResult.stream:type_name -> farthing.v1.StreamView
-	3, // 4: farthing.v1.StreamResults.results:type_name -> farthing.v1.StreamResult
-	5, // 5: farthing.v1.StreamPage.streams:type_name -> farthing.v1.StreamView
-	2, // 6: farthing.v1.Streams.ChangeStreams:input_type -> farthing.v1.ChangeStreamsRequest
-	8, // 7: farthing.v1.Streams.GetStreams:input_type -> farthing.v1.GetRequest
-	4, // 8: farthing.v1.Streams.ChangeStreams:output_type -> farthing.v1.StreamResults
-	6, // 9: farthing.v1.Streams.GetStreams:output_type -> farthing.v1.StreamPage
-	8, // [8:10] is the sub-list for method output_type
-	6, // [6:8] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	8, // 4: farthing.v1.StreamResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
+	3, // 5: farthing.v1.StreamResults.results:type_name -> farthing.v1.StreamResult
+	5, // 6: farthing.v1.StreamPage.streams:type_name -> farthing.v1.StreamView
+	2, // 7: farthing.v1.Streams.ChangeStreams:input_type -> farthing.v1.ChangeStreamsRequest
+	9, // 8: farthing.v1.Streams.GetStreams:input_type -> farthing.v1.GetRequest
+	4, // 9: farthing.v1.Streams.ChangeStreams:output_type -> farthing.v1.StreamResults
+	6, // 10: farthing.v1.Streams.GetStreams:output_type -> farthing.v1.StreamPage
+	9, // [9:11] is the sub-list for method output_type
+	7, // [7:9] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_streams_proto_init() }

@@ -212,15 +212,17 @@ func (*WalletChange_Limit) isWalletChange_Action() {}
 func (*WalletChange_Alert) isWalletChange_Action() {}
 
 type NewCreditGrant struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	FromAccount   string                 `protobuf:"bytes,1,opt,name=from_account,json=fromAccount,proto3" json:"from_account,omitempty"`
-	Amount        string                 `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
-	ExpiresAt     *uint64                `protobuf:"varint,3,opt,name=expires_at,json=expiresAt,proto3,oneof" json:"expires_at,omitempty"`
-	ExpiresInS    *uint32                `protobuf:"varint,4,opt,name=expires_in_s,json=expiresInS,proto3,oneof" json:"expires_in_s,omitempty"`
-	Priority      *uint32                `protobuf:"varint,5,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
-	Payee         string                 `protobuf:"bytes,6,opt,name=payee,proto3" json:"payee,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	FromAccount     string                 `protobuf:"bytes,1,opt,name=from_account,json=fromAccount,proto3" json:"from_account,omitempty"`
+	Amount          string                 `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	ExpiresAt       *uint64                `protobuf:"varint,3,opt,name=expires_at,json=expiresAt,proto3,oneof" json:"expires_at,omitempty"`
+	ExpiresInS      *uint32                `protobuf:"varint,4,opt,name=expires_in_s,json=expiresInS,proto3,oneof" json:"expires_in_s,omitempty"`
+	Priority        *uint32                `protobuf:"varint,5,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
+	Payee           string                 `protobuf:"bytes,6,opt,name=payee,proto3" json:"payee,omitempty"`
+	RemainderTo     string                 `protobuf:"bytes,7,opt,name=remainder_to,json=remainderTo,proto3" json:"remainder_to,omitempty"`
+	SuspenseAccount string                 `protobuf:"bytes,8,opt,name=suspense_account,json=suspenseAccount,proto3" json:"suspense_account,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *NewCreditGrant) Reset() {
@@ -291,6 +293,20 @@ func (x *NewCreditGrant) GetPriority() uint32 {
 func (x *NewCreditGrant) GetPayee() string {
 	if x != nil {
 		return x.Payee
+	}
+	return ""
+}
+
+func (x *NewCreditGrant) GetRemainderTo() string {
+	if x != nil {
+		return x.RemainderTo
+	}
+	return ""
+}
+
+func (x *NewCreditGrant) GetSuspenseAccount() string {
+	if x != nil {
+		return x.SuspenseAccount
 	}
 	return ""
 }
@@ -376,6 +392,7 @@ type LowBalanceAlert struct {
 	Below         string                 `protobuf:"bytes,1,opt,name=below,proto3" json:"below,omitempty"`
 	RearmAt       string                 `protobuf:"bytes,2,opt,name=rearm_at,json=rearmAt,proto3" json:"rearm_at,omitempty"`
 	IsLow         bool                   `protobuf:"varint,3,opt,name=is_low,json=isLow,proto3" json:"is_low,omitempty"`
+	IgnoreHolds   bool                   `protobuf:"varint,4,opt,name=ignore_holds,json=ignoreHolds,proto3" json:"ignore_holds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -427,6 +444,13 @@ func (x *LowBalanceAlert) GetRearmAt() string {
 func (x *LowBalanceAlert) GetIsLow() bool {
 	if x != nil {
 		return x.IsLow
+	}
+	return false
+}
+
+func (x *LowBalanceAlert) GetIgnoreHolds() bool {
+	if x != nil {
+		return x.IgnoreHolds
 	}
 	return false
 }
@@ -660,6 +684,7 @@ type CreditGrant struct {
 	ExpiresAt     uint64                 `protobuf:"varint,5,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 	Priority      uint32                 `protobuf:"varint,6,opt,name=priority,proto3" json:"priority,omitempty"`
 	PayeeId       string                 `protobuf:"bytes,7,opt,name=payee_id,json=payeeId,proto3" json:"payee_id,omitempty"`
+	RemainderToId string                 `protobuf:"bytes,8,opt,name=remainder_to_id,json=remainderToId,proto3" json:"remainder_to_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -743,6 +768,13 @@ func (x *CreditGrant) GetPayeeId() string {
 	return ""
 }
 
+func (x *CreditGrant) GetRemainderToId() string {
+	if x != nil {
+		return x.RemainderToId
+	}
+	return ""
+}
+
 var File_farthing_v1_wallets_proto protoreflect.FileDescriptor
 
 const file_farthing_v1_wallets_proto_rawDesc = "" +
@@ -762,7 +794,7 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\b\n" +
-	"\x06action\"\xfa\x01\n" +
+	"\x06action\"\xc8\x02\n" +
 	"\x0eNewCreditGrant\x12!\n" +
 	"\ffrom_account\x18\x01 \x01(\tR\vfromAccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\"\n" +
@@ -771,7 +803,9 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\fexpires_in_s\x18\x04 \x01(\rH\x01R\n" +
 	"expiresInS\x88\x01\x01\x12\x1f\n" +
 	"\bpriority\x18\x05 \x01(\rH\x02R\bpriority\x88\x01\x01\x12\x14\n" +
-	"\x05payee\x18\x06 \x01(\tR\x05payeeB\r\n" +
+	"\x05payee\x18\x06 \x01(\tR\x05payee\x12!\n" +
+	"\fremainder_to\x18\a \x01(\tR\vremainderTo\x12)\n" +
+	"\x10suspense_account\x18\b \x01(\tR\x0fsuspenseAccountB\r\n" +
 	"\v_expires_atB\x0f\n" +
 	"\r_expires_in_sB\v\n" +
 	"\t_priority\"\xd1\x01\n" +
@@ -782,11 +816,12 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\x06anchor\x18\x04 \x01(\x04R\x06anchor\x121\n" +
 	"\x12utc_offset_minutes\x18\x05 \x01(\x11H\x01R\x10utcOffsetMinutes\x88\x01\x01B\t\n" +
 	"\a_amountB\x15\n" +
-	"\x13_utc_offset_minutes\"Y\n" +
+	"\x13_utc_offset_minutes\"|\n" +
 	"\x0fLowBalanceAlert\x12\x14\n" +
 	"\x05below\x18\x01 \x01(\tR\x05below\x12\x19\n" +
 	"\brearm_at\x18\x02 \x01(\tR\arearmAt\x12\x15\n" +
-	"\x06is_low\x18\x03 \x01(\bR\x05isLow\"\x8b\x01\n" +
+	"\x06is_low\x18\x03 \x01(\bR\x05isLow\x12!\n" +
+	"\fignore_holds\x18\x04 \x01(\bR\vignoreHolds\"\x8b\x01\n" +
 	"\x10GetWalletRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12!\n" +
 	"\ffrom_spender\x18\x02 \x01(\tR\vfromSpender\x12:\n" +
@@ -805,7 +840,7 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\x06grants\x18\x06 \x03(\v2\x18.farthing.v1.CreditGrantR\x06grants\x122\n" +
 	"\x06limits\x18\a \x03(\v2\x1a.farthing.v1.SpendingLimitR\x06limits\x12!\n" +
 	"\fnext_spender\x18\b \x01(\tR\vnextSpender\x122\n" +
-	"\x05alert\x18\t \x01(\v2\x1c.farthing.v1.LowBalanceAlertR\x05alert\"\xbd\x01\n" +
+	"\x05alert\x18\t \x01(\v2\x1c.farthing.v1.LowBalanceAlertR\x05alert\"\xe5\x01\n" +
 	"\vCreditGrant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\x1c\n" +
@@ -814,7 +849,8 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\n" +
 	"expires_at\x18\x05 \x01(\x04R\texpiresAt\x12\x1a\n" +
 	"\bpriority\x18\x06 \x01(\rR\bpriority\x12\x19\n" +
-	"\bpayee_id\x18\a \x01(\tR\apayeeId2\xa7\x01\n" +
+	"\bpayee_id\x18\a \x01(\tR\apayeeId\x12&\n" +
+	"\x0fremainder_to_id\x18\b \x01(\tR\rremainderToId2\xa7\x01\n" +
 	"\aWallets\x12S\n" +
 	"\rChangeWallets\x12!.farthing.v1.ChangeWalletsRequest\x1a\x1f.farthing.v1.TransactionResults\x12G\n" +
 	"\tGetWallet\x12\x1d.farthing.v1.GetWalletRequest\x1a\x1b.farthing.v1.GetWalletReplyb\x06proto3"

@@ -129,7 +129,7 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 		change := farthing.AccountStateChange{Key: r.Key, Account: r.Account, Action: named(accountActions, r.Action), SweepTo: r.SweepTo}
 		return decided(c.ChangeAccountState(ctx, change))
 	case "refund_transaction":
-		return decided(c.RefundTransaction(ctx, farthing.TransactionRefund{Key: r.Key, Original: r.OriginalID}))
+		return decided(c.RefundTransaction(ctx, farthing.TransactionRefund{Key: r.Key, Original: r.OriginalID, OriginalKey: r.OriginalKey}))
 	case "list_statement":
 		return d.statement(ctx, r)
 	case "list_payouts":

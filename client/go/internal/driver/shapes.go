@@ -37,10 +37,11 @@ type request struct {
 
 	TraceParent, Key, Action, State, Status, Gateway, CA string
 
-	APIKey     *farthing.Secret `json:"api_key"`
-	SweepTo    string           `json:"sweep_to"`
-	OriginalID farthing.ID      `json:"original_id"`
-	PostedOnly bool             `json:"posted_only"`
+	APIKey      *farthing.Secret `json:"api_key"`
+	SweepTo     string           `json:"sweep_to"`
+	OriginalID  farthing.ID      `json:"original_id"`
+	OriginalKey string           `json:"original_key"`
+	PostedOnly  bool             `json:"posted_only"`
 
 	ID                    farthing.ID
 	PEM                   *farthing.PEM
@@ -83,6 +84,10 @@ type leg struct {
 	CashOnly         bool      `json:"cash_only"`
 	IncludeBalances  bool      `json:"include_balances"`
 	ControllingPayee string    `json:"controlling_payee"`
+	Incurred         bool
+	SuspenseAccount  string  `json:"suspense_account"`
+	OriginalKey      string  `json:"original_key"`
+	OriginalIndex    *uint32 `json:"original_index"`
 }
 
 var (
@@ -158,6 +163,7 @@ func (i item) transaction() farthing.Transaction {
 			Kind: named(legKinds, l.Kind), Debit: l.Debit, Credit: cmp.Or(l.ControllingPayee, l.Credit), Original: l.Original,
 			TimeoutSeconds: l.TimeoutSeconds, Spender: l.Spender, Settle: l.Settle, Fallbacks: l.Fallbacks, CashOnly: l.CashOnly,
 			OnShortfall: named(shortfalls, l.OnShortfall), IncludeBalances: l.IncludeBalances, PayeeControls: l.ControllingPayee != "",
+			Incurred: l.Incurred, SuspenseAccount: l.SuspenseAccount, OriginalKey: l.OriginalKey, OriginalIndex: l.OriginalIndex,
 		}
 		if l.Amount != nil {
 			leg.Amount = *l.Amount
@@ -190,7 +196,9 @@ func transactionResult(r farthing.TransactionResult) object {
 	result["balances"] = each(r.Balances, func(b farthing.AccountBalance) object {
 		return object{"name": b.Name, "balance": b.Balance, "held": b.Held}
 	})
-	result["movements"] = each(r.Movements, func(m farthing.Movement) object { return object{"amount": m.Amount, "draw": draw(m.Draw)} })
+	result["movements"] = each(r.Movements, func(m farthing.Movement) object {
+		return object{"amount": m.Amount, "draw": draw(m.Draw, m.Grants), "spender": m.Spender, "suspended": m.Suspended}
+	})
 	if r.ExceededLimit != nil {
 		result["exceeded_limit"] = limit(*r.ExceededLimit)
 	}
@@ -245,10 +253,10 @@ func transferView(v *farthing.TransferView) any {
 	}
 	view := object{
 		"id": v.ID, "kind": v.Kind.String(), "amount": v.Amount, "key": v.Key,
-		"description": v.Description, "metadata": v.Metadata, "refunded": v.Refunded,
+		"description": v.Description, "metadata": v.Metadata, "refunded": v.Refunded, "spender": v.Spender,
 	}
 	if v.Draw != nil {
-		view["draw"] = draw(*v.Draw)
+		view["draw"] = draw(*v.Draw, v.Grants)
 	}
 	if v.Hold != nil {
 		view["hold_state"] = v.Hold.State

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"time"
 
 	farthing "farthing.internal/farthing.git/client/go"
 )
@@ -26,18 +27,29 @@ type grant struct {
 	ExpiresInSeconds *uint32 `json:"expires_in_s"`
 	Priority         *uint32
 	Payee            string
+	RemainderTo      string `json:"remainder_to"`
+	SuspenseAccount  string `json:"suspense_account"`
+}
+
+type limitChange struct {
+	Period           farthing.Period
+	Spender          string
+	Amount           farthing.Decimal
+	Anchor           time.Time
+	UTCOffsetMinutes *int32 `json:"utc_offset_minutes"`
 }
 
 type alert struct {
-	Below   farthing.Decimal `json:"below"`
-	RearmAt farthing.Decimal `json:"rearm_at"`
-	IsLow   bool             `json:"is_low"`
+	Below       farthing.Decimal `json:"below"`
+	RearmAt     farthing.Decimal `json:"rearm_at"`
+	IsLow       bool             `json:"is_low"`
+	IgnoreHolds bool             `json:"ignore_holds"`
 }
 
 type walletChange struct {
 	Grant  *grant
 	Revoke farthing.ID
-	Limit  *farthing.LimitChange
+	Limit  *limitChange
 	Alert  *alert
 }
 
@@ -48,12 +60,22 @@ type streamChange struct {
 }
 
 func (d *driver) changeWallet(ctx context.Context, r *request, w walletChange) (any, error) {
-	if w.Limit != nil {
-		w.Limit.Remove = !w.Limit.Amount.IsSet()
+	change := farthing.WalletChange{Key: r.Key, Account: r.Account, Revoke: w.Revoke}
+	if g := w.Grant; g != nil {
+		change.Grant = &farthing.NewGrant{
+			From: g.From, Amount: g.Amount, ExpiresAt: g.ExpiresAt, ExpiresInSeconds: g.ExpiresInSeconds, Priority: g.Priority, Payee: g.Payee,
+		}
+		change.RemainderTo, change.SuspenseAccount = g.RemainderTo, g.SuspenseAccount
 	}
-	return decided(d.client.ChangeWallet(ctx, farthing.WalletChange{
-		Key: r.Key, Account: r.Account, Grant: (*farthing.NewGrant)(w.Grant), Revoke: w.Revoke, Limit: w.Limit, Alert: (*farthing.Alert)(w.Alert),
-	}))
+	if l := w.Limit; l != nil {
+		change.Limit = &farthing.LimitChange{
+			Period: l.Period, Spender: l.Spender, Amount: l.Amount, Remove: !l.Amount.IsSet(), ZonedAnchor: l.Anchor, UTCOffsetMinutes: l.UTCOffsetMinutes,
+		}
+	}
+	if a := w.Alert; a != nil {
+		change.Alert, change.IgnoreHolds = &farthing.Alert{Below: a.Below, RearmAt: a.RearmAt}, a.IgnoreHolds
+	}
+	return decided(d.client.ChangeWallet(ctx, change))
 }
 
 func (d *driver) changeStream(ctx context.Context, r *request, s streamChange) (any, error) {
@@ -63,9 +85,13 @@ func (d *driver) changeStream(ctx context.Context, r *request, s streamChange) (
 	if result.Status == "" {
 		return nil, err
 	}
-	return object{
+	shown := object{
 		"status": result.Status, "replayed": result.Replayed, "stream_id": optional(result.StreamID), "paid": result.Paid, "refunded": result.Refunded,
-	}, nil
+	}
+	if result.ExceededLimit != nil {
+		shown["exceeded_limit"] = limit(*result.ExceededLimit)
+	}
+	return shown, nil
 }
 
 func optional(id farthing.ID) any {
@@ -75,12 +101,13 @@ func optional(id farthing.ID) any {
 	return id
 }
 
-func draw(d farthing.Draw) object {
-	return object{"credit_amount": d.CreditAmount, "shortfall": d.Shortfall, "debt": d.Debt}
+func draw(d farthing.Draw, parts farthing.GrantParts) object {
+	grants := each(parts.List(), func(part farthing.GrantPart) object { return object{"grant_id": part.GrantID, "amount": part.Amount} })
+	return object{"credit_amount": d.CreditAmount, "shortfall": d.Shortfall, "debt": d.Debt, "grants": grants}
 }
 
 func limit(l farthing.SpendingLimit) object {
-	return object{"spender": l.Spender, "period": l.Period, "amount": l.Amount, "remaining": l.Remaining}
+	return object{"spender": l.Spender, "period": l.Period, "amount": l.Amount, "remaining": l.Remaining, "resets_at_s": l.ResetsAt / 1e9}
 }
 
 func wallet(w *farthing.Wallet) any {
@@ -88,9 +115,13 @@ func wallet(w *farthing.Wallet) any {
 		return nil
 	}
 	grants := each(w.Grants, func(g farthing.Grant) object {
-		return object{"id": g.ID, "remaining": g.Remaining, "priority": g.Priority, "payee_id": optional(g.Payee)}
+		return object{"id": g.ID, "remaining": g.Remaining, "priority": g.Priority, "payee_id": optional(g.Payee), "remainder_to_id": optional(g.RemainderTo)}
 	})
-	return object{"cash": w.Cash, "credit": w.Credit, "grants": grants, "limits": each(w.Limits, limit), "alert": (*alert)(w.Alert)}
+	shown := object{"cash": w.Cash, "credit": w.Credit, "grants": grants, "limits": each(w.Limits, limit)}
+	if a := w.Alert; a != nil {
+		shown["alert"] = alert{a.Below, a.RearmAt, a.IsLow, w.IgnoreHolds}
+	}
+	return shown
 }
 
 func stream(s *farthing.Stream) any {
