@@ -74,6 +74,12 @@ final class Check {
     return text(account);
   }
 
+  /** On the wire, an empty key means that there is none. */
+  static String originalKey(String key) {
+    that(!key.isEmpty(), "the original's key is empty");
+    return text(key);
+  }
+
   static Map<String, String> metadata(Map<String, String> metadata) {
     metadata.keySet().forEach(Check::text);
     metadata.values().forEach(Check::text);

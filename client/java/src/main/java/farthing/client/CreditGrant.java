@@ -42,4 +42,17 @@ public final class CreditGrant {
   public CreditGrant withPayee(String account) {
     return new CreditGrant(wire.toBuilder().setPayee(Check.account(account)));
   }
+
+  /**
+   * Marks the credit as sold, so that it can be refunded. This account, instead of the funding
+   * account, receives what expires or is revoked.
+   */
+  public CreditGrant withRemainderTo(String account) {
+    return new CreditGrant(wire.toBuilder().setRemainderTo(Check.account(account)));
+  }
+
+  /** Sets the account that receives the amount, as cash, if the wallet cannot take the grant. */
+  public CreditGrant withSuspenseAccount(String account) {
+    return new CreditGrant(wire.toBuilder().setSuspenseAccount(Check.account(account)));
+  }
 }

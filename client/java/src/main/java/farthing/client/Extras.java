@@ -13,19 +13,39 @@ import java.util.UUID;
 /**
  * Further fields of released records. A new record component would break record patterns in
  * existing programs, and records have no other fields. So these travel in the record's list or map,
- * and take no part in its equality.
+ * and take no part in its equality. The fields of a record with neither travel in its parent.
  */
 final class Extras {
   private Extras() {}
 
   record OfResult(
-      List<AccountBalance> balances, List<Movement> movements, SpendingLimit exceededLimit) {
-    static final OfResult NONE = new OfResult(List.of(), List.of(), null);
+      List<AccountBalance> balances,
+      List<Movement> movements,
+      SpendingLimit exceededLimit,
+      Map<UUID, OfMovement> movementDetails) {
+    static final OfResult NONE = new OfResult(List.of(), List.of(), null, Map.of());
 
     OfResult {
       // JSON that an earlier version wrote lacks these.
       balances = Objects.requireNonNullElse(balances, List.of());
       movements = Objects.requireNonNullElse(movements, List.of());
+      movementDetails = Objects.requireNonNullElse(movementDetails, Map.of());
+    }
+  }
+
+  record OfMovement(List<GrantPart> grants, String spender, boolean suspended) {
+    static final OfMovement NONE = new OfMovement(List.of(), "", false);
+  }
+
+  record OfStream(SpendingLimit exceededLimit) {
+    static final OfStream NONE = new OfStream(null);
+  }
+
+  record OfWallet(Map<UUID, UUID> remainderToIds, boolean ignoreHolds) {
+    static final OfWallet NONE = new OfWallet(Map.of(), false);
+
+    OfWallet {
+      remainderToIds = Objects.requireNonNullElse(remainderToIds, Map.of());
     }
   }
 
@@ -37,12 +57,32 @@ final class Extras {
     }
   }
 
-  record OfTransfer(Draw draw, boolean payeeControls, Boolean hasKey) {
-    static final OfTransfer NONE = new OfTransfer(null, false, null);
+  record OfTransfer(
+      Draw draw, boolean payeeControls, Boolean hasKey, List<GrantPart> grants, String spender) {
+    static final OfTransfer NONE = new OfTransfer(null, false, null, List.of(), "");
+
+    OfTransfer {
+      grants = Objects.requireNonNullElse(grants, List.of());
+      spender = Objects.requireNonNullElse(spender, "");
+    }
   }
 
   static OfResult of(TransactionResult result) {
-    return result.transferIds() instanceof TransferIds ids ? ids.extras : OfResult.NONE;
+    return result.transferIds() instanceof Items<?> ids && ids.extras instanceof OfResult extras
+        ? extras
+        : OfResult.NONE;
+  }
+
+  static OfStream of(StreamResult result) {
+    return result.transferIds() instanceof Items<?> ids && ids.extras instanceof OfStream extras
+        ? extras
+        : OfStream.NONE;
+  }
+
+  static OfWallet of(WalletView view) {
+    return view.grants() instanceof Items<?> grants && grants.extras instanceof OfWallet extras
+        ? extras
+        : OfWallet.NONE;
   }
 
   static OfAccount of(AccountView view) {
@@ -57,28 +97,28 @@ final class Extras {
         : OfTransfer.NONE;
   }
 
-  static final class TransferIds extends AbstractList<UUID> implements Serializable {
+  static final class Items<T> extends AbstractList<T> implements Serializable {
     private static final long serialVersionUID = 1;
-    private final transient List<UUID> ids;
-    private final transient OfResult extras;
+    private final transient List<T> items;
+    private final transient Record extras;
 
-    TransferIds(List<UUID> ids, OfResult extras) {
-      this.ids = ids;
+    Items(List<T> items, Record extras) {
+      this.items = items;
       this.extras = extras;
     }
 
     @Override
-    public UUID get(int index) {
-      return ids.get(index);
+    public T get(int index) {
+      return items.get(index);
     }
 
     @Override
     public int size() {
-      return ids.size();
+      return items.size();
     }
 
     private Object writeReplace() {
-      return ids;
+      return items;
     }
   }
 

@@ -9,6 +9,9 @@ import java.util.UUID;
 /**
  * One transfer of a transaction. Accounts are names or ids, and amounts are in the ledger's unit.
  * Each {@code with} method returns a copy.
+ *
+ * <p>The {@code ByKey} methods name the original by the key of an earlier transaction of the same
+ * principal. An unknown key is refused, and leaves the key of the new transaction unused.
  */
 public final class Leg {
   /** What a leg does, in the order of the wire format. */
@@ -78,6 +81,62 @@ public final class Leg {
   /** Refunds all of a transfer or capture that has not been refunded yet. */
   public static Leg refundRest(UUID original) {
     return new Leg(referring(Kind.REFUND, original));
+  }
+
+  /** Like {@link #settle}, with the key of the hold's transaction. */
+  public static Leg settleByKey(String holdKey, BigDecimal cost) {
+    return new Leg(captureByKey(holdKey, cost).wire.toBuilder().setSettle(true));
+  }
+
+  /** Like {@link #capture}, with the key of the hold's transaction. */
+  public static Leg captureByKey(String holdKey, BigDecimal amount) {
+    return new Leg(referring(Kind.CAPTURE, holdKey).setAmount(Amounts.format(amount)));
+  }
+
+  /** Like {@link #captureAll}, with the key of the hold's transaction. */
+  public static Leg captureAllByKey(String holdKey) {
+    return new Leg(referring(Kind.CAPTURE, holdKey));
+  }
+
+  /** Like {@link #voidHold}, with the key of the hold's transaction. */
+  public static Leg voidByKey(String holdKey) {
+    return new Leg(referring(Kind.VOID, holdKey));
+  }
+
+  /** Like {@link #refund}, with a transaction's key. The key of a hold means its capture. */
+  public static Leg refundByKey(String originalKey, BigDecimal amount) {
+    return new Leg(referring(Kind.REFUND, originalKey).setAmount(Amounts.format(amount)));
+  }
+
+  /** Like {@link #refundRest}, with a transaction's key. The key of a hold means its capture. */
+  public static Leg refundRestByKey(String originalKey) {
+    return new Leg(referring(Kind.REFUND, originalKey));
+  }
+
+  /**
+   * Selects a position, from 0, in the transfer ids of the transaction that a {@code ByKey} leg
+   * names. It is required if that has several holds or, for a refund, several payments.
+   */
+  public Leg withOriginalIndex(int index) {
+    return new Leg(
+        wire.toBuilder().setOriginalIndex(Check.unsigned32("the original's index", index)));
+  }
+
+  /**
+   * Marks a transfer, settlement or refund that records what has already happened. It is booked in
+   * full despite spending limits, freezes and closures, as debt if necessary. It needs the {@code
+   * record_debt} permission.
+   */
+  public Leg withIncurred() {
+    return new Leg(wire.toBuilder().setIncurred(true));
+  }
+
+  /**
+   * Sets the account that receives a transfer if its credit account cannot. See {@link
+   * TransactionResult#suspended}.
+   */
+  public Leg withSuspenseAccount(String account) {
+    return new Leg(wire.toBuilder().setSuspenseAccount(Check.account(account)));
   }
 
   /** Sets when a hold expires, in whole seconds. The default, zero, means never. */
@@ -156,5 +215,11 @@ public final class Leg {
     return BillingOuterClass.Leg.newBuilder()
         .setKindValue(kind.ordinal())
         .setOriginalId(original.toString());
+  }
+
+  private static BillingOuterClass.Leg.Builder referring(Kind kind, String originalKey) {
+    return BillingOuterClass.Leg.newBuilder()
+        .setKindValue(kind.ordinal())
+        .setOriginalKey(Check.originalKey(originalKey));
   }
 }

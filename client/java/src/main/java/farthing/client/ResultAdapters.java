@@ -36,6 +36,11 @@ final class ResultAdapters implements TypeAdapterFactory {
     } else if (raw == TransferView.class) {
       return extended(
           gson, TransferView.class, Extras.OfTransfer.class, Extras::of, TransferView::with);
+    } else if (raw == StreamResult.class) {
+      return extended(
+          gson, StreamResult.class, Extras.OfStream.class, Extras::of, StreamResult::with);
+    } else if (raw == WalletView.class) {
+      return extended(gson, WalletView.class, Extras.OfWallet.class, Extras::of, WalletView::with);
     } else {
       return extended(
           gson,

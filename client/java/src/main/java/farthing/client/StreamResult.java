@@ -15,6 +15,7 @@ import java.util.UUID;
  * @param refunded what this change returned to the payer
  * @param stream the stream as it is now, if the caller may read it
  */
+@JsonAdapter(ResultAdapters.class)
 public record StreamResult(
     String status,
     boolean replayed,
@@ -40,7 +41,29 @@ public record StreamResult(
     return this;
   }
 
+  /** Returns the spending limit that caused "exceeds_credits", if one did. */
+  public Optional<SpendingLimit> exceededLimit() {
+    return Optional.ofNullable(Extras.of(this).exceededLimit());
+  }
+
+  StreamResult with(Extras.OfStream extras) {
+    return new StreamResult(
+        status,
+        replayed,
+        refusal,
+        streamId,
+        paid,
+        refunded,
+        new Extras.Items<>(transferIds, extras),
+        stream,
+        timestamp,
+        logIndex);
+  }
+
   static StreamResult from(StreamsOuterClass.StreamResult wire, long logIndex) {
+    var extras =
+        new Extras.OfStream(
+            wire.hasExceededLimit() ? SpendingLimit.from(wire.getExceededLimit()) : null);
     return new StreamResult(
         Decode.status(wire.getStatus()),
         wire.getReplayed(),
@@ -48,7 +71,7 @@ public record StreamResult(
         Decode.optionalId(wire.getStreamId()),
         Decode.amount(wire.getPaid(), wire.getScale()),
         Decode.amount(wire.getRefunded(), wire.getScale()),
-        Decode.each(wire.getTransferIdsList(), UUID::fromString),
+        new Extras.Items<>(Decode.each(wire.getTransferIdsList(), UUID::fromString), extras),
         StreamView.find(wire.getStream()),
         wire.getTimestamp(),
         logIndex);

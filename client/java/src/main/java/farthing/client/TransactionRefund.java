@@ -20,6 +20,14 @@ public final class TransactionRefund {
             .setOriginalId(original.toString()));
   }
 
+  /** Takes an idempotency key and the key of the transaction, which the same principal sent. */
+  public static TransactionRefund byKey(String key, String originalKey) {
+    return new TransactionRefund(
+        LifecycleOuterClass.TransactionRefund.newBuilder()
+            .setKey(Check.text(key))
+            .setOriginalKey(Check.originalKey(originalKey)));
+  }
+
   public String key() {
     return wire.getKey();
   }

@@ -3,7 +3,9 @@ package farthing.client;
 import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BillingOuterClass;
 import farthing.v1.BillingOuterClass.TransactionResults;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -17,7 +19,7 @@ import java.util.UUID;
  * @param refusal with "refused": what is invalid or not permitted
  * @param failedLeg the index of the declined leg
  * @param transferIds with "ok": one for each leg, followed by those of its fallback accounts or its
- *     overrun
+ *     overrun. A refund of sold credit has two
  */
 @JsonAdapter(ResultAdapters.class)
 public record TransactionResult(
@@ -51,16 +53,44 @@ public record TransactionResult(
   }
 
   /**
-   * Returns what each transfer moved, if a leg settles or has balances, fallbacks or a shortfall
-   * policy.
+   * Returns what each transfer moved, if a leg settles, is incurred, or has balances, fallbacks, a
+   * suspense account or a shortfall policy.
    */
   public List<Movement> movements() {
     return Extras.of(this).movements();
   }
 
+  /**
+   * Returns the grants behind the credit of one of {@link #movements}, in spending order. It is
+   * empty unless the caller may read the wallet.
+   */
+  public List<GrantPart> grants(Movement movement) {
+    return details(movement).grants();
+  }
+
+  /**
+   * Returns the label that one of {@link #movements} was spent under. It is empty unless the caller
+   * may read the wallet.
+   */
+  public String spender(Movement movement) {
+    return details(movement).spender();
+  }
+
+  /** Whether one of {@link #movements} went to its suspense account. */
+  public boolean suspended(Movement movement) {
+    return details(movement).suspended();
+  }
+
   /** Returns the spending limit that caused "exceeds_credits", if one did. */
   public Optional<SpendingLimit> exceededLimit() {
     return Optional.ofNullable(Extras.of(this).exceededLimit());
+  }
+
+  private Extras.OfMovement details(Movement movement) {
+    Check.that(movements().contains(movement), "the movement belongs to another result");
+    return Extras.of(this)
+        .movementDetails()
+        .getOrDefault(movement.transferId(), Extras.OfMovement.NONE);
   }
 
   TransactionResult with(Extras.OfResult extras) {
@@ -69,7 +99,7 @@ public record TransactionResult(
         replayed,
         refusal,
         failedLeg,
-        new Extras.TransferIds(transferIds, extras),
+        new Extras.Items<>(transferIds, extras),
         timestamp,
         logIndex);
   }
@@ -79,12 +109,20 @@ public record TransactionResult(
     if (wire.getBalancesCount() == 0 && wire.getMovementsCount() == 0 && !wire.hasExceededLimit()) {
       return ids;
     }
-    return new Extras.TransferIds(
+    Map<UUID, Extras.OfMovement> details = new LinkedHashMap<>();
+    for (var movement : wire.getMovementsList()) {
+      details.put(
+          UUID.fromString(movement.getTransferId()),
+          new Extras.OfMovement(
+              GrantPart.from(movement.getDraw()), movement.getSpender(), movement.getSuspended()));
+    }
+    return new Extras.Items<>(
         ids,
         new Extras.OfResult(
             Decode.each(wire.getBalancesList(), AccountBalance::from),
             Decode.each(wire.getMovementsList(), Movement::from),
-            wire.hasExceededLimit() ? SpendingLimit.from(wire.getExceededLimit()) : null));
+            wire.hasExceededLimit() ? SpendingLimit.from(wire.getExceededLimit()) : null,
+            details));
   }
 
   static List<TransactionResult> from(TransactionResults reply) {

@@ -3,6 +3,7 @@ package farthing.client;
 import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BillingOuterClass;
 import java.math.BigDecimal;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -73,6 +74,22 @@ public record TransferView(
     return Optional.ofNullable(Extras.of(this).draw());
   }
 
+  /**
+   * Returns the grants behind its credit, in spending order. It is empty unless the caller may read
+   * the wallet.
+   */
+  public List<GrantPart> grants() {
+    return Extras.of(this).grants();
+  }
+
+  /**
+   * Returns the label that it, or its original, was spent under. It is empty unless the caller may
+   * read the wallet.
+   */
+  public String spender() {
+    return Extras.of(this).spender();
+  }
+
   /** Whether it is a hold that only its payee can capture or void. */
   public boolean payeeControls() {
     return Extras.of(this).payeeControls();
@@ -108,7 +125,9 @@ public record TransferView(
         new Extras.OfTransfer(
             wire.hasDraw() ? Draw.from(wire.getDraw()) : null,
             wire.getHold().getPayeeControls(),
-            wire.hasHasKey() ? wire.getHasKey() : null);
+            wire.hasHasKey() ? wire.getHasKey() : null,
+            GrantPart.from(wire.getDraw()),
+            wire.getSpender());
     return Optional.of(
         new TransferView(
             Decode.transfer(wire.getTransfer(), scale),

@@ -30,11 +30,11 @@ public final class WalletChange {
   public static WalletChange setLimit(
       String key, String account, BigDecimal amount, LimitWindow window) {
     return new WalletChange(
-        of(key, account).setLimit(window.wire.toBuilder().setAmount(Amounts.format(amount))));
+        of(key, account).setLimit(window.toWire().setAmount(Amounts.format(amount))));
   }
 
   public static WalletChange removeLimit(String key, String account, LimitWindow window) {
-    return new WalletChange(of(key, account).setLimit(window.wire));
+    return new WalletChange(of(key, account).setLimit(window.toWire()));
   }
 
   /** Sets the low-balance threshold. Zero removes the alert. */
@@ -56,6 +56,16 @@ public final class WalletChange {
 
   public String key() {
     return wire.getKey();
+  }
+
+  /**
+   * Makes an alert count held funds, so that only posted charges cause an event. By default, it
+   * then re-arms at its threshold.
+   */
+  public WalletChange withIgnoreHolds() {
+    Check.that(wire.hasAlert(), "only an alert can ignore holds");
+    return new WalletChange(
+        wire.toBuilder().setAlert(wire.getAlert().toBuilder().setIgnoreHolds(true)));
   }
 
   public WalletChange withDescription(String description) {

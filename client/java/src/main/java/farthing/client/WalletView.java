@@ -3,7 +3,9 @@ package farthing.client;
 import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.WalletsOuterClass;
 import java.math.BigDecimal;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -14,6 +16,7 @@ import java.util.UUID;
  * @param credit neither held nor expired
  * @param grants in spending order
  */
+@JsonAdapter(ResultAdapters.class)
 public record WalletView(
     UUID accountId,
     String name,
@@ -61,14 +64,41 @@ public record WalletView(
     }
   }
 
+  /**
+   * Returns the account that receives the remainder of one of {@link #grants}. It is empty if the
+   * remainder returns to the funding account.
+   */
+  public Optional<UUID> remainderToId(Grant grant) {
+    Check.that(
+        grants.stream().map(Grant::id).anyMatch(grant.id()::equals),
+        "the grant is not in this view");
+    return Optional.ofNullable(Extras.of(this).remainderToIds().get(grant.id()));
+  }
+
+  /** Whether it has an alert that counts held funds. */
+  public boolean ignoreHolds() {
+    return Extras.of(this).ignoreHolds();
+  }
+
+  WalletView with(Extras.OfWallet extras) {
+    return new WalletView(
+        accountId, name, currency, cash, credit, new Extras.Items<>(grants, extras), limits, alert);
+  }
+
   static WalletView from(WalletsOuterClass.WalletView wire) {
+    Map<UUID, UUID> remainderToIds = new LinkedHashMap<>();
+    for (var grant : wire.getGrantsList()) {
+      Decode.optionalId(grant.getRemainderToId())
+          .ifPresent(account -> remainderToIds.put(UUID.fromString(grant.getId()), account));
+    }
+    var extras = new Extras.OfWallet(remainderToIds, wire.getAlert().getIgnoreHolds());
     return new WalletView(
         UUID.fromString(wire.getAccountId()),
         wire.getName(),
         wire.getCurrency(),
         Decode.decimal(wire.getCash()),
         Decode.decimal(wire.getCredit()),
-        Decode.each(wire.getGrantsList(), Grant::from),
+        new Extras.Items<>(Decode.each(wire.getGrantsList(), Grant::from), extras),
         Decode.each(wire.getLimitsList(), SpendingLimit::from),
         wire.hasAlert() ? Optional.of(Alert.from(wire.getAlert())) : Optional.empty());
   }

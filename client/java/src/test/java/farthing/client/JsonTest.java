@@ -2,6 +2,8 @@ package farthing.client;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.Gson;
@@ -10,6 +12,8 @@ import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSerializer;
 import farthing.v1.BillingOuterClass;
 import farthing.v1.BillingOuterClass.TransactionResults;
+import farthing.v1.StreamsOuterClass;
+import farthing.v1.WalletsOuterClass;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +27,13 @@ class JsonTest {
     T copy = gson.fromJson(gson.toJson(value), type);
     assertEquals(value, copy);
     return copy;
+  }
+
+  /** Reads JSON as an earlier version wrote it, without some fields. */
+  private <T> T without(T value, Class<T> type, String... fields) {
+    var json = gson.toJsonTree(value).getAsJsonObject();
+    List.of(fields).forEach(json::remove);
+    return gson.fromJson(json, type);
   }
 
   private static TransactionResult result(BillingOuterClass.TransactionResult.Builder wire) {
@@ -40,6 +51,58 @@ class JsonTest {
     var copy = roundTrip(result(wire), TransactionResult.class);
     assertEquals(new BigDecimal("12345678901234567890.10"), copy.balances().get(0).balance());
     roundTrip(result(wire.setFailedLeg(0)), TransactionResult.class);
+  }
+
+  @Test
+  void eachMovementKeepsItsDetails() {
+    var wire = BillingOuterClass.TransactionResult.newBuilder().setStatus("ok");
+    var draw = wire.addMovementsBuilder().setTransferId(ID).setSpender("agent").getDrawBuilder();
+    draw.addGrantsBuilder().setGrantId(ID).setAmount("0.10");
+    wire.addMovementsBuilder().setTransferId(Ids.next().toString()).setSuspended(true);
+    var copy = roundTrip(result(wire), TransactionResult.class);
+    Movement charge = copy.movements().get(0);
+    assertEquals(
+        List.of(new GrantPart(Ids.parse(ID), new BigDecimal("0.10"))), copy.grants(charge));
+    assertEquals(List.of("agent", ""), copy.movements().stream().map(copy::spender).toList());
+    assertEquals(List.of(false, true), copy.movements().stream().map(copy::suspended).toList());
+    assertEquals("", without(copy, TransactionResult.class, "movementDetails").spender(charge));
+    var other = result(wire.clearMovements());
+    assertThrows(FarthingException.class, () -> other.suspended(charge));
+  }
+
+  @Test
+  void aTransferKeepsItsGrantsAndSpender() {
+    var wire = BillingOuterClass.TransferView.newBuilder().setSpender("agent");
+    wire.getTransferBuilder().setId(ID);
+    wire.getDrawBuilder().addGrantsBuilder().setGrantId(ID).setAmount("1");
+    var copy = roundTrip(TransferView.from(wire.build()).orElseThrow(), TransferView.class);
+    assertEquals(List.of(new GrantPart(Ids.parse(ID), BigDecimal.ONE)), copy.grants());
+    assertEquals("agent", copy.spender());
+    var earlier = without(copy, TransferView.class, "grants", "spender");
+    assertEquals(List.of(), earlier.grants());
+    assertEquals("", earlier.spender());
+  }
+
+  @Test
+  void aWalletKeepsItsOptions() {
+    var income = Ids.next();
+    var wire = WalletsOuterClass.WalletView.newBuilder().setAccountId(ID);
+    wire.addGrantsBuilder().setId(ID).setRemainderToId(income.toString());
+    wire.getAlertBuilder().setIgnoreHolds(true);
+    var copy = roundTrip(WalletView.from(wire.build()), WalletView.class);
+    assertEquals(Optional.of(income), copy.remainderToId(copy.grants().get(0)));
+    assertTrue(copy.ignoreHolds());
+    var earlier = without(copy, WalletView.class, "remainderToIds", "ignoreHolds");
+    assertEquals(Optional.empty(), earlier.remainderToId(earlier.grants().get(0)));
+    assertFalse(earlier.ignoreHolds());
+  }
+
+  @Test
+  void aStreamResultKeepsItsLimit() {
+    var wire = StreamsOuterClass.StreamResult.newBuilder().setStatus("exceeds_credits");
+    wire.getExceededLimitBuilder().setPeriod("day");
+    var copy = roundTrip(StreamResult.from(wire.build(), 1), StreamResult.class);
+    assertEquals("day", copy.exceededLimit().orElseThrow().period());
   }
 
   @Test

@@ -12,6 +12,7 @@ import farthing.client.TransactionRefund;
 import farthing.client.Transfer;
 import farthing.client.WalletChange;
 import java.time.Duration;
+import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -42,19 +43,26 @@ final class BillingOperations {
               .wallets()
               .changeAll(List.of(walletChange(in)))
               .thenApply(results -> Output.result(results.get(0)));
-      case "get_wallet" -> client.wallets().get(in.text("account"));
+      case "get_wallet" ->
+          client
+              .wallets()
+              .get(in.text("account"))
+              .thenApply(found -> found.map(WalletOutput::wallet));
       case "change_stream" ->
           client
               .streams()
               .changeAll(List.of(streamChange(in)))
-              .thenApply(results -> results.get(0));
+              .thenApply(results -> WalletOutput.streamResult(results.get(0)));
       case "get_stream" -> client.streams().get(in.id("id"));
       case "list_streams" -> Driver.rows(in, client.streams().list(streamQuery(in)), row -> row);
       case "change_account_state" ->
           client.changeAccountState(stateChange(in)).thenApply(Output::result);
       case "refund_transaction" ->
           client
-              .refundTransaction(TransactionRefund.of(in.text("key"), in.id("original_id")))
+              .refundTransaction(
+                  in.has("original_key")
+                      ? TransactionRefund.byKey(in.text("key"), in.text("original_key"))
+                      : TransactionRefund.of(in.text("key"), in.id("original_id")))
               .thenApply(Output::result);
       case "list_statement" -> CompletableFuture.completedFuture(statement(client, in));
       case "list_payouts" ->
@@ -102,14 +110,22 @@ final class BillingOperations {
     if (in.has("limit")) {
       Input limit = in.object("limit");
       var window = LimitWindow.per(limit.text("period")).withSpender(limit.text("spender"));
+      if (limit.has("anchor")) {
+        window = window.withZonedAnchor(ZonedDateTime.parse(limit.text("anchor")));
+      }
+      if (limit.has("utc_offset_minutes")) {
+        window = window.withUtcOffsetMinutes(limit.integer("utc_offset_minutes"));
+      }
       return limit.has("amount")
           ? WalletChange.setLimit(key, account, limit.amount("amount"), window)
           : WalletChange.removeLimit(key, account, window);
     }
     Input alert = in.object("alert");
-    return alert.has("rearm_at")
-        ? WalletChange.alert(key, account, alert.amount("below"), alert.amount("rearm_at"))
-        : WalletChange.alert(key, account, alert.amount("below"));
+    var change =
+        alert.has("rearm_at")
+            ? WalletChange.alert(key, account, alert.amount("below"), alert.amount("rearm_at"))
+            : WalletChange.alert(key, account, alert.amount("below"));
+    return alert.flag("ignore_holds") ? change.withIgnoreHolds() : change;
   }
 
   private static CreditGrant grant(Input in) {
@@ -118,6 +134,10 @@ final class BillingOperations {
       grant = grant.withExpiresIn(Duration.ofSeconds(in.number("expires_in_s")));
     }
     grant = in.has("priority") ? grant.withPriority(in.integer("priority")) : grant;
+    grant = in.has("remainder_to") ? grant.withRemainderTo(in.text("remainder_to")) : grant;
+    if (in.has("suspense_account")) {
+      grant = grant.withSuspenseAccount(in.text("suspense_account"));
+    }
     return in.has("payee") ? grant.withPayee(in.text("payee")) : grant;
   }
 

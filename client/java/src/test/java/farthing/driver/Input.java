@@ -139,24 +139,42 @@ record Input(JsonObject json) {
     return Amounts.parse(text("amount"));
   }
 
-  private Leg leg() {
+  private Leg legById() {
     UUID original = id("original");
-    Leg leg =
-        switch (text("kind")) {
-          case "", "transfer" -> Leg.transfer(text("debit"), text("credit"), amount());
-          case "hold" ->
-              has("controlling_payee")
-                  ? Leg.payeeHold(text("debit"), text("controlling_payee"), amount())
-                  : Leg.hold(text("debit"), text("credit"), amount());
-          case "capture" ->
-              flag("settle")
-                  ? Leg.settle(original, amount())
-                  : has("amount") ? Leg.capture(original, amount()) : Leg.captureAll(original);
-          case "refund" ->
-              has("amount") ? Leg.refund(original, amount()) : Leg.refundRest(original);
-          case "void" -> Leg.voidHold(original);
-          default -> throw new IllegalArgumentException("unknown kind " + text("kind"));
-        };
+    return switch (text("kind")) {
+      case "", "transfer" -> Leg.transfer(text("debit"), text("credit"), amount());
+      case "hold" ->
+          has("controlling_payee")
+              ? Leg.payeeHold(text("debit"), text("controlling_payee"), amount())
+              : Leg.hold(text("debit"), text("credit"), amount());
+      case "capture" ->
+          flag("settle")
+              ? Leg.settle(original, amount())
+              : has("amount") ? Leg.capture(original, amount()) : Leg.captureAll(original);
+      case "refund" -> has("amount") ? Leg.refund(original, amount()) : Leg.refundRest(original);
+      case "void" -> Leg.voidHold(original);
+      default -> throw new IllegalArgumentException("unknown kind " + text("kind"));
+    };
+  }
+
+  private Leg legByKey() {
+    String key = text("original_key");
+    return switch (text("kind")) {
+      case "capture" ->
+          flag("settle")
+              ? Leg.settleByKey(key, amount())
+              : has("amount") ? Leg.captureByKey(key, amount()) : Leg.captureAllByKey(key);
+      case "refund" -> has("amount") ? Leg.refundByKey(key, amount()) : Leg.refundRestByKey(key);
+      case "void" -> Leg.voidByKey(key);
+      default -> throw new IllegalArgumentException("no original for kind " + text("kind"));
+    };
+  }
+
+  private Leg leg() {
+    Leg leg = has("original_key") ? legByKey() : legById();
+    leg = has("original_index") ? leg.withOriginalIndex(integer("original_index")) : leg;
+    leg = has("suspense_account") ? leg.withSuspenseAccount(text("suspense_account")) : leg;
+    leg = flag("incurred") ? leg.withIncurred() : leg;
     if (has("on_shortfall")) {
       leg =
           leg.withOnShortfall(

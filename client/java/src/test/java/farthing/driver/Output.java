@@ -101,8 +101,10 @@ final class Output {
                 it.transferIds()));
     it.failedLeg().ifPresent(leg -> shown.put("failed_leg", leg));
     shown.put("balances", it.balances());
-    shown.put("movements", it.movements());
-    shown.put("exceeded_limit", it.exceededLimit());
+    shown.put(
+        "movements",
+        it.movements().stream().map(movement -> WalletOutput.movement(it, movement)).toList());
+    shown.put("exceeded_limit", it.exceededLimit().map(WalletOutput::limit));
     return shown;
   }
 
@@ -119,15 +121,26 @@ final class Output {
 
   static Object transferView(TransferView it) {
     return Map.of(
-        "id", it.id(),
-        "kind", name(it.kind()),
-        "amount", it.amount().toPlainString(),
-        "key", it.key(),
-        "draw", it.draw(),
-        "description", it.description(),
-        "metadata", it.metadata(),
-        "refunded", it.refunded().toPlainString(),
-        "hold_state", it.hold().map(hold -> name(hold.state())).orElse(""));
+        "id",
+        it.id(),
+        "kind",
+        name(it.kind()),
+        "amount",
+        it.amount().toPlainString(),
+        "key",
+        it.key(),
+        "draw",
+        it.draw().map(draw -> WalletOutput.draw(draw, it.grants())),
+        "spender",
+        it.spender(),
+        "description",
+        it.description(),
+        "metadata",
+        it.metadata(),
+        "refunded",
+        it.refunded().toPlainString(),
+        "hold_state",
+        it.hold().map(hold -> name(hold.state())).orElse(""));
   }
 
   static Object total(Total it) {
