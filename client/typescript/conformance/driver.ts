@@ -247,10 +247,15 @@ async function respond(request: Json): Promise<unknown> {
   }
 }
 
+function replacer(key: string, value: Json): unknown {
+  if (typeof value?.resets_at === "bigint") return { ...value, resets_at_s: Number(value.resets_at / 1_000_000_000n) };
+  return sdk.jsonReplacer(key, value);
+}
+
 async function main(): Promise<void> {
   for await (const line of createInterface({ input: process.stdin })) {
     const response = await respond(JSON.parse(line));
-    console.log(JSON.stringify(response, (_, value) => (typeof value === "bigint" ? `${value}` : value)));
+    console.log(JSON.stringify(response, replacer));
   }
   client?.close();
 }

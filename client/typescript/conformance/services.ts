@@ -24,7 +24,10 @@ export async function runService(client: sdk.Client, request: Json, options: sdk
   };
   switch (op) {
     case "change_wallet":
-      if (fields.limit) fields.limit.amount ??= "unlimited";
+      if (fields.limit) {
+        const { amount, anchor, ...limit } = fields.limit;
+        fields.limit = { ...limit, amount: amount ?? "unlimited", zonedAnchor: anchor };
+      }
       return (await client.changeWallets([fields], options))[0];
     case "get_wallet":
       return client.getWallet(fields.account, options);

@@ -11,7 +11,13 @@ import { type Id, reference } from "./ids.js";
 import { LedgerClient } from "./ledger/client.js";
 import type { TransferFilter } from "./ledger/types.js";
 import * as lifecycle from "./lifecycle/methods.js";
-import type { AccountStateChange, StatementPage, StatementQuery, TransactionRefund } from "./lifecycle/types.js";
+import type {
+  AccountStateChange,
+  StatementPage,
+  StatementQuery,
+  TransactionRefund,
+  TransactionRefundByKey,
+} from "./lifecycle/types.js";
 import type { CallOptions, EventOptions, PageOptions, ReadOptions } from "./options.js";
 import { accountFilter, consistencyOf, Pages, transferFilter } from "./pages.js";
 import type { PayoutQuery, PayoutView } from "./payouts/types.js";
@@ -49,14 +55,14 @@ export class Client extends LedgerClient {
   }
 
   /** Applies one transaction, or throws. A decline is a `DeclinedError`, and a reused key a `KeyConflictError`. */
-  async transact(transaction: types.Transaction, options: CallOptions = {}): Promise<types.AppliedTransaction> {
+  async transact(transaction: types.TransactionInput, options: CallOptions = {}): Promise<types.AppliedTransaction> {
     const result = present((await this.createTransactions([transaction], options))[0]);
     return applied(result) as types.AppliedTransaction;
   }
 
   /** Applies independent transactions: check each `ok`. The limits are 8,189 transactions plus legs, and 2 MiB. */
   async createTransactions(
-    items: readonly types.Transaction[],
+    items: readonly types.TransactionInput[],
     options: CallOptions = {},
   ): Promise<types.TransactionResult[]> {
     const transactions = requests.transactions(items, "transactions");
@@ -209,7 +215,10 @@ export class Client extends LedgerClient {
   }
 
   /** Refunds what remains of every leg of a transaction. It throws like {@link transact}. */
-  async refundTransaction(refund: TransactionRefund, options: CallOptions = {}): Promise<types.TransactionResult> {
+  async refundTransaction(
+    refund: TransactionRefund | TransactionRefundByKey,
+    options: CallOptions = {},
+  ): Promise<types.TransactionResult> {
     const request = lifecycle.refund(refund, "the refund");
     return applied(present((await this.transport.request(lifecycle.refundTransaction, request, options))[0]));
   }

@@ -36,7 +36,9 @@ test("every kind of result serialises", async (t) => {
   serve("v1.Queries/QueryTransfers", queries.QueryTransfersReply, { transfers: [{ amount: "1" }], scales: [{}] });
   serve("v1.Queries/BalanceAt", queries.BalanceAtReply, { balances: {}, scale: {} });
   serve("v1.Queries/SumTransfers", queries.SumTransfersReply, { rows: [{}] });
-  serve("v1.Streams/ChangeStreams", StreamResults, { results: [{ status: "ok", stream: { id: "s" } }] });
+  serve("v1.Streams/ChangeStreams", StreamResults, {
+    results: [{ status: "ok", stream: { id: "s" }, exceededLimit: {} }],
+  });
   serve("v1.Wallets/GetWallet", GetWalletReply, { wallet: { grants: [{}], limits: [{}] } });
   serve("edge.v1.Edge/Authorise", AuthoriseReply, { decisions: [accepted] });
   serve("edge.v1.Payments/Pay", PayReply, { decision: accepted, transfer: packed });

@@ -7,6 +7,7 @@ import { nameOf } from "../ledger/outcomes.js";
 import { ACCOUNT_FLAGS, TRANSFER_FLAGS } from "../ledger/packed.js";
 import { lost } from "../transport/failure.js";
 import { type Codec, type Unary, unary } from "../transport/transport.js";
+import type { Draw } from "../wallets/types.js";
 import * as wire from "../wire/farthing/v1/billing.js";
 import { DecodedEventPage, PollDecodedEventsRequest } from "../wire/farthing/v1/decoded.js";
 import type * as types from "./types.js";
@@ -21,7 +22,16 @@ function accountView({ account, metadata, ...view }: wire.AccountView): types.Ac
   });
 }
 
-function transferView({ transfer, metadata, kind, hold, ...view }: wire.TransferView): types.TransferView {
+// Optional fields are absent when they are empty, because applications compare whole results.
+function drawView({ grants, ...draw }: wire.Draw): Draw {
+  return grants.length > 0 ? { ...draw, grants } : draw;
+}
+
+function movement({ draw, spender, suspended, ...moved }: wire.Movement) {
+  return { ...moved, draw: draw && drawView(draw), ...(spender && { spender }), ...(suspended && { suspended }) };
+}
+
+function transferView({ transfer, metadata, kind, hold, spender, ...view }: wire.TransferView): types.TransferView {
   const { all: _all, asMuchAsPossible: _most, pendingId: _original, ...stored } = present(transfer);
   return serialisable({
     ...stored,
@@ -31,6 +41,8 @@ function transferView({ transfer, metadata, kind, hold, ...view }: wire.Transfer
     flags: flagsOf(TRANSFER_FLAGS, stored.flags),
     metadata: Object.fromEntries(metadata),
     hold: hold && serialisable({ ...hold, state: nameOf(wire.HoldState, hold.state) }),
+    draw: view.draw && drawView(view.draw),
+    ...(spender && { spender }),
   });
 }
 
@@ -59,7 +71,7 @@ export function transactionResult(result: wire.TransactionResult, logIndex: bigi
     logIndex,
   };
   if (balances.length > 0) converted.balances = balances;
-  if (movements.length > 0) converted.movements = movements;
+  if (movements.length > 0) converted.movements = movements.map(movement);
   if (result.exceededLimit) converted.exceededLimit = serialisable(result.exceededLimit);
   return serialisable(converted);
 }

@@ -1,7 +1,7 @@
 /** Checks billing arguments and converts them to protobuf messages. */
 
 import { decimal } from "../amounts.js";
-import { bigInteger, choice, flag, listOf, message, object, text } from "../checks.js";
+import { bigInteger, choice, flag, integer, listOf, message, object, text } from "../checks.js";
 import { invalid } from "../errors.js";
 import { reference, uuid } from "../ids.js";
 import { ACCOUNT_FLAGS } from "../ledger/packed.js";
@@ -22,6 +22,8 @@ const legFields = message(wire.Leg, {
   creditAccount: reference,
   amount: (value, field) => (value === "all" ? value : decimal(value, field)),
   originalId: uuid,
+  originalIndex: integer,
+  suspenseAccount: reference,
   fallbackAccounts: listOf(reference, ITEMS_MAX),
   riskDecline: (status, field) => ({ status: text(status, field), amount: "" }),
   onShortfall: choice(["decline", "collect", "debt"]),

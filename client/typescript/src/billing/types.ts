@@ -73,6 +73,10 @@ export interface LegOptions extends UserData {
   payeeControls?: boolean;
   /** For a capture: the amount may exceed the hold, and the hold may have expired. */
   settle?: boolean;
+  /** For a transfer, settlement or refund: book it in full despite limits, freezes and closures. Needs `record_debt`. */
+  incurred?: boolean;
+  /** For a transfer: the account that receives the amount if the credit account cannot. */
+  suspenseAccount?: AccountReference;
   /** Return the transaction's `balances` and `movements`. */
   includeBalances?: boolean;
   /** For a transfer or hold: books nothing, and stores this decline under the key. A used key returns its first result. */
@@ -93,6 +97,20 @@ export interface Transaction extends Details {
   key: string;
   /** 1 to 64 legs, applied atomically and in order. */
   legs: readonly Leg[];
+}
+
+/** A capture, void or refund that names its original by key. */
+export type LegByKey = LegOptions & {
+  /** The idempotency key of an earlier transaction of this client. */
+  originalKey: string;
+  /** The position in that transaction's `transferIds`. Required if it has several holds or payments. */
+  originalIndex?: number;
+} & ({ kind: "capture" | "refund"; amount: Decimal | "all" } | { kind: "void" });
+
+/** A transaction whose legs may name their originals by id or by key. */
+export interface TransactionInput extends Omit<Transaction, "legs"> {
+  /** 1 to 64 legs, applied atomically and in order. */
+  legs: readonly (Leg | LegByKey)[];
 }
 
 export interface Result<Status> {
@@ -132,6 +150,7 @@ export type TransactionStatus =
   | "account_has_no_limit"
   | "account_not_empty"
   | "account_has_holds"
+  | "account_has_streams"
   | "account_closed"
   | "account_not_frozen"
   | "account_not_closed"
@@ -148,13 +167,21 @@ export type TransactionStatus =
 export interface TransactionResult extends Result<TransactionStatus> {
   /** The index of the declined leg. */
   failedLeg: number | undefined;
-  /** If `ok`: one per leg, each followed by those of its fallback accounts or its overrun. */
+  /** If `ok`: one per leg, each followed by those of its fallback accounts or its overrun. A refund of sold credit has two. */
   transferIds: string[];
   timestamp: bigint;
   /** With `includeBalances`: the readable accounts, as the transaction left them. */
   balances?: AccountBalance[];
-  /** One per transfer, with `includeBalances`, `fallbackAccounts`, `onShortfall` or `settle`. */
-  movements?: { transferId: string; amount: Decimal; draw: Draw | undefined }[];
+  /** One per transfer, with `includeBalances`, `fallbackAccounts`, `onShortfall`, `settle`, `incurred` or `suspenseAccount`. */
+  movements?: {
+    transferId: string;
+    amount: Decimal;
+    draw: Draw | undefined;
+    /** As in {@link TransferView}. */
+    spender?: string;
+    /** Set if the amount went to the suspense account. */
+    suspended?: boolean;
+  }[];
   /** The limit that caused `exceeds_credits`, if one did. */
   exceededLimit?: SpendingLimit;
 }
@@ -218,6 +245,8 @@ export interface TransferView extends View {
   draw?: Draw;
   /** Whether it has a key, shown or not. */
   hasKey?: boolean;
+  /** The label that it or its original was spent under, if the caller may read the wallet. */
+  spender?: string;
 }
 
 export interface AccountQuery extends AccountFilter {

@@ -20,6 +20,11 @@ export interface TransactionRefund extends Details {
   originalId: Id;
 }
 
+export interface TransactionRefundByKey extends Omit<TransactionRefund, "originalId"> {
+  /** The idempotency key of an earlier transaction of this client. */
+  originalKey: string;
+}
+
 /** The times set the period. The other filters only select rows. */
 export interface StatementQuery extends TransferFilter {
   account: AccountReference;

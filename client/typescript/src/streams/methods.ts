@@ -30,10 +30,11 @@ function view(stream: wire.StreamView): StreamView {
   return serialisable({ ...stream, state: stream.state as StreamView["state"] });
 }
 
-function streamResult(result: wire.StreamResult, logIndex: bigint): StreamResult {
+function streamResult({ exceededLimit, ...result }: wire.StreamResult, logIndex: bigint): StreamResult {
   const status = result.status as StreamResult["status"];
   const stream = result.stream?.id ? view(result.stream) : undefined;
-  return serialisable({ ...result, ok: status === "ok", status, stream, failedLeg: undefined, logIndex });
+  const limit = exceededLimit && { exceededLimit: serialisable(exceededLimit) };
+  return serialisable({ ...result, ...limit, ok: status === "ok", status, stream, failedLeg: undefined, logIndex });
 }
 
 export const change = write(

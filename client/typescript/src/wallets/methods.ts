@@ -3,13 +3,15 @@
 import { decimal } from "../amounts.js";
 import { transactionResult, write } from "../billing/methods.js";
 import { BATCH_MAX, metadata } from "../billing/requests.js";
-import { bigInteger, integer, listOf, message } from "../checks.js";
+import { bigInteger, integer, listOf, message, object } from "../checks.js";
 import { invalid } from "../errors.js";
 import { reference, uuid } from "../ids.js";
 import { serialisable } from "../json.js";
 import { unary } from "../transport/transport.js";
 import { TransactionResults } from "../wire/farthing/v1/billing.js";
 import * as wire from "../wire/farthing/v1/wallets.js";
+import { zonedTime } from "./anchor.js";
+import type { Grant, Wallet } from "./types.js";
 
 const limitFields = message(wire.SpendingLimitChange, {
   amount: (value, field) => (value === "unlimited" ? value : decimal(value, field)),
@@ -19,8 +21,19 @@ const limitFields = message(wire.SpendingLimitChange, {
   },
 });
 
+function zonedLimit(value: unknown, field: string): wire.SpendingLimitChange {
+  const { zonedAnchor, ...fields } = object(value, field);
+  const built = limitFields(fields, field);
+  if (zonedAnchor === undefined) return built;
+  if (fields.anchor !== undefined) throw invalid("a limit takes anchor or zonedAnchor, not both");
+  const { timestamp, offsetMinutes } = zonedTime(zonedAnchor, "zonedAnchor");
+  built.anchor = timestamp;
+  if (offsetMinutes !== 0) built.utcOffsetMinutes ??= offsetMinutes;
+  return built;
+}
+
 function limit(value: unknown, field: string): wire.SpendingLimitChange {
-  const built = limitFields(value, field);
+  const built = "zonedAnchor" in object(value, field) ? zonedLimit(value, field) : limitFields(value, field);
   // The server removes a limit that has no amount, which an undefined variable must not trigger.
   if (built.amount === undefined) throw invalid('a limit needs an amount, or "unlimited"');
   if (built.amount === "unlimited") built.amount = undefined;
@@ -36,6 +49,8 @@ const changeFields = message(wire.WalletChange, {
     expiresInS: integer,
     priority: integer,
     payee: reference,
+    remainderTo: reference,
+    suspenseAccount: reference,
   }),
   revoke: uuid,
   limit,
@@ -60,10 +75,23 @@ export const change = write(
   (request) => request.changes.map(({ key }) => key),
 );
 
+function grantView({ remainderToId, ...grant }: wire.CreditGrant): Grant {
+  return serialisable({ ...grant, ...(remainderToId && { remainderToId }) });
+}
+
+function alertView({ ignoreHolds, ...alert }: wire.LowBalanceAlert): Wallet["alert"] {
+  return { ...alert, ...(ignoreHolds && { ignoreHolds }) };
+}
+
 export const get = unary(
   "Wallets/GetWallet",
   wire.GetWalletRequest,
   wire.GetWalletReply,
   ({ wallet }) =>
-    wallet && { ...wallet, grants: wallet.grants.map(serialisable), limits: wallet.limits.map(serialisable) },
+    wallet && {
+      ...wallet,
+      grants: wallet.grants.map(grantView),
+      alert: wallet.alert && alertView(wallet.alert),
+      limits: wallet.limits.map(serialisable),
+    },
 );

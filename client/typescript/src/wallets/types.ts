@@ -3,7 +3,7 @@ import type { AccountReference, Details } from "../billing/types.js";
 import type { Id } from "../ids.js";
 
 export interface NewGrant {
-  /** It pays for the credit, and gets back what is not used. */
+  /** It pays for the credit, and by default gets back what is not used. */
   fromAccount: AccountReference;
   amount: Decimal;
   /** Nanoseconds since the epoch. Without this or `expiresInS`, the grant never expires. */
@@ -13,6 +13,10 @@ export interface NewGrant {
   priority?: number;
   /** The only account that it may pay. */
   payee?: AccountReference;
+  /** For sold credit: the account that receives what expires or is revoked. Only such a grant can be refunded. */
+  remainderTo?: AccountReference;
+  /** It receives the amount, as cash, if the wallet cannot take the grant. */
+  suspenseAccount?: AccountReference;
 }
 
 export interface LimitChange {
@@ -23,7 +27,9 @@ export interface LimitChange {
   amount: Decimal | "unlimited";
   /** The start of any one window, in nanoseconds since the epoch. The default follows the calendar. */
   anchor?: bigint;
-  /** -840 to 840. */
+  /** In place of `anchor`: an RFC 3339 time, such as `2026-03-01T00:00:00+09:00`. */
+  zonedAnchor?: string;
+  /** -840 to 840. The default is the offset of `zonedAnchor`. */
   utcOffsetMinutes?: number;
 }
 
@@ -32,6 +38,8 @@ export interface AlertChange {
   below: Decimal;
   /** Funds must reach this before the next event. The default is a fifth above the threshold. */
   rearmAt?: Decimal;
+  /** Count held funds too, so that only posted charges cause an event. `rearmAt` then defaults to `below`. */
+  ignoreHolds?: boolean;
 }
 
 /** One action under an idempotency key. A grant's id is the transfer id of its result. */
@@ -53,6 +61,8 @@ export interface Grant {
   priority: number;
   /** Empty if it may pay any account. */
   payeeId: string;
+  /** Unset if the remainder returns to the account that funded the grant. */
+  remainderToId?: string;
 }
 
 export interface SpendingLimit {
@@ -78,7 +88,7 @@ export interface Wallet {
   /** In spending order. */
   grants: Grant[];
   limits: SpendingLimit[];
-  alert: (Required<AlertChange> & { isLow: boolean }) | undefined;
+  alert: (AlertChange & { rearmAt: Decimal; isLow: boolean }) | undefined;
 }
 
 export interface AccountBalance {
@@ -96,4 +106,11 @@ export interface Draw {
   /** How much less it moved than was asked for. */
   shortfall: Decimal;
   debt: Decimal;
+  /** The grants of `creditAmount`, in spending order. Unset without any, or if the caller may not read the wallet. */
+  grants?: GrantPart[];
+}
+
+export interface GrantPart {
+  grantId: string;
+  amount: Decimal;
 }

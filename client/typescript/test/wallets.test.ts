@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { transactions } from "../src/billing/requests.js";
+import { formatId, type Leg, type TransactionInput, type Wallet } from "../src/index.js";
+import { changes } from "../src/wallets/methods.js";
+import { TransactionResults } from "../src/wire/farthing/v1/billing.js";
+import { GetWalletReply } from "../src/wire/farthing/v1/wallets.js";
+import { start } from "./node.js";
+
+function schedule(fields: object) {
+  const [change] = changes([{ limit: { amount: "1", ...fields } }], "changes");
+  return [change?.limit?.anchor, change?.limit?.utcOffsetMinutes];
+}
+
+test("a zoned anchor keeps its nanoseconds, and supplies an offset other than zero", () => {
+  assert.deepEqual(schedule({ zonedAnchor: "2026-03-01T00:00:00.00000001+09:00" }), [1772290800000000010n, 540]);
+  assert.deepEqual(schedule({ zonedAnchor: "2026-02-28T11:30:00-03:30" }), [1772290800000000000n, -210]);
+  assert.deepEqual(schedule({ zonedAnchor: "2026-02-28T15:00:00Z" }), [1772290800000000000n, undefined]);
+  assert.deepEqual(schedule({ zonedAnchor: undefined, anchor: 7n }), [7n, undefined]);
+});
+
+test("an ambiguous or impossible anchor is refused", () => {
+  const refused = { kind: "invalid", message: /zonedAnchor/ };
+  for (const zonedAnchor of [
+    "",
+    "2026-03-01T00:00:00",
+    "2026-02-30T00:00:00Z",
+    "2026-13-01T00:00:00Z",
+    "2026-03-01T00:00:00+09:60",
+    "1970-01-01T09:00:00+09:00",
+    "2600-01-01T00:00:00Z",
+    new Date(),
+  ]) {
+    assert.throws(() => schedule({ zonedAnchor }), refused);
+  }
+  assert.throws(() => schedule({ zonedAnchor: "2026-03-01T00:00:00Z", anchor: 7n }), refused);
+});
+
+test("an original's index is never truncated", () => {
+  for (const originalIndex of [-1, 0.5, 2 ** 32]) {
+    const transaction: TransactionInput = { key: "k", legs: [{ kind: "void", originalKey: "hold", originalIndex }] };
+    assert.throws(() => transactions([transaction], "transactions"), { message: /originalIndex must be an integer/ });
+  }
+});
+
+test("released types and results keep their shape", async (t) => {
+  const original = (leg: Leg) => leg.kind === "void" && formatId(leg.originalId);
+  assert.equal(original({ kind: "void", originalId: 1n }), formatId(1n));
+
+  const { client, serve } = await start(t);
+  const movements = [{ transferId: "t", amount: "1", draw: { creditAmount: "0", shortfall: "0", debt: "1" } }];
+  const wallet: Wallet = {
+    accountId: "a",
+    name: "wallet",
+    currency: "USD",
+    cash: "1",
+    credit: "1",
+    grants: [{ id: "g", amount: "1", remaining: "1", held: "0", expiresAt: 0n, priority: 50, payeeId: "" }],
+    limits: [],
+    alert: { below: "5", rearmAt: "6", isLow: true },
+  };
+  serve("v1.Billing/CreateTransactions", TransactionResults, { results: [{ status: "ok", movements }] });
+  serve("v1.Wallets/GetWallet", GetWalletReply, { wallet });
+  assert.deepEqual((await client.transact({ key: "k", legs: [] })).movements, movements);
+  assert.deepEqual(await client.getWallet("wallet"), wallet);
+});
