@@ -15,7 +15,7 @@ from sdk_proxy import Proxy, Request, channel
 from sdk_shop import Shop
 
 EXEMPT = {
-    "for operators of nodes": "Admin Backups Members Time Imports",
+    "for operators of nodes": "Admin Backups Members Time Imports ImportChecks",
     "for operators of edges": "Edge/Allow Edge/Settle Edge/Release Edge/List Edge/Label Edge/Status",
     "for Farthing's own services and verifier": "Events Records Relay",
     "another encoding of Accounts, Transfers and Ledgers": "Packed",

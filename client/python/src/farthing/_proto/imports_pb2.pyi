@@ -48,3 +48,39 @@ class FindDeclinedReply(_message.Message):
     DECLINED_FIELD_NUMBER: _ClassVar[int]
     declined: _containers.RepeatedScalarFieldContainer[bool]
     def __init__(self, declined: _Optional[_Iterable[bool]] = ...) -> None: ...
+
+class CheckImportRequest(_message.Message):
+    __slots__ = ("new_ledger", "accounts", "transfers")
+    NEW_LEDGER_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    TRANSFERS_FIELD_NUMBER: _ClassVar[int]
+    new_ledger: int
+    accounts: _containers.RepeatedCompositeFieldContainer[PlannedAccount]
+    transfers: _containers.RepeatedCompositeFieldContainer[PlannedTransfer]
+    def __init__(self, new_ledger: _Optional[int] = ..., accounts: _Optional[_Iterable[_Union[PlannedAccount, _Mapping]]] = ..., transfers: _Optional[_Iterable[_Union[PlannedTransfer, _Mapping]]] = ...) -> None: ...
+
+class PlannedAccount(_message.Message):
+    __slots__ = ("account", "name", "exists", "line")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    EXISTS_FIELD_NUMBER: _ClassVar[int]
+    LINE_FIELD_NUMBER: _ClassVar[int]
+    account: bytes
+    name: str
+    exists: bool
+    line: int
+    def __init__(self, account: _Optional[bytes] = ..., name: _Optional[str] = ..., exists: bool = ..., line: _Optional[int] = ...) -> None: ...
+
+class PlannedTransfer(_message.Message):
+    __slots__ = ("transfer", "line")
+    TRANSFER_FIELD_NUMBER: _ClassVar[int]
+    LINE_FIELD_NUMBER: _ClassVar[int]
+    transfer: bytes
+    line: int
+    def __init__(self, transfer: _Optional[bytes] = ..., line: _Optional[int] = ...) -> None: ...
+
+class CheckImportReply(_message.Message):
+    __slots__ = ("unrestricted",)
+    UNRESTRICTED_FIELD_NUMBER: _ClassVar[int]
+    unrestricted: bool
+    def __init__(self, unrestricted: bool = ...) -> None: ...
