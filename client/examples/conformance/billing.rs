@@ -1,11 +1,11 @@
 //! Billing operations.
 
 use farthing_client::billing::{
-    AccountView, Billing, BillingEvent, EventBody, LegKind, ListAccountsRequest,
+    AccountView, Billing, BillingEvent, EventBody, Leg, LegKind, ListAccountsRequest,
     ListBalancesRequest, ListHoldsRequest, ListTotalsRequest, ListTransfersRequest, OnShortfall,
     PageRequest, PollDecodedEventsRequest, PollEventsRequest, TransferFilter, TransferView, wire,
 };
-use farthing_client::{Client, Error};
+use farthing_client::{Client, Decimal, Error};
 use serde::Serialize;
 use serde_json::{Value, json, to_string};
 
@@ -163,8 +163,24 @@ fn leg(item: &Item) -> Fallible<wire::Leg> {
         "debt" => OnShortfall::Debt,
         other => return Err(format!("unknown shortfall policy {other}").into()),
     };
+    let key = &item.original_key;
+    let mut built = match kind.ok_or("unknown kind of leg")? {
+        LegKind::Transfer => Leg::transfer("", "", Decimal::ZERO),
+        LegKind::Hold => Leg::hold("", "", Decimal::ZERO),
+        LegKind::Capture if item.settle => Leg::settle_by_key(key, Decimal::ZERO),
+        LegKind::Capture => Leg::capture_by_key(key),
+        LegKind::Void => Leg::void_by_key(key),
+        LegKind::Refund => Leg::refund_by_key(key),
+    }
+    .suspense_account(&item.suspense_account);
+    if let Some(index) = item.original_index {
+        built = built.original_index(index);
+    }
+    if item.incurred {
+        built = built.incurred();
+    }
+    // These go to the node unchecked, because some tests send invalid values.
     Ok(wire::Leg {
-        kind: kind.ok_or("unknown kind of leg")?.into(),
         debit_account: item.debit.clone(),
         credit_account: item.credit.clone(),
         amount: item.amount.clone(),
@@ -177,7 +193,7 @@ fn leg(item: &Item) -> Fallible<wire::Leg> {
         cash_only: item.cash_only,
         settle: item.settle,
         include_balances: item.include_balances,
-        ..Default::default()
+        ..built.into()
     })
 }
 
@@ -187,7 +203,13 @@ fn results(items: Vec<Result<impl Serialize, Error>>) -> Fallible<Value> {
 
 pub(crate) fn result(item: Result<impl Serialize, Error>) -> Fallible<Value> {
     Ok(match item {
-        Ok(result) => json!(result),
+        Ok(result) => {
+            let mut shown = json!(result);
+            if let Some(limit) = shown.get_mut("exceeded_limit") {
+                add_reset_seconds(limit);
+            }
+            shown
+        }
         Err(Error::Declined {
             status,
             failed_leg,
@@ -197,6 +219,12 @@ pub(crate) fn result(item: Result<impl Serialize, Error>) -> Fallible<Value> {
         Err(Error::InvalidRequest { .. } | Error::Refused(_)) => json!({"status": "refused"}),
         Err(error) => return Err(error.into()),
     })
+}
+
+pub(crate) fn add_reset_seconds(limit: &mut Value) {
+    if let Some(ns) = limit["resets_at"].as_u64() {
+        limit["resets_at_s"] = json!(ns / 1_000_000_000);
+    }
 }
 
 pub(crate) async fn serialise(client: &Client, request: &Request) -> Fallible<Value> {

@@ -110,6 +110,10 @@ pub(crate) struct Item {
     pub(crate) cash_only: bool,
     pub(crate) settle: bool,
     pub(crate) include_balances: bool,
+    pub(crate) incurred: bool,
+    pub(crate) suspense_account: String,
+    pub(crate) original_key: String,
+    pub(crate) original_index: Option<u32>,
 }
 
 /// An omitted id is zero.

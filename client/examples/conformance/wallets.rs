@@ -7,7 +7,7 @@ use farthing_client::billing::{
 };
 use serde_json::{Value, json};
 
-use crate::billing::result;
+use crate::billing::{add_reset_seconds, result};
 use crate::request::{Fallible, Request, money, text};
 
 pub(crate) async fn write(billing: &Billing, request: &Request) -> Fallible<Value> {
@@ -21,14 +21,16 @@ pub(crate) async fn write(billing: &Billing, request: &Request) -> Fallible<Valu
         ),
         "change_stream" => result(
             billing
-                .change_stream(stream_change(key, &request.more)?)
+                .decide_stream(stream_change(key, &request.more)?)
                 .await,
         ),
-        "refund_transaction" => result(
-            billing
-                .refund_transaction(TransactionRefund::new(key, request.field("original_id")))
-                .await,
-        ),
+        "refund_transaction" => {
+            let refund = match request.more["original_key"].as_str() {
+                Some(original) => TransactionRefund::by_key(key, original),
+                None => TransactionRefund::new(key, request.field("original_id")),
+            };
+            result(billing.refund_transaction(refund).await)
+        }
         _ => {
             let change = match request.field("action").as_str() {
                 "freeze" => AccountStateChange::freeze(key, account),
@@ -65,7 +67,13 @@ pub(crate) async fn read(billing: &Billing, request: &Request) -> Fallible<Value
                 wallet.limits.extend(next.limits);
                 wallet.next_spender = next.next_spender;
             }
-            json!(wallet)
+            let mut shown = json!(wallet);
+            shown["limits"]
+                .as_array_mut()
+                .into_iter()
+                .flatten()
+                .for_each(add_reset_seconds);
+            shown
         }
         "get_stream" => json!(billing.payment_stream(&request.field("id")).await?),
         "list_streams" => {
@@ -111,7 +119,9 @@ pub(crate) async fn read(billing: &Billing, request: &Request) -> Fallible<Value
 fn wallet_change(key: String, account: String, change: &Value) -> Fallible<WalletChange> {
     if let Some(terms) = change.get("grant") {
         let mut grant = CreditGrant::new(text(terms, "from_account"), money(terms, "amount")?)
-            .payee(text(terms, "payee"));
+            .payee(text(terms, "payee"))
+            .remainder_to(text(terms, "remainder_to"))
+            .suspense_account(text(terms, "suspense_account"));
         if let Some(seconds) = terms["expires_in_s"].as_i64() {
             grant = grant.expires_in_s(seconds.try_into()?);
         }
@@ -124,8 +134,25 @@ fn wallet_change(key: String, account: String, change: &Value) -> Fallible<Walle
         let period = Period::ALL
             .into_iter()
             .find(|period| terms["period"] == period.name());
-        let limit =
+        let mut limit =
             SpendingLimit::per(period.ok_or("unknown period")?).spender(text(terms, "spender"));
+        // The SDK has no zoned time, so its callers pass the offset themselves.
+        if let Some(anchor) = terms["anchor"].as_str() {
+            let anchor = chrono::DateTime::parse_from_rfc3339(anchor)?;
+            limit = limit.anchor(
+                anchor
+                    .timestamp_nanos_opt()
+                    .ok_or("the anchor is out of range")?
+                    .try_into()?,
+            );
+            let minutes = anchor.offset().local_minus_utc() / 60;
+            if minutes != 0 {
+                limit = limit.utc_offset_minutes(minutes.try_into()?);
+            }
+        }
+        if let Some(minutes) = terms["utc_offset_minutes"].as_i64() {
+            limit = limit.utc_offset_minutes(minutes.try_into()?);
+        }
         return Ok(match terms.get("amount") {
             Some(_) => WalletChange::set_limit(key, account, money(terms, "amount")?, limit),
             None => WalletChange::remove_limit(key, account, limit),
@@ -133,12 +160,12 @@ fn wallet_change(key: String, account: String, change: &Value) -> Fallible<Walle
     }
     if let Some(terms) = change.get("alert") {
         let rearm_at = terms["rearm_at"].as_str().map(str::parse).transpose()?;
-        return Ok(WalletChange::alert(
-            key,
-            account,
-            money(terms, "below")?,
-            rearm_at,
-        ));
+        let alert = WalletChange::alert(key, account, money(terms, "below")?, rearm_at);
+        return Ok(if terms["ignore_holds"] == true {
+            alert.ignore_holds()
+        } else {
+            alert
+        });
     }
     Ok(WalletChange::revoke(key, text(change, "revoke")))
 }

@@ -23,7 +23,7 @@ impl AccountStateChange {
         })
     }
 
-    /// Stops new debits and credits, and keeps the balance.
+    /// Stops new debits and credits, except incurred ones, and keeps the balance.
     pub fn freeze(key: impl Into<String>, account: impl Into<String>) -> Self {
         Self::new(AccountAction::Freeze, key.into(), account.into())
     }
@@ -33,7 +33,7 @@ impl AccountStateChange {
         Self::new(AccountAction::Unfreeze, key.into(), account.into())
     }
 
-    /// Closes an account that has no funds and no outgoing holds. A debt stays on it.
+    /// Closes an account that has no funds, outgoing holds or unfinished streams. A debt stays on it.
     pub fn close(key: impl Into<String>, account: impl Into<String>) -> Self {
         Self::new(AccountAction::Close, key.into(), account.into())
     }
@@ -79,6 +79,15 @@ impl TransactionRefund {
         Self(wire::TransactionRefund {
             key: key.into(),
             original_id: transfer_id.into(),
+            ..Default::default()
+        })
+    }
+
+    /// Refunds the transaction that this client sent with `original_key`. An unknown key is an invalid request.
+    pub fn by_key(key: impl Into<String>, original_key: impl Into<String>) -> Self {
+        Self(wire::TransactionRefund {
+            key: key.into(),
+            original_key: original_key.into(),
             ..Default::default()
         })
     }

@@ -11,7 +11,7 @@
 //! let charge = Transaction::new("invoice-7").leg(Leg::transfer("users:42:wallet", "revenue", price));
 //! match client.billing().transact(charge).await {
 //!     Ok(paid) => println!("paid by transfer {}", paid.transfer_ids[0]),
-//!     Err(error) if error.declined() == Some("exceeds_credits") => println!("insufficient funds"),
+//!     Err(error) if error.declined() == Some("exceeds_credits") => println!("not enough funds, or over a limit"),
 //!     Err(error) => return Err(error),
 //! }
 //! # Ok(())
@@ -19,6 +19,7 @@
 //! ```
 
 mod account;
+mod cause;
 mod decoded;
 mod follower;
 mod import;
@@ -44,6 +45,7 @@ use crate::unary::Repeat;
 use crate::{Client, Consistency, Error};
 
 pub use account::{AccountUpdate, NewAccount};
+pub use cause::DeclineCause;
 pub use decoded::{
     DECODED_EVENT_SCHEMA, DecodedEvent, DecodedEventPage, DecodedFollower, DecodedKind,
     PollDecodedEventsRequest,

@@ -6,7 +6,7 @@ use super::item::{Item, Results, Verdict};
 use super::lookup::found;
 use super::wire::{self, StreamAction};
 use super::write::only;
-use super::{Billing, ItemResult, Money, StreamResult, StreamView};
+use super::{Billing, Decision, ItemResult, Money, StreamResult, StreamView};
 use crate::Error;
 
 /// Opens or changes a payment stream. Each constructor takes an idempotency key first.
@@ -116,6 +116,20 @@ impl Billing {
         change: impl Into<wire::StreamChange>,
     ) -> ItemResult<StreamResult> {
         only(self.change_streams(vec![change]).await?)
+    }
+
+    /// Like [`Billing::change_stream`], with the spending limit that caused a decline.
+    ///
+    /// # Errors
+    /// As for [`ItemResult`], but never [`Error::Declined`].
+    pub async fn decide_stream(
+        &self,
+        change: impl Into<wire::StreamChange>,
+    ) -> Result<Decision<StreamResult>, Error> {
+        only(
+            self.send(&self.client.billing_queues().streams, vec![change])
+                .await?,
+        )
     }
 
     /// Applies up to 1,000 independent changes in order, with one result each.

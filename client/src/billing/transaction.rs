@@ -139,6 +139,37 @@ impl Leg {
         Self::of_original(LegKind::Refund, transfer_id.into())
     }
 
+    /// Like [`Leg::capture`], for the hold that this client placed with `key`. An unknown key is an invalid request.
+    pub fn capture_by_key(key: impl Into<String>) -> Self {
+        Self::capture("").original_key(key.into())
+    }
+
+    /// Like [`Leg::settle`], for the hold that this client placed with `key`.
+    pub fn settle_by_key(key: impl Into<String>, cost: impl Into<Money>) -> Self {
+        Self::settle("", cost).original_key(key.into())
+    }
+
+    /// Like [`Leg::void`], for the hold that this client placed with `key`.
+    pub fn void_by_key(key: impl Into<String>) -> Self {
+        Self::void("").original_key(key.into())
+    }
+
+    /// Like [`Leg::refund`], for the payment that this client made with `key`. A hold's key stands for its capture.
+    pub fn refund_by_key(key: impl Into<String>) -> Self {
+        Self::refund("").original_key(key.into())
+    }
+
+    /// Selects the original by its position in the `transfer_ids` of its key, from 0. Required if several transfers qualify.
+    pub fn original_index(mut self, index: u32) -> Self {
+        self.0.original_index = Some(index);
+        self
+    }
+
+    fn original_key(mut self, key: String) -> Self {
+        self.0.original_key = key;
+        self
+    }
+
     fn of_original(kind: LegKind, original_id: String) -> Self {
         Self(wire::Leg {
             kind: kind.into(),
@@ -162,6 +193,20 @@ impl Leg {
     /// Sets what happens if funds or limits do not cover it. Default: the transaction is declined.
     pub fn on_shortfall(mut self, policy: OnShortfall) -> Self {
         self.0.set_on_shortfall(policy);
+        self
+    }
+
+    /// Marks a transfer, settlement or refund that has already happened. It is booked in full despite limits, freezes and
+    /// closures, as debt if necessary. It needs `record_debt` and `read` on the debit account, and feature level 4.
+    pub fn incurred(mut self) -> Self {
+        self.0.incurred = true;
+        self
+    }
+
+    /// Credits this account if a transfer's credit account cannot take the amount. The movement is then `suspended`.
+    /// It needs feature level 4.
+    pub fn suspense_account(mut self, account: impl Into<String>) -> Self {
+        self.0.suspense_account = account.into();
         self
     }
 

@@ -47,6 +47,19 @@ impl CreditGrant {
         self.0.payee = account.into();
         self
     }
+
+    /// Marks credit that was sold: this account receives what expires or is revoked, and the grant can be refunded.
+    /// It needs feature level 4.
+    pub fn remainder_to(mut self, account: impl Into<String>) -> Self {
+        self.0.remainder_to = account.into();
+        self
+    }
+
+    /// Credits this account, in cash, if the wallet cannot take the grant. It needs feature level 4.
+    pub fn suspense_account(mut self, account: impl Into<String>) -> Self {
+        self.0.suspense_account = account.into();
+        self
+    }
 }
 
 /// A limit on an account's debits. Its period and spender identify it.
@@ -69,7 +82,8 @@ impl SpendingLimit {
         self
     }
 
-    /// Sets the start of any one window, in nanoseconds since 1970.
+    /// Sets the start of any one window, in nanoseconds since 1970. That has no time zone, so for months in local time also
+    /// set [`Self::utc_offset_minutes`].
     pub fn anchor(mut self, time: u64) -> Self {
         self.0.anchor = time;
         self
@@ -137,9 +151,18 @@ impl WalletChange {
         let alert = wire::LowBalanceAlert {
             below: below.into().0,
             rearm_at: rearm_at.map(|level| level.0).unwrap_or_default(),
-            is_low: false,
+            ..Default::default()
         };
         Self::new(key.into(), account.into(), Action::Alert(alert))
+    }
+
+    /// Makes an alert follow the posted balance, and re-arm at its threshold by default. It needs feature level 4, and has no
+    /// effect on other changes.
+    pub fn ignore_holds(mut self) -> Self {
+        if let Some(Action::Alert(alert)) = &mut self.0.action {
+            alert.ignore_holds = true;
+        }
+        self
     }
 
     /// Sets the description of a grant's or revocation's transfer.

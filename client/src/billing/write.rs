@@ -60,6 +60,12 @@ impl Decision {
     }
 }
 
+impl From<Decision<wire::StreamResult>> for ItemResult<wire::StreamResult> {
+    fn from(decision: Decision<wire::StreamResult>) -> Self {
+        applied(decision)
+    }
+}
+
 /// A client's bounded queues of billing writes.
 pub(crate) struct Queues {
     /// Shared by the clients of a [`crate::KeyPool`].
@@ -206,7 +212,7 @@ impl Billing {
             .collect())
     }
 
-    async fn send<I: Item>(
+    pub(super) async fn send<I: Item>(
         &self,
         queue: &Batcher<Write<I>>,
         items: Vec<impl Into<I>>,
