@@ -1,5 +1,6 @@
-//! Transfers from another system. These calls need feature level 3.
+//! Transfers from another system. Except for the permission check, these calls need feature level 3.
 
+use farthing_proto::v1::import_checks_client::ImportChecksClient;
 use farthing_proto::v1::imports_client::ImportsClient;
 
 use super::{Billing, check_limit, unreadable, wire};
@@ -40,6 +41,20 @@ impl Billing {
         statuses
             .filter(|statuses| statuses.len() == transfers.len())
             .ok_or_else(|| unreadable("a transfer's status is missing or unknown"))
+    }
+
+    /// Checks that the caller may make the changes of an import, without making them.
+    ///
+    /// # Errors
+    /// The reason is `PermissionDenied` if it may not, and `Unsupported` from a node before version 0.4.0.
+    pub async fn check_import(
+        &self,
+        request: wire::CheckImportRequest,
+    ) -> Result<wire::CheckImportReply, Error> {
+        let call = |channel, request| async move {
+            ImportChecksClient::new(channel).check_import(request).await
+        };
+        self.client.ask_leader(Repeat::Always, request, call).await
     }
 
     /// For each of up to 8,189 ids, whether a decline such as `exceeds_credits` used it up.

@@ -1,6 +1,9 @@
 """Files that a named import must refuse, and what reconcile makes of imported references."""
 
-from gateway_support import new_cluster
+from pathlib import Path
+
+import pytest
+from gateway_support import Api, Books, Cluster, new_cluster
 
 
 def test_an_import_keeps_periods_parties_tenants_and_references(tmp_path):
@@ -27,3 +30,34 @@ def test_an_import_keeps_periods_parties_tenants_and_references(tmp_path):
 
         cluster.run("role", "set", "acme", "transfer,open_prepaid prefix=acme:")
         assert "tenant's prefix" in load(["p6,2026-04-03,ann,acme:new,7,"], "--named-accounts", status=5)
+
+
+@pytest.mark.parametrize(
+    ("role", "payee", "flags", "denial"),
+    [
+        ("read,transfer,open_prepaid prefix={}:", "new", "--named-accounts", "line 3: the account"),
+        ("read,transfer", "shop", "--exact-names", "line 2: the account without a name"),
+        ("read,transfer,open_accounts", "shop", "--ledger=4242", "`register_ledgers`"),
+        ("read,open_accounts;transfer prefix={}:w", "new", "--named-accounts", "line 2: the transfer needs a credit"),
+        ("read,open_accounts;transfer accounts={}:wallet", "new", "--named-accounts", "line 3: the transfer needs"),
+        ("read,open_accounts;transfer prefix={}:", "new", "--named-accounts", ""),
+        ("read,transfer prefix={}:", "shop", "--named-accounts", ""),
+    ],
+)
+def test_a_dry_run_needs_the_permissions_of_the_import(
+    cluster: Cluster, api: Api, books: Books, tmp_path: Path, role: str, payee: str, flags: str, denial: str
+) -> None:
+    _, identity = cluster.tenant(api.url, role.format(books.prefix))
+    rows = [
+        "payment_id,time,customer_id,terminal_id,amount",
+        f"{books.prefix}-1,2026-03-01,{books.wallet},{books.shop},1",
+        f"{books.prefix}-2,2026-03-02,{books.bank},{books.prefix}:{payee},2",
+    ]
+    (tmp_path / "in.csv").write_text("\n".join(rows))
+    command = [*identity, "import", tmp_path / "in.csv", "--currency=EUR", "--allow-similar", flags]
+    command += [] if "--ledger" in flags else ["--ledger=978"]
+    for mode in [["--dry-run"], []]:
+        assert denial in cluster.run(*command, *mode, status=3 if denial else 0)
+        is_booked = not denial and not mode
+        assert api.funds(books.wallet)[0] == ("99.00" if is_booked else "100.00")
+        api.get(f"accounts/{books.prefix}:new", 200 if is_booked and payee == "new" else 404)

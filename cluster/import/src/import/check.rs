@@ -11,6 +11,7 @@ use super::copies::{self, Copies};
 use super::directory::Directory;
 use super::names::Names;
 use super::opening::Opening;
+use super::permissions;
 use super::plan::{Options, Plan, Settings};
 use super::progress::{self, Fingerprinter, PROGRESS_NAMESPACE, Progress};
 use super::repeats::{self, PARTITION_ROWS};
@@ -42,6 +43,7 @@ pub struct Checked {
     pub(super) has_ledger: bool,
     account_refusal: Option<Failure>,
     time_refusal: Option<Failure>,
+    permission_refusal: Option<Failure>,
 }
 
 /// Reads and checks a file. It books nothing: see [`Checked::preview`], [`Checked::refusal`] and [`Checked::book`].
@@ -146,7 +148,7 @@ pub async fn check(
             time_refusal = schedule.backdate(client, options, &scan.spool).await?;
         }
     }
-    Ok(Checked {
+    let mut checked = Checked {
         booked_unpaid: booked_unpaid(client, options, &scan).await?,
         directory,
         opening,
@@ -161,7 +163,12 @@ pub async fn check(
         counts,
         copies,
         account_refusal,
-    })
+        permission_refusal: None,
+    };
+    if checked.refusal().is_none() {
+        checked.permission_refusal = permissions::refusal(client, &checked).await?;
+    }
+    Ok(checked)
 }
 
 impl Checked {
@@ -195,6 +202,7 @@ impl Checked {
         copy.or_else(|| self.account_refusal.clone())
             .or(changed)
             .or_else(|| self.time_refusal.clone())
+            .or_else(|| self.permission_refusal.clone())
     }
 }
 

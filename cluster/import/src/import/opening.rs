@@ -20,10 +20,10 @@ use crate::output;
 #[derive(Debug)]
 pub(super) struct Naming {
     pub(super) name: String,
-    id: AccountId,
+    pub(super) id: AccountId,
     opposite_id: u128,
-    code: u16,
-    line: u64,
+    pub(super) code: u16,
+    pub(super) line: u64,
 }
 
 /// The changes to accounts that precede the transfers.
