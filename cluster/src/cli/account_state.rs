@@ -14,11 +14,11 @@ use crate::output::{Printer, tell};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum StateCommand {
-    /// Stop an account's new debits and credits, and keep its balance.
+    /// Stop an account's new debits and credits, except incurred ones, and keep its balance.
     Freeze(Target),
     /// Lift a freeze.
     Unfreeze(Target),
-    /// Close an account that has no funds and no outgoing holds. A debt stays on it.
+    /// Close an account that has no funds, outgoing holds or unfinished streams. A debt stays on it.
     Close {
         #[command(flatten)]
         target: Target,

@@ -7,10 +7,11 @@ use farthing_client::{ChainOutcome, Client};
 use farthing_ledger::billing::LEGS_MAX;
 
 use super::keyed::Charge;
+use super::original::Original;
 use super::prompt::words;
 use super::refund::RefundTerms;
 use super::transfer::{Create, show};
-use super::values::id;
+use super::wallet::cause;
 use crate::cli::new_id::chosen_id;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -19,7 +20,7 @@ use crate::output::Printer;
 #[derive(Debug, Args)]
 pub(super) struct Chain {
     /// A quoted transfer: the `transfer create` flags without dashes, such as "debit=1 credit=2 amount=5 ledger=840
-    /// code=1". A refund is "refund=ID", with an optional amount.
+    /// code=1". A refund is "refund=ID" or "refund=key:KEY", with an optional amount.
     #[arg(required = true, num_args = 2.., value_name = "TRANSFER")]
     transfers: Vec<String>,
     #[command(flatten)]
@@ -38,8 +39,8 @@ struct Link {
 #[derive(Debug, Parser)]
 #[command(name = "refund", no_binary_name = true, disable_help_flag = true)]
 struct RefundLink {
-    #[arg(long, value_parser = id)]
-    refund: u128,
+    #[arg(long, value_parser = Original::parse)]
+    refund: Original,
     #[command(flatten)]
     terms: RefundTerms,
 }
@@ -74,7 +75,7 @@ impl Chain {
             for (place, text) in links {
                 legs.push(if is_refund(text) {
                     let link: RefundLink = parse(place, text)?;
-                    link.terms.leg(link.refund)
+                    link.terms.leg(&link.refund)
                 } else {
                     parse::<Link>(place, text)?.create.leg()?
                 });
@@ -86,10 +87,7 @@ impl Chain {
             .collect::<Result<_, _>>()?;
         let fits_transaction = links.len() <= LEGS_MAX && links.iter().all(Create::is_leg);
         for link in &links {
-            if link.payee_controls
-                || link.sources.need_key()
-                || (fits_transaction && link.needs_key(client).await?)
-            {
+            if link.has_keyed_options() || (fits_transaction && link.needs_key(client).await?) {
                 let legs = links.iter().map(Create::leg).collect::<Result<_, _>>()?;
                 return self.keyed.transact(client, printer, legs).await;
             }
@@ -100,7 +98,11 @@ impl Chain {
             ids.push(id);
             transfers.push(link.transfer(client, id).await?);
         }
-        match client.create_chain(transfers).await.map_err(failure)? {
+        match client
+            .create_chain(transfers.clone())
+            .await
+            .map_err(failure)?
+        {
             ChainOutcome::Created => {}
             ChainOutcome::AlreadyApplied => {
                 printer.say("The chain was already applied, so nothing was done.")?
@@ -120,7 +122,12 @@ impl Chain {
                     "the chain was refused at transfer {number}: {name} ({code}); nothing was applied"
                 );
                 let advice = format!("see `farthing explain {name}`");
-                return Err(Failure::new(Code::ItemRefused, what).advise(advice));
+                transfers.truncate(number);
+                let cause = cause::of_transfers(client, &transfers, status).await;
+                return Err(cause::add(
+                    Failure::new(Code::ItemRefused, what).advise(advice),
+                    cause,
+                ));
             }
         }
         show(client, printer, &ids).await

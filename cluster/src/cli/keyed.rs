@@ -8,7 +8,7 @@ use farthing_client::{Client, Error, ids};
 
 use super::notes::Notes;
 use super::transfer_rows::Transfers;
-use super::wallet::{circumstances, print_balances};
+use super::wallet::{cause, print_balances};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{self, Printer, uuid};
@@ -53,6 +53,7 @@ impl Keyed {
     ) -> Result<ExitCode, Failure> {
         let metadata = self.notes.metadata()?;
         let key = self.chosen_key();
+        let first_amount = legs.first().and_then(|leg| leg.amount.clone());
         let transaction = wire::Transaction {
             key: key.clone(),
             legs,
@@ -62,14 +63,23 @@ impl Keyed {
         .with_options(spender, true);
         let sent = client.billing().with_transfers().decide(transaction).await;
         let cause = match &sent {
-            Ok(Decision::Declined(result)) => circumstances(result),
+            Ok(Decision::Declined(result)) => {
+                cause::of_transaction(result, first_amount.as_deref())
+            }
             Ok(Decision::Applied(applied)) if shows_balances => {
+                warn_of_suspense(applied);
                 return print_balances(printer, applied);
             }
             _ => None,
         };
-        let reported = report(client, printer, &key, sent.and_then(Decision::into_result)).await;
-        reported.map_err(|failure| cause.into_iter().fold(failure, Failure::because))
+        conclude(
+            client,
+            printer,
+            &key,
+            sent.and_then(Decision::into_result),
+            cause,
+        )
+        .await
     }
 }
 
@@ -116,8 +126,24 @@ pub(super) async fn report(
     key: &str,
     sent: ItemResult<TransactionResult>,
 ) -> Result<ExitCode, Failure> {
+    // The error lacks the details that the key's stored result has.
+    let stored = match sent.as_ref().err().and_then(Error::declined) {
+        Some("exceeds_credits") => client.billing().transaction(key).await.unwrap_or_default(),
+        _ => None,
+    };
+    let cause = stored.and_then(|result| cause::of_transaction(&result, None));
+    conclude(client, printer, key, sent, cause).await
+}
+
+async fn conclude(
+    client: &Client,
+    printer: Printer,
+    key: &str,
+    sent: ItemResult<TransactionResult>,
+    cause: Option<String>,
+) -> Result<ExitCode, Failure> {
     let result = sent
-        .map_err(|error| keyed_failure("transaction", key, error))?
+        .map_err(|error| cause::add(keyed_failure("transaction", key, error), cause))?
         .result;
     if result.replayed {
         printer.say("The transaction was already applied, so nothing was done.")?;
@@ -142,11 +168,27 @@ pub(super) async fn show_key(
 ) -> Result<ExitCode, Failure> {
     match client.billing().transaction(key).await.map_err(failure)? {
         Some(result) if result.status == "ok" => print(client, printer, &result).await,
-        Some(result) => Err(declined("transaction", &result.status, result.failed_leg)),
+        Some(result) => Err(cause::add(
+            declined("transaction", &result.status, result.failed_leg),
+            cause::of_transaction(&result, None),
+        )),
         None => Err(
             Failure::new(Code::NotFound, format!("key {key:?} not found"))
                 .advise("a request in flight may still use it, so retry only with the same key"),
         ),
+    }
+}
+
+fn warn_of_suspense(result: &TransactionResult) {
+    for movement in result
+        .movements
+        .iter()
+        .filter(|movement| movement.suspended)
+    {
+        output::tell(format!(
+            "warning: the wallet could not take {}, so it went to the suspense account. To release it, refund transfer {} and top up again.",
+            movement.amount, movement.transfer_id
+        ));
     }
 }
 
@@ -155,6 +197,7 @@ async fn print(
     printer: Printer,
     result: &TransactionResult,
 ) -> Result<ExitCode, Failure> {
+    warn_of_suspense(result);
     // The money has moved, so a failed or forbidden lookup must not fail the command.
     let views = client.billing().transfers(&result.transfer_ids).await;
     let views = views

@@ -39,6 +39,7 @@ mod man;
 pub mod metrics;
 mod new_id;
 mod notes;
+mod original;
 mod past_rows;
 mod prompt;
 mod rails;

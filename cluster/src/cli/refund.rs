@@ -8,18 +8,18 @@ use farthing_client::billing::{LegKind, wire};
 
 use super::items::UserData;
 use super::keyed::{Keyed, report};
-use super::values::id;
+use super::original::Original;
 use super::wallet::Shortfall;
 use crate::failure::Failure;
-use crate::output::{Printer, uuid};
+use crate::output::Printer;
 
 #[derive(Debug, Args)]
 pub(super) struct Refund {
-    /// The transfer to refund. For a hold, give the transfer that posted it.
-    #[arg(value_parser = id, value_name = "ID")]
-    original: u128,
+    /// The transfer to refund: its id, or key:KEY. For a hold, give its key or the transfer that posted it.
+    #[arg(value_parser = Original::parse, value_name = "ID")]
+    original: Original,
     /// Refund what remains of every transfer of its transaction, atomically.
-    #[arg(long, conflicts_with_all = ["amount", "on_shortfall", "code", "user_data_128", "user_data_64", "user_data_32"])]
+    #[arg(long, conflicts_with_all = ["amount", "on_shortfall", "incurred", "original_index", "code", "user_data_128", "user_data_64", "user_data_32"])]
     whole_transaction: bool,
     #[command(flatten)]
     terms: RefundTerms,
@@ -39,35 +39,40 @@ pub(super) struct RefundTerms {
     user_data: UserData,
     #[command(flatten)]
     shortfall: Shortfall,
+    /// With key:KEY, the original's position among that key's transfers, from 0. Required if several qualify.
+    #[arg(long, value_name = "NUMBER")]
+    original_index: Option<u32>,
 }
 
 impl RefundTerms {
-    pub(super) fn leg(&self, original: u128) -> wire::Leg {
-        wire::Leg {
+    pub(super) fn leg(&self, original: &Original) -> wire::Leg {
+        let mut leg = wire::Leg {
             kind: LegKind::Refund.into(),
-            original_id: uuid(original),
+            original_index: self.original_index,
             amount: self.amount.clone().filter(|amount| amount != "all"),
             code: self.code.map_or(0, u32::from),
-            on_shortfall: self.shortfall.policy(),
             ..self.user_data.leg()
-        }
+        };
+        original.add_to(&mut leg);
+        self.shortfall.add_to(&mut leg);
+        leg
     }
 }
 
 impl Refund {
     pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+        let leg = self.terms.leg(&self.original);
         if self.whole_transaction {
             let refund = wire::TransactionRefund {
                 metadata: self.keyed.notes.metadata()?,
                 key: self.keyed.chosen_key(),
-                original_id: uuid(self.original),
+                original_id: leg.original_id,
+                original_key: leg.original_key,
                 description: self.keyed.notes.description.unwrap_or_default(),
             };
             let sent = client.billing().refund_transaction(refund.clone()).await;
             return report(client, printer, &refund.key, sent).await;
         }
-        self.keyed
-            .transact(client, printer, vec![self.terms.leg(self.original)])
-            .await
+        self.keyed.transact(client, printer, vec![leg]).await
     }
 }

@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use farthing_client::Client;
-use farthing_client::billing::ListStreamsRequest;
 use farthing_client::billing::wire::{StreamAction, StreamChange};
+use farthing_client::billing::{Decision, ItemResult, ListStreamsRequest};
 
 use super::account_ref::AccountRef;
 use super::globals::Globals;
@@ -14,6 +14,7 @@ use super::keyed::{key_or_new, keyed_failure};
 use super::listing::Extent;
 use super::stream_rows::{Receipt, Stream, Streams};
 use super::values::id;
+use super::wallet::cause;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, uuid};
@@ -182,10 +183,18 @@ impl StreamCommand {
                 return Ok(ExitCode::SUCCESS);
             }
         };
-        let key = change.key.clone();
-        let sent = billing.change_stream(change).await;
+        let sent = billing.decide_stream(change.clone()).await;
+        let cause = match &sent {
+            Ok(Decision::Declined(result)) => billing
+                .explain_stream(&change, result)
+                .await
+                .as_ref()
+                .map(cause::text),
+            _ => None,
+        };
         let result = sent
-            .map_err(|error| keyed_failure("stream change", &key, error))?
+            .and_then(ItemResult::from)
+            .map_err(|error| cause::add(keyed_failure("stream change", &change.key, error), cause))?
             .result;
         if result.replayed {
             printer.say("The change was already applied, so nothing was done.")?;

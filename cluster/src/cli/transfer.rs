@@ -8,12 +8,13 @@ use super::chain::Chain;
 use super::globals::Globals;
 use super::items::{Freshness, UserData, created_or_refused, missing, missing_is_failure, scales};
 use super::keyed::{Charge, show_key};
+use super::original::Original;
 use super::refund::Refund;
 use super::statement::existing;
 use super::transfer_list::TransferList;
 use super::transfer_rows::Transfers;
 use super::values::{duration, id};
-use super::wallet::{Settle, Sources};
+use super::wallet::{Settle, Sources, cause};
 use crate::cli::new_id::{NewId, chosen_id};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -78,16 +79,19 @@ pub(super) struct Create {
     pending: bool,
     /// Only the credit account can post or void it (with --pending).
     #[arg(long, requires = "pending", conflicts_with_all = ["id", "post", "void"])]
-    pub(super) payee_controls: bool,
+    payee_controls: bool,
     /// A pending transfer expires after this time; whole seconds.
     #[arg(long, value_parser = duration, requires = "pending", value_name = "TIME")]
     timeout: Option<Duration>,
-    /// Post this pending transfer: the whole amount, or the one given.
-    #[arg(long, value_parser = id, value_name = "ID")]
-    post: Option<u128>,
-    /// Void this pending transfer.
-    #[arg(long, value_parser = id, value_name = "ID")]
-    void: Option<u128>,
+    /// Post this pending transfer (its id, or key:KEY): the whole amount, or the one given.
+    #[arg(long, value_parser = Original::parse, value_name = "ID")]
+    post: Option<Original>,
+    /// Void this pending transfer (its id, or key:KEY).
+    #[arg(long, value_parser = Original::parse, value_name = "ID")]
+    void: Option<Original>,
+    /// With key:KEY, the original's position among that key's transfers, from 0. Required if several qualify.
+    #[arg(long, value_name = "NUMBER")]
+    original_index: Option<u32>,
     /// Move at most what the debit account's credits allow.
     #[arg(long)]
     balancing_debit: bool,
@@ -103,10 +107,22 @@ pub(super) struct Create {
     #[command(flatten)]
     user_data: UserData,
     #[command(flatten)]
-    pub(super) sources: Sources,
+    sources: Sources,
 }
 
 impl Create {
+    fn original(&self) -> Option<&Original> {
+        self.post.as_ref().or(self.void.as_ref())
+    }
+
+    /// Whether it uses an option that plain transfers lack.
+    pub(super) fn has_keyed_options(&self) -> bool {
+        self.payee_controls
+            || self.sources.need_key()
+            || self.original_index.is_some()
+            || matches!(self.original(), Some(Original::Key(_)))
+    }
+
     fn flags(&self) -> TransferFlags {
         let flags = [
             (self.pending, TransferFlags::PENDING),
@@ -164,7 +180,7 @@ impl Create {
             Failure::new(
                 Code::Usage,
                 format!(
-                    "{flags} cannot be combined with --key, --description, --metadata, --payee-controls, wallet flags or a refund"
+                    "{flags} cannot be combined with --key, --description, --metadata, --payee-controls, key:KEY, wallet flags or a refund"
                 ),
             )
         };
@@ -180,13 +196,13 @@ impl Create {
         {
             return Err(conflict("--balancing-* and --closing-*"));
         }
-        let kind = match (self.post, self.void) {
+        let kind = match (&self.post, &self.void) {
             (Some(_), _) => LegKind::Capture,
             (_, Some(_)) => LegKind::Void,
             _ if self.pending => LegKind::Hold,
             _ => LegKind::Transfer,
         };
-        let original = self.post.or(self.void);
+        let original = self.original();
         let mut leg = wire::Leg {
             kind: kind.into(),
             debit_account: self
@@ -203,12 +219,15 @@ impl Create {
                 .amount
                 .clone()
                 .filter(|amount| original.is_none() || amount != "all"),
-            original_id: original.map(uuid).unwrap_or_default(),
+            original_index: self.original_index,
             code: self.code.map_or(0, u32::from),
             timeout_s: self.timeout_s()?,
             ledger: self.ledger.unwrap_or(0),
             ..self.user_data.leg()
         };
+        if let Some(original) = original {
+            original.add_to(&mut leg);
+        }
         self.sources.add_to(&mut leg);
         if self.payee_controls {
             leg.controlling_payee = std::mem::take(&mut leg.credit_account);
@@ -220,18 +239,23 @@ impl Create {
     pub(super) fn is_leg(&self) -> bool {
         let names_accounts = self.debit.is_some() || self.credit.is_some();
         self.leg().is_ok_and(|leg| {
-            leg.original_id.is_empty()
+            self.original().is_none()
                 || (!names_accounts && (self.post.is_some() || leg.amount.is_none()))
         })
     }
 
     /// Whether it needs a transaction: to place or post a payee's hold, or to inherit a hold's notes.
     pub(super) async fn needs_key(&self, client: &Client) -> Result<bool, Failure> {
-        if self.sources.need_key() {
+        if self.has_keyed_options() {
             return Ok(true);
         }
-        let Some(id) = self.post.filter(|_| self.is_leg()) else {
-            return Ok(self.payee_controls);
+        let Some(id) = self
+            .post
+            .as_ref()
+            .and_then(Original::id)
+            .filter(|_| self.is_leg())
+        else {
+            return Ok(false);
         };
         match client.billing().transfer(&uuid(id)).await {
             Err(error)
@@ -252,8 +276,8 @@ impl Create {
 
     /// What is to be sent.
     pub(super) async fn transfer(&self, client: &Client, id: u128) -> Result<Transfer, Failure> {
-        let pending_id = TransferId(self.post.or(self.void).unwrap_or(0));
-        let resolves_hold = self.post.or(self.void).is_some();
+        let pending_id = TransferId(self.original().and_then(Original::id).unwrap_or(0));
+        let resolves_hold = self.original().is_some();
         let debit = resolve_optional(self.debit.as_ref(), client).await?;
         let credit = resolve_optional(self.credit.as_ref(), client).await?;
         let ledger = match (self.ledger, debit) {
@@ -333,7 +357,14 @@ impl TransferCommand {
                     .await
                     .map_err(failure)?;
                 let answer = outcomes.first().map(|outcome| outcome.status.into());
-                created_or_refused("transfer", printer, answer)?;
+                let cause = match outcomes.first() {
+                    Some(outcome) => {
+                        cause::of_transfers(&client, &[transfer], outcome.status).await
+                    }
+                    None => None,
+                };
+                created_or_refused("transfer", printer, answer)
+                    .map_err(|failure| cause::add(failure, cause))?;
                 show(&client, printer, &[id]).await
             }
             Self::Chain(chain) => chain.run(&client, printer).await,

@@ -34,7 +34,9 @@ pub(super) struct Details {
     description: String,
     metadata: BTreeMap<String, String>,
     #[serde(flatten)]
-    pub(super) draw: Option<Draw>,
+    draw: Option<Draw>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    spender: String,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -73,7 +75,22 @@ impl Details {
             description: view.description,
             metadata: view.metadata,
             draw: view.draw.map(Draw::from),
+            spender: view.spender,
         }
+    }
+
+    /// The spender, and what the transfer did beyond moving cash.
+    pub(super) fn wallet_text(&self) -> String {
+        let spender = (!self.spender.is_empty()).then(|| format!("spender {}", self.spender));
+        let draw = self
+            .draw
+            .as_ref()
+            .map(Draw::text)
+            .filter(|text| !text.is_empty());
+        draw.into_iter()
+            .chain(spender)
+            .collect::<Vec<_>>()
+            .join(", ")
     }
 
     pub(super) fn cells(&self) -> [String; 9] {

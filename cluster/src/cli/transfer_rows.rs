@@ -11,7 +11,6 @@ use super::items::{Freshness, scales_at};
 use super::transfer_details::{COLUMNS, Details};
 use super::values::moment_text;
 use super::views::{LOOKUP_MAX, or_absent, unreadable};
-use super::wallet::Draw;
 use crate::failure::Failure;
 use crate::output::{self, Align, Report, Table, uuid};
 
@@ -185,10 +184,7 @@ impl Transfers {
                 row.flags.join(" "),
             ];
             cells.extend(details.cells());
-            cells.extend(
-                names_replace_ids
-                    .then(|| details.draw.as_ref().map(Draw::text).unwrap_or_default()),
-            );
+            cells.extend(names_replace_ids.then(|| details.wallet_text()));
             cells.extend([
                 details.debit_account_name.clone(),
                 details.credit_account_name.clone(),

@@ -16,9 +16,24 @@ pub(super) fn transfer_entries() -> Vec<Entry> {
             "Send the transaction again with the same key.",
         )
         .entry(Kind::Transfer, None, "key_not_found"),
-text("Risk scoring denied the payment.","Fraud is too likely for this amount.","See the reasons with `farthing risk score`. A new attempt needs a new key.").entry(Kind::Transfer, None, "risk_denied"),
-text("Risk scoring asked for a manual review.","A review costs less than the expected fraud or a denial.","After the review, send it with a new key and without `risk_context`.").entry(Kind::Transfer, None, "risk_review"),
-text("The scorer could not read the payment's accounts.","An account did not exist, or the edge's role does not cover it.","Check the accounts and the edge's role, then use a new key.").entry(Kind::Transfer, None, "risk_not_scored"),
+        text(
+            "Risk scoring denied the payment.",
+            "Fraud is too likely for this amount.",
+            "See the reasons with `farthing risk score`. A new attempt needs a new key.",
+        )
+        .entry(Kind::Transfer, None, "risk_denied"),
+        text(
+            "Risk scoring asked for a manual review.",
+            "A review costs less than the expected fraud or a denial.",
+            "After the review, send it with a new key and without `risk_context`.",
+        )
+        .entry(Kind::Transfer, None, "risk_review"),
+        text(
+            "The scorer could not read the payment's accounts.",
+            "An account did not exist, or the edge's role does not cover it.",
+            "Check the accounts and the edge's role, then use a new key.",
+        )
+        .entry(Kind::Transfer, None, "risk_not_scored"),
         text(
             "The transfer to refund does not exist.",
             "The id is wrong, or that transfer was declined.",
@@ -26,9 +41,9 @@ text("The scorer could not read the payment's accounts.","An account did not exi
         )
         .entry(Kind::Transfer, None, "original_not_found"),
         text(
-            "The original is a hold, a void or a refund.",
-            "Only plain transfers and posts can be refunded.",
-            "Void an open hold, or refund the transfer that posted it.",
+            "The original cannot be refunded.",
+            "It is a hold, a void, a refund, returned credit, or a grant without `remainder_to`.",
+            "Void an open hold, or refund the transfer that posted it. End a free grant with `farthing credit revoke`.",
         )
         .entry(Kind::Transfer, None, "not_refundable"),
         text(
@@ -99,7 +114,7 @@ pub(super) fn account_entries() -> Vec<Entry> {
         text(
             "The account to close still has funds.",
             "Closing would strand its balance.",
-            "Move the funds out, or close it with `--sweep-to ACCOUNT`.",
+            "Move the funds out, or close it with `--sweep-to ACCOUNT`. Revoke its credit grants first.",
         )
         .entry(Kind::Account, None, "account_not_empty"),
         text(
@@ -108,6 +123,12 @@ pub(super) fn account_entries() -> Vec<Entry> {
             "End what `farthing account holds` lists, or freeze the account instead.",
         )
         .entry(Kind::Account, None, "account_has_holds"),
+        text(
+            "The account to close pays or receives an unfinished stream.",
+            "The stream is not closed, or its escrow account still has funds.",
+            "Close and settle what `farthing stream list --account ACCOUNT` shows, then use a new key.",
+        )
+        .entry(Kind::Account, None, "account_has_streams"),
         text(
             "The account is closed.",
             "A closed account cannot be frozen. One that was created closed, such as an escrow account, never changes.",
@@ -125,7 +146,31 @@ pub(super) fn account_entries() -> Vec<Entry> {
             "It is open or frozen.",
             "Use `farthing account unfreeze` for a frozen account.",
         )
-        .entry(Kind::Account, None, "account_not_closed"),text("The wallet has no such credit grant.", "The id is wrong, or the grant has expired or was revoked.", "List the grants with `farthing credit list`.").entry(Kind::Account, None, "grant_not_found"),text("The wallet has no room for another grant.", "It has 16 unexpired grants that are not fully spent.", "Revoke one, and grant again with a new key.").entry(Kind::Account, None, "too_many_grants"),text("The grant would already have expired.", "Its expiry is not after the ledger's time.", "Grant it with a later expiry and a new key.").entry(Kind::Account, None, "expiry_in_past"),text("There is no such spending limit.", "A limit is identified by its account, period and spender.", "List the limits with `farthing limit list`.").entry(Kind::Account, None, "limit_not_found"),
+        .entry(Kind::Account, None, "account_not_closed"),
+        text(
+            "The wallet has no such credit grant.",
+            "The id is wrong, or the grant has expired or was revoked.",
+            "List the grants with `farthing credit list`.",
+        )
+        .entry(Kind::Account, None, "grant_not_found"),
+        text(
+            "The wallet has no room for another grant.",
+            "It has 16 unexpired grants that are not fully spent.",
+            "Revoke one, and grant again with a new key. For credit that is already paid for, pass `--suspense ACCOUNT`.",
+        )
+        .entry(Kind::Account, None, "too_many_grants"),
+        text(
+            "The grant would already have expired.",
+            "Its expiry is not after the ledger's time.",
+            "Grant it with a later expiry and a new key.",
+        )
+        .entry(Kind::Account, None, "expiry_in_past"),
+        text(
+            "There is no such spending limit.",
+            "A limit is identified by its account, period and spender.",
+            "List the limits with `farthing limit list`.",
+        )
+        .entry(Kind::Account, None, "limit_not_found"),
     ]
 }
 

@@ -283,7 +283,7 @@ fn words(status: Status) -> Text {
         Status::PendingTransferAlreadyVoided => text(
             "The pending transfer is already voided.",
             "A transfer with another id voided it.",
-            "To move the money anyway, create a separate transfer.",
+            "To move the money anyway, create a separate transfer, or settle the hold with `--incurred`.",
         ),
         Status::PendingTransferExpired => text(
             "The pending transfer expired and its amount was released.",
@@ -311,14 +311,14 @@ fn words(status: Status) -> Text {
             "Leave the timeout 0.",
         ),
         Status::DebitAccountAlreadyClosed => text(
-            "The debit account is closed and takes no transfers.",
+            "The debit account is frozen or closed.",
             "It was frozen or closed, or created closed.",
-            "Run `farthing account unfreeze` or `reopen`, or use another account.",
+            "Run `farthing account unfreeze` or `reopen`. Book a cost or chargeback that has already happened with `--incurred`.",
         ),
         Status::CreditAccountAlreadyClosed => text(
-            "The credit account is closed and takes no transfers.",
+            "The credit account is frozen or closed.",
             "It was frozen or closed, or created closed.",
-            "Run `farthing account unfreeze` or `reopen`, or use another account.",
+            "Run `farthing account unfreeze` or `reopen`. For a top-up that is already paid, pass `--suspense ACCOUNT`.",
         ),
         Status::OverflowsDebitsPending => {
             overflows("The debit account's pending debits would exceed 2^128 - 1.")
@@ -346,7 +346,7 @@ fn words(status: Status) -> Text {
         Status::ExceedsCredits => text(
             "The debit account's debits would exceed its credits.",
             "The account has `debits_must_not_exceed_credits` set and insufficient funds; pending debits count. Or a spending limit is reached, or its granted credit cannot pay this transfer.",
-            "Check `farthing limit list`. Credit the account first, reduce the amount, or move the available balance (`--balancing-debit`).",
+            "Check `farthing limit list` and `credit list`. Credit the account first, reduce the amount, or move the available balance (`--balancing-debit`). Book a cost that has already happened with `--incurred`.",
         ),
         Status::ExceedsDebits => text(
             "The credit account's credits would exceed its debits.",

@@ -165,3 +165,42 @@ fn pages_show_names_balances_and_hold_state() {
     let missing = ask(&console.address, "/find?id=users%3A2", &console.cookie);
     assert!(missing.starts_with("HTTP/1.1 404"), "{missing}");
 }
+
+#[test]
+fn the_console_explains_a_wallets_transfers() {
+    let cluster = Cluster::start_nodes(1, &[]);
+    cluster.open_ledger("840", "USD");
+    let create = |command: &str| {
+        cluster.json(command.split(' '))[0]["id"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+    let wallet = create("account create --ledger 840 --name wallet --overdraft-limit 0");
+    let income = create("account create --ledger 840 --name income");
+    create("account create --ledger 840 --name bank");
+    let grant = create("credit grant wallet --from bank --amount 5 --remainder-to income");
+    let charge = create("transfer create --debit wallet --credit bank --amount 2 --spender agent");
+    let top_up =
+        create("transfer create --debit bank --credit nobody --amount 1 --suspense income");
+    cluster.ok("account alert wallet --below 1 --ignore-holds".split(' '));
+
+    let console = Console::open(&cluster);
+    for (path, expected) in [
+        (
+            format!("/transfers/{charge}"),
+            [grant.as_str(), "<dd>agent</dd>"],
+        ),
+        (
+            format!("/transfers/{top_up}"),
+            ["income", "could not take this top-up"],
+        ),
+        (
+            format!("/accounts/{wallet}"),
+            [income.as_str(), "ignoring holds"],
+        ),
+    ] {
+        let page = console.page(&path);
+        assert!(expected.iter().all(|text| page.contains(text)), "{page}");
+    }
+}

@@ -1,11 +1,12 @@
 //! The credit, limits and alert on an account's page.
 
 use farthing_client::billing::TransferView;
-use farthing_client::{AccountId, Client, Error, Reason, format_id};
+use farthing_client::{AccountId, Client, Error, Reason, format_id, parse_id};
+use farthing_ledger::billing::wallet::SUSPENSE_CODE;
 use maud::{Markup, html};
 
 use super::super::text::moment;
-use super::details::amount;
+use super::details::{account_link, amount};
 
 /// Empty for an account that has none of them.
 pub(super) async fn section(client: &Client, account: AccountId) -> Result<Markup, Error> {
@@ -23,7 +24,7 @@ pub(super) async fn section(client: &Client, account: AccountId) -> Result<Marku
     Ok(html! {
         @if let Some(alert) = &wallet.alert {
             p {
-                "Low-balance alert below " (money(&alert.below)) ": "
+                "Low-balance alert below " (money(&alert.below)) @if alert.ignore_holds { ", ignoring holds" } ": "
                 @if alert.is_low { "low, until the funds reach " (money(&alert.rearm_at)) "." } @else { "armed." }
             }
         }
@@ -31,12 +32,13 @@ pub(super) async fn section(client: &Client, account: AccountId) -> Result<Marku
             h2 { "Credit grants" }
             p { (money(&wallet.credit)) " of credit is spent before " (money(&wallet.cash)) " of cash." }
             div.wide { table {
-                thead { tr { th { "Grant" } @for name in ["Amount", "Remaining", "Held", "Priority"] { th.number { (name) } } th { "Expires" } } }
+                thead { tr { th { "Grant" } @for name in ["Amount", "Remaining", "Held", "Priority"] { th.number { (name) } } th { "Expires" } th { "Remainder to" } } }
                 tbody { @for grant in &wallet.grants { tr {
                     td { a href={ "/transfers/" (grant.id) } { (grant.id) } }
                     @for figure in [&grant.amount, &grant.remaining, &grant.held] { td.number { (money(figure)) } }
                     td.number { (grant.priority) }
                     td { (time(grant.expires_at)) }
+                    td { @if let Ok(id) = parse_id(&grant.remainder_to_id) { (account_link(AccountId(id), "")) } @else { "funding account" } }
                 } } }
             } }
         }
@@ -56,13 +58,23 @@ pub(super) async fn section(client: &Client, account: AccountId) -> Result<Marku
     })
 }
 
-/// The figures of a transfer that moved credit, or fell short.
+/// A transfer's spender, and what it did beyond moving cash.
 pub(super) fn draw(view: &TransferView) -> Markup {
+    let is_suspended = view.original_id.is_empty()
+        && view
+            .transfer
+            .as_ref()
+            .is_some_and(|transfer| transfer.code == u32::from(SUSPENSE_CODE));
     html! {
         @if let Some(draw) = &view.draw {
             @for (name, figure) in [("Granted credit", &draw.credit_amount), ("Shortfall", &draw.shortfall), ("Debt", &draw.debt)] {
                 @if !figure.trim_matches(['0', '.']).is_empty() { div { dt { (name) } dd { (amount(figure, view.scale, &view.currency)) } } }
             }
+            @for part in &draw.grants {
+                div { dt { "Grant" } dd { (amount(&part.amount, view.scale, &view.currency)) " of " a href={ "/transfers/" (part.grant_id) } { (part.grant_id) } } }
+            }
         }
+        @if !view.spender.is_empty() { div { dt { "Spender" } dd { (view.spender) } } }
+        @if is_suspended { div { dt { "Suspense" } dd { "The wallet could not take this top-up." } } }
     }
 }

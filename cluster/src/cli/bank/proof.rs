@@ -33,9 +33,12 @@ pub(in crate::cli) enum ProofCommand {
         /// Exception id, as listed by `exceptions`.
         #[arg(value_parser = id, value_name = "ID")]
         id: u128,
-        /// Credit a positive amount to this account, or debit a negative one from it.
+        /// Credit a positive amount to this account, or debit a negative one from it, despite limits and freezes.
         #[arg(long, group = "resolution", value_parser = AccountRef::parse, value_name = "ACCOUNT")]
         account: Option<AccountRef>,
+        /// With --account: record as debt what its cash does not cover. Needs `record_debt`.
+        #[arg(long, conflicts_with_all = ["fee", "matches", "paid"])]
+        incurred: bool,
         /// Book it as a bank charge.
         #[arg(long, group = "resolution")]
         fee: bool,
@@ -80,11 +83,15 @@ impl ProofCommand {
             Self::Resolve {
                 id,
                 account,
+                incurred,
                 fee,
                 matches,
                 paid,
             } => {
                 let resolution = match account {
+                    Some(account) if incurred => {
+                        Resolution::Incurred(account.resolve(client).await?)
+                    }
                     Some(account) => Resolution::Account(account.resolve(client).await?),
                     None if fee => Resolution::Fee,
                     None if paid => Resolution::Paid,

@@ -16,6 +16,7 @@ use self::rows::{Allowances, rows, status};
 use super::account_ref::{AccountRef, resolve_optional};
 use super::globals::Globals;
 use super::values::{id, moment};
+use crate::cli::wallet::cause;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, Report, Table, count};
@@ -147,7 +148,7 @@ impl EdgeCommand {
         };
         let edge = client.edge(&at.edge).map_err(failure)?;
         let settled = match &self {
-            Self::Pay(pay) => return pay.run(edge, printer).await,
+            Self::Pay(pay) => return pay.run(&client, edge, printer).await,
             Self::Status(_) => {
                 let found = edge.status().await.map_err(failure)?;
                 printer.print(&status(&client, found).await?)?;
@@ -175,6 +176,12 @@ impl EdgeCommand {
                 let mut rows = rows(&client, vec![allowance]).await?;
                 for row in &mut rows {
                     row.right = Some(right.to_string());
+                    if let Some(cause) = cause::of_allowance(&client, &terms, &row.reserved).await {
+                        crate::output::tell(format!(
+                            "warning: the edge reserved only {}; likely reason: {cause}",
+                            row.reserved
+                        ));
+                    }
                 }
                 printer.print(&Allowances(rows))?;
                 crate::output::tell(format!("payment token (keep it secret): {right}"));

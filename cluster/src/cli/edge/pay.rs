@@ -4,11 +4,13 @@ use std::process::ExitCode;
 
 use clap::Args;
 use farthing_client::edge::{EdgeClient, Paid, Right};
+use farthing_client::{Client, CreateTransferStatus};
 use serde::Serialize;
 
 use super::{At, rows};
 use crate::cli::keyed::{declined, key_or_new, keyed_failure};
 use crate::cli::risk::payment::PaymentFlags;
+use crate::cli::wallet::cause;
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, Report, Table, uuid};
 
@@ -35,6 +37,7 @@ pub(in crate::cli) struct Pay {
 impl Pay {
     pub(super) async fn run(
         &self,
+        client: &Client,
         mut edge: EdgeClient,
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
@@ -57,6 +60,18 @@ impl Pay {
         let paid_by = match &receipt.paid {
             Paid::Here(_) => "edge",
             Paid::ByTheLedger(_) if receipt.is_paid() => "ledger",
+            Paid::ByTheLedger(outcome)
+                if outcome.status == CreateTransferStatus::ExceedsCredits =>
+            {
+                let (payer, amount) = (
+                    self.payment.debit.to_string(),
+                    self.payment.amount.to_string(),
+                );
+                let cause = client.billing().explain_debit(&payer, &amount).await;
+                return Err(
+                    declined("payment", outcome.status.name(), None).because(cause::text(&cause))
+                );
+            }
             Paid::ByTheLedger(outcome) => {
                 return Err(declined("payment", outcome.status.name(), None));
             }

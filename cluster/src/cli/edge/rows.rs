@@ -15,7 +15,7 @@ pub(super) struct AllowanceRow {
     account_name: Option<String>,
     ledger: u32,
     name: String,
-    reserved: String,
+    pub(super) reserved: String,
     unsettled: String,
     valid_for_s: u32,
     accepted_count: u64,

@@ -56,7 +56,17 @@ fn text(event: &DecodedEvent) -> Result<String, Failure> {
             "->",
             first_of(leg, &["credit_account_name", "credit_account_id"]),
         ];
-        words.join(" ")
+        let grants = leg["grants"].as_array().into_iter().flatten().map(|part| {
+            format!(
+                ", {} of grant {}",
+                first_of(part, &["amount"]),
+                first_of(part, &["grant_id"])
+            )
+        });
+        let spender = leg["spender"]
+            .as_str()
+            .map(|label| format!(", spender {label}"));
+        words.join(" ") + &grants.chain(spender).collect::<String>()
     }));
     parts.extend(list("balances").map(|after| {
         format!(

@@ -10,13 +10,13 @@ use crate::cli::account_ref::AccountRef;
 pub(in crate::cli) struct PaymentFlags {
     /// The payer's account.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
-    pub(super) debit: AccountRef,
+    pub(in crate::cli) debit: AccountRef,
     /// The payee's account.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     pub(super) credit: AccountRef,
     /// Amount in the ledger's unit, such as 12.50.
     #[arg(long)]
-    pub(super) amount: Money,
+    pub(in crate::cli) amount: Money,
     /// Transfer code.
     #[arg(long, default_value_t = 1, value_name = "NUMBER")]
     pub(super) code: u16,

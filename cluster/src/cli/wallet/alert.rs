@@ -19,9 +19,12 @@ pub(in crate::cli) struct Alert {
     /// Emit one event when free cash and credit fall below this; 0 removes the alert.
     #[arg(long, value_name = "AMOUNT")]
     below: Option<String>,
-    /// Funds must reach this before the next event [default: a fifth above the threshold].
+    /// Funds must reach this before the next event [default: a fifth above the threshold, or the threshold with --ignore-holds].
     #[arg(long, requires = "below", value_name = "AMOUNT")]
     rearm_at: Option<String>,
+    /// Follow the posted balance, so that a hold causes no event.
+    #[arg(long, requires = "below")]
+    ignore_holds: bool,
     /// Idempotency key [default: generated, and printed before sending].
     #[arg(long, value_name = "KEY")]
     key: Option<String>,
@@ -32,6 +35,7 @@ struct Shown {
     below: Option<String>,
     rearm_at: Option<String>,
     is_low: bool,
+    ignore_holds: bool,
 }
 
 impl Alert {
@@ -47,6 +51,7 @@ impl Alert {
                     below,
                     rearm_at: self.rearm_at.unwrap_or_default(),
                     is_low: false,
+                    ignore_holds: self.ignore_holds,
                 };
                 set(
                     client,
@@ -62,6 +67,7 @@ impl Alert {
             below: Some(alert.below),
             rearm_at: Some(alert.rearm_at),
             is_low: alert.is_low,
+            ignore_holds: alert.ignore_holds,
         });
         printer.print(&shown.unwrap_or_default())?;
         Ok(ExitCode::SUCCESS)
@@ -75,10 +81,14 @@ impl Report for Shown {
             Some(_) if self.is_low => "low",
             Some(_) => "armed",
         };
-        Table::pairs([
-            ("state", state.to_owned()),
-            ("below", self.below.clone().unwrap_or_default()),
-            ("re-arm at", self.rearm_at.clone().unwrap_or_default()),
-        ])
+        Table::pairs(
+            [
+                ("state", state.to_owned()),
+                ("below", self.below.clone().unwrap_or_default()),
+                ("re-arm at", self.rearm_at.clone().unwrap_or_default()),
+            ]
+            .into_iter()
+            .chain(self.ignore_holds.then(|| ("holds", "ignored".to_owned()))),
+        )
     }
 }

@@ -39,7 +39,7 @@ pub(in crate::cli) struct NewGrant {
     /// The wallet's name or id.
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: AccountRef,
-    /// The account that pays for the credit, and gets back what is not used.
+    /// The account that pays for the credit. By default, it gets back what is not used.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     from: AccountRef,
     /// Decimal text in the ledger's unit.
@@ -57,6 +57,12 @@ pub(in crate::cli) struct NewGrant {
     /// The only account that it may pay [default: any].
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     payee: Option<AccountRef>,
+    /// For credit that was sold: this account receives what expires or is revoked, and the grant can be refunded.
+    #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    remainder_to: Option<AccountRef>,
+    /// Credit this account instead, in cash, if the wallet cannot take the grant.
+    #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    suspense: Option<AccountRef>,
     #[command(flatten)]
     keyed: Keyed,
 }
@@ -83,13 +89,20 @@ impl CreditCommand {
             }
             Self::Revoke { grant, keyed } => (String::new(), Action::Revoke(uuid(grant)), keyed),
             Self::Grant(new) => {
+                let text = |account: Option<AccountRef>| {
+                    account
+                        .map(|account| account.to_string())
+                        .unwrap_or_default()
+                };
                 let grant = NewCreditGrant {
                     from_account: new.from.to_string(),
                     amount: new.amount,
                     expires_at: new.expires_at,
                     expires_in_s: new.expires_in,
                     priority: new.priority,
-                    payee: new.payee.map(|payee| payee.to_string()).unwrap_or_default(),
+                    payee: text(new.payee),
+                    remainder_to: text(new.remainder_to),
+                    suspense_account: text(new.suspense),
                 };
                 (new.account.to_string(), Action::Grant(grant), new.keyed)
             }
@@ -122,6 +135,7 @@ struct Grant {
     expires_at: Option<u64>,
     priority: u32,
     payee_id: Option<String>,
+    remainder_to_id: Option<String>,
 }
 
 impl From<WalletView> for Grants {
@@ -134,6 +148,7 @@ impl From<WalletView> for Grants {
             expires_at: unless_never(grant.expires_at),
             priority: grant.priority,
             payee_id: Some(grant.payee_id).filter(|id| !id.is_empty()),
+            remainder_to_id: Some(grant.remainder_to_id).filter(|id| !id.is_empty()),
         });
         Self {
             cash: view.cash,
@@ -153,6 +168,7 @@ impl Report for Grants {
             ("expires", Align::Left),
             ("priority", Align::Right),
             ("payee", Align::Left),
+            ("remainder to", Align::Left),
         ]);
         for grant in &self.grants {
             table.row(vec![
@@ -163,12 +179,13 @@ impl Report for Grants {
                 time_text(grant.expires_at),
                 grant.priority.to_string(),
                 grant.payee_id.clone().unwrap_or_default(),
+                grant.remainder_to_id.clone().unwrap_or_default(),
             ]);
         }
         table
     }
 
     fn display_table(&self) -> Table {
-        self.table().without_empty(&["payee"])
+        self.table().without_empty(&["payee", "remainder to"])
     }
 }

@@ -23,9 +23,9 @@ pub(in crate::cli) enum LimitCommand {
         #[arg(long, value_name = "AMOUNT")]
         amount: String,
         /// The start of any one window, in RFC 3339 [default: the calendar].
-        #[arg(long, value_parser = moment, value_name = "TIME")]
-        anchor: Option<u64>,
-        /// The fixed offset of the calendar, such as +01:00 [default: UTC].
+        #[arg(long, value_parser = Anchor::parse, value_name = "TIME")]
+        anchor: Option<Anchor>,
+        /// The fixed offset of the calendar, such as +01:00 [default: that of --anchor, or UTC].
         #[arg(long, value_parser = utc_offset, allow_hyphen_values = true, value_name = "OFFSET")]
         utc_offset: Option<i32>,
     },
@@ -53,6 +53,25 @@ pub(in crate::cli) struct Target {
     /// Idempotency key [default: generated, and printed before sending].
     #[arg(long, value_name = "KEY")]
     key: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(in crate::cli) struct Anchor {
+    time: u64,
+    /// The UTC offset that it was written with, unless that is zero.
+    offset_s: Option<i32>,
+}
+
+impl Anchor {
+    fn parse(text: &str) -> Result<Self, String> {
+        let zoned = chrono::DateTime::parse_from_rfc3339(text).ok();
+        Ok(Self {
+            time: moment(text)?,
+            offset_s: zoned
+                .map(|time| time.offset().local_minus_utc())
+                .filter(|seconds| *seconds != 0),
+        })
+    }
 }
 
 impl LimitCommand {
@@ -84,8 +103,10 @@ impl LimitCommand {
                 target,
                 SpendingLimitChange {
                     amount: Some(amount),
-                    anchor: anchor.map_or(0, |time| time.max(1)),
-                    utc_offset_minutes: utc_offset.map(|seconds| seconds / 60),
+                    anchor: anchor.map_or(0, |anchor| anchor.time.max(1)),
+                    utc_offset_minutes: utc_offset
+                        .or(anchor.and_then(|anchor| anchor.offset_s))
+                        .map(|seconds| seconds / 60),
                     ..Default::default()
                 },
             ),

@@ -1,6 +1,7 @@
 //! The commands and flags for prepaid wallets.
 
 mod alert;
+pub(super) mod cause;
 mod credit;
 mod limit;
 mod terms;
@@ -12,7 +13,7 @@ use farthing_client::billing::wire::{WalletChange, wallet_change::Action};
 pub(super) use self::alert::Alert;
 pub(super) use self::credit::CreditCommand;
 pub(super) use self::limit::LimitCommand;
-pub(super) use self::terms::{Draw, Settle, Shortfall, Sources, circumstances, print_balances};
+pub(super) use self::terms::{Draw, Settle, Shortfall, Sources, print_balances};
 use super::account_ref::AccountRef;
 use super::keyed::{key_or_new, keyed_failure};
 use super::values::moment_text;

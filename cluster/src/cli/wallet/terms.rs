@@ -7,11 +7,11 @@ use farthing_client::Client;
 use farthing_client::billing::{LegKind, OnShortfall, TransactionResult, wire};
 use serde::Serialize;
 
-use super::{AccountRef, time_text, unless_never};
+use super::AccountRef;
 use crate::cli::keyed::Keyed;
-use crate::cli::values::id;
+use crate::cli::original::Original;
 use crate::failure::Failure;
-use crate::output::{Align, Printer, Report, Table, uuid};
+use crate::output::{Align, Printer, Report, Table};
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Policy {
@@ -25,15 +25,19 @@ pub(in crate::cli) struct Shortfall {
     /// If funds or limits do not cover it: decline, collect what there is, or record debt (for a settlement or refund) [default: decline].
     #[arg(long, value_name = "POLICY")]
     on_shortfall: Option<Policy>,
+    /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+    #[arg(long)]
+    incurred: bool,
 }
 
 impl Shortfall {
-    pub(in crate::cli) fn policy(&self) -> i32 {
-        i32::from(match self.on_shortfall {
+    pub(in crate::cli) fn add_to(&self, leg: &mut wire::Leg) {
+        leg.incurred = self.incurred;
+        leg.set_on_shortfall(match self.on_shortfall {
             None | Some(Policy::Decline) => OnShortfall::Decline,
             Some(Policy::Collect) => OnShortfall::Collect,
             Some(Policy::Debt) => OnShortfall::Debt,
-        })
+        });
     }
 }
 
@@ -45,27 +49,41 @@ pub(in crate::cli) struct Sources {
     /// Spend no granted credit. A transfer without a key never does.
     #[arg(long)]
     cash_only: bool,
+    /// Credit this account instead if the credit account cannot take the amount, for example if it is missing or frozen.
+    #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    suspense: Option<AccountRef>,
     #[command(flatten)]
     shortfall: Shortfall,
 }
 
 impl Sources {
     pub(in crate::cli) fn need_key(&self) -> bool {
-        !self.fallback.is_empty() || self.shortfall.on_shortfall.is_some()
+        !self.fallback.is_empty()
+            || self.shortfall.on_shortfall.is_some()
+            || self.shortfall.incurred
+            || self.suspense.is_some()
     }
 
     pub(in crate::cli) fn add_to(&self, leg: &mut wire::Leg) {
         leg.fallback_accounts = self.fallback.iter().map(ToString::to_string).collect();
         leg.cash_only = self.cash_only;
-        leg.on_shortfall = self.shortfall.policy();
+        leg.suspense_account = self
+            .suspense
+            .as_ref()
+            .map(ToString::to_string)
+            .unwrap_or_default();
+        self.shortfall.add_to(leg);
     }
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Settle {
-    /// The hold.
-    #[arg(value_parser = id, value_name = "ID")]
-    hold: u128,
+    /// The hold: its id, or key:KEY.
+    #[arg(value_parser = Original::parse, value_name = "ID")]
+    hold: Original,
+    /// With key:KEY, the original's position among that key's transfers, from 0. Required if several qualify.
+    #[arg(long, value_name = "NUMBER")]
+    original_index: Option<u32>,
     /// The actual cost.
     #[arg(long, value_name = "AMOUNT")]
     amount: String,
@@ -81,14 +99,15 @@ impl Settle {
         client: &Client,
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
-        let leg = wire::Leg {
+        let mut leg = wire::Leg {
             kind: LegKind::Capture.into(),
             settle: true,
-            original_id: uuid(self.hold),
+            original_index: self.original_index,
             amount: Some(self.amount),
-            on_shortfall: self.shortfall.policy(),
             ..Default::default()
         };
+        self.hold.add_to(&mut leg);
+        self.shortfall.add_to(&mut leg);
         self.keyed.transact(client, printer, vec![leg]).await
     }
 }
@@ -99,6 +118,8 @@ pub(in crate::cli) struct Draw {
     credit_amount: String,
     shortfall: String,
     debt: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    grants: Vec<wire::GrantPart>,
 }
 
 impl From<wire::Draw> for Draw {
@@ -107,6 +128,7 @@ impl From<wire::Draw> for Draw {
             credit_amount: draw.credit_amount,
             shortfall: draw.shortfall,
             debt: draw.debt,
+            grants: draw.grants,
         }
     }
 }
@@ -123,21 +145,14 @@ impl Draw {
             .filter(|(_, amount)| !amount.trim_matches(['0', '.']).is_empty());
         parts
             .map(|(name, amount)| format!("{name} {amount}"))
+            .chain(
+                self.grants
+                    .iter()
+                    .map(|part| format!("{} of grant {}", part.amount, part.grant_id)),
+            )
             .collect::<Vec<_>>()
             .join(", ")
     }
-}
-
-fn balance_text(balance: &wire::AccountBalance) -> String {
-    let account = if balance.name.is_empty() {
-        &balance.account_id
-    } else {
-        &balance.name
-    };
-    format!(
-        "the balance of {account} was {}, with {} held",
-        balance.balance, balance.held
-    )
 }
 
 #[derive(Serialize)]
@@ -191,27 +206,4 @@ pub(in crate::cli) fn print_balances(
         balances: balances.collect(),
     })?;
     Ok(ExitCode::SUCCESS)
-}
-
-/// The limit or balance behind a decline for lack of funds.
-pub(in crate::cli) fn circumstances(declined: &TransactionResult) -> Option<String> {
-    let Some(limit) = &declined.exceeded_limit else {
-        return declined
-            .balances
-            .first()
-            .filter(|_| declined.status == "exceeds_credits")
-            .map(balance_text);
-    };
-    let owner = if limit.spender.is_empty() {
-        "the account"
-    } else {
-        &limit.spender
-    };
-    Some(format!(
-        "{} remained of {owner}'s limit of {} per {}; resets: {}",
-        limit.remaining,
-        limit.amount,
-        limit.period,
-        time_text(unless_never(limit.resets_at))
-    ))
 }

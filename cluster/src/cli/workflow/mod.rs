@@ -148,8 +148,8 @@ pub(super) fn refused(error: DeskError) -> Failure {
     match error {
         DeskError::Client(error) => failure(error),
         DeskError::NotFound | DeskError::NoLedger(_) => Failure::new(Code::NotFound, text),
-        DeskError::Refused(_) => Failure::new(Code::ItemRefused, text)
-            .advise("check the balance with `farthing account get`"),
+        DeskError::Refused(status) => Failure::new(Code::ItemRefused, text)
+            .advise(format!("see `farthing explain {}`", status.name())),
         DeskError::Phase { .. } | DeskError::Busy | DeskError::Full => {
             Failure::new(Code::RequestRefused, text)
         }

@@ -1,17 +1,18 @@
 //! `farthing workflow start`.
 
 use clap::Args;
-use farthing_client::{Client, format_id};
+use farthing_client::{Client, CreateTransferStatus, format_id};
 use farthing_rails::adapter::Now;
 use farthing_rails::order::{Currency, Party};
 use farthing_rails::payee::{Address, Details};
-use farthing_rails::workflow::{Desk, Payment};
+use farthing_rails::workflow::{Desk, DeskError, Payment};
 
 use super::super::values::duration;
 use super::refused;
 use super::rows::Shown;
 use crate::cli::account_ref::AccountRef;
 use crate::cli::new_id::{NewId, chosen_id};
+use crate::cli::wallet::cause;
 use crate::failure::{Code, Failure};
 use crate::output::Printer;
 
@@ -131,6 +132,13 @@ impl StartArgs {
         let details = Details::new(address, self.reference);
         let id = chosen_id(client, "payment", self.id).await?;
         let started = desk.start_with(id, &payment, &details, now).await;
+        if let Err(error @ DeskError::Refused(CreateTransferStatus::ExceedsCredits)) = started {
+            let cause = client
+                .billing()
+                .explain_debit(&format_id(from.0), &self.amount)
+                .await;
+            return Err(refused(error).because(cause::text(&cause)));
+        }
         if !started.map_err(refused)? {
             printer.say("the payout already exists")?;
         }

@@ -6,6 +6,7 @@ mod deposits;
 mod duplicates;
 mod formats;
 mod outcomes;
+mod recalls;
 mod requests;
 mod restore;
 mod sftp;
