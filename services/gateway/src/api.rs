@@ -15,6 +15,7 @@ use crate::input::{Input, Received};
 use crate::json::forbid_null;
 use crate::output::Output;
 use crate::problem::{self, Problem};
+use crate::scalars::Key;
 use crate::sessions::{Gateway, Session};
 
 #[derive(Clone, Copy)]
@@ -36,6 +37,7 @@ pub(crate) struct Operation<'a> {
     api: &'a mut Api,
     path: &'static str,
     parameters: Vec<Value>,
+    is_also_by_key: bool,
     value: Value,
 }
 
@@ -76,6 +78,7 @@ impl Api {
             api: self,
             path,
             parameters: Vec::new(),
+            is_also_by_key: false,
             value,
         };
         I::describe(&mut operation);
@@ -201,6 +204,11 @@ impl Operation<'_> {
         self.parameter::<T>("path", name, true);
     }
 
+    /// Describes the operation a second time, with `key:{key}` in place of `{id}`.
+    pub(crate) fn also_by_key(&mut self) {
+        self.is_also_by_key = true;
+    }
+
     /// Each field of `T` becomes an optional query parameter.
     pub(crate) fn query<T: JsonSchema>(&mut self) {
         let schema = T::json_schema(&mut self.api.requests).to_value();
@@ -230,7 +238,16 @@ impl Operation<'_> {
         // The HTTP layer sends this one, without a body.
         self.value["responses"]["431"] =
             json!({ "description": "The URL and headers exceed 16 KiB." });
-        self.value["parameters"] = Value::Array(self.parameters);
-        self.api.paths[self.path][method] = self.value;
+        self.value["parameters"] = json!(self.parameters);
+        self.api.paths[self.path][method] = self.value.clone();
+        if self.is_also_by_key {
+            self.parameters
+                .retain(|parameter| parameter["in"] != "path");
+            self.parameter::<Key>("path", "key", true);
+            let id = self.value["operationId"].as_str().unwrap_or_default();
+            self.value["operationId"] = json!(format!("{id}_by_key"));
+            self.value["parameters"] = Value::Array(self.parameters);
+            self.api.paths[self.path.replace("{id}", "key:{key}")][method] = self.value;
+        }
     }
 }

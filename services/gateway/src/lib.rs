@@ -7,6 +7,7 @@ mod api;
 mod input;
 mod json;
 mod observe;
+mod original;
 mod output;
 mod payout_id;
 mod problem;

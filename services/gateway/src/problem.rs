@@ -2,7 +2,7 @@
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use farthing_client::billing::TransactionResult;
+use farthing_client::billing::{Billing, DeclineCause, TransactionResult};
 use farthing_client::{Error, Reason};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -110,11 +110,14 @@ impl Problem {
         };
         let reason = match code {
             "key_conflict" => "this Idempotency-Key was used with different content".to_owned(),
-            "exceeds_credits" => "the debit account has insufficient funds".to_owned(),
+            "exceeds_credits" => DeclineCause::Unknown.to_string(),
             "exceeds_refundable" => "refunds would exceed the original amount".to_owned(),
             "account_not_empty" => {
-                "the account has funds; move them out or set sweep_to. Credit grants and spending limits block a sweep".to_owned()
+                "the account has funds; move them out or set sweep_to. Revoke its credit grants first".to_owned()
             }
+            "account_has_streams" => "the account pays or receives an unfinished stream; close and settle it first".to_owned(),
+            "too_many_grants" => "the wallet has 16 unspent grants; revoke one, or set suspense_account".to_owned(),
+            "not_refundable" => "only a transfer, a capture or a grant with remainder_to can be refunded".to_owned(),
             "debit_account_already_closed" => "the debit account is frozen or closed".to_owned(),
             "credit_account_already_closed" => "the credit account is frozen or closed".to_owned(),
             _ => code.replace('_', " "),
@@ -129,24 +132,39 @@ impl Problem {
             ..Self::declined(code)
         }
     }
-}
 
-impl From<TransactionResult> for Problem {
-    fn from(mut declined: TransactionResult) -> Self {
+    pub(crate) fn caused_by(mut self, cause: Option<DeclineCause>) -> Self {
+        if let Some(cause) = cause {
+            self.detail = format!("declined: {cause}");
+            if let DeclineCause::Limit(limit) = cause {
+                self.limit = Some(Box::new(limit.into()));
+            }
+        }
+        self
+    }
+
+    /// For a call whose error lacks the details that its key's stored result has.
+    pub(crate) async fn of_key(billing: &Billing, key: &str, error: Error) -> Self {
+        let stored = match error.declined() {
+            Some("exceeds_credits") => billing.transaction(key).await.unwrap_or_default(),
+            _ => None,
+        };
+        Self::from(error).caused_by(stored.and_then(|result| DeclineCause::of(&result, None)))
+    }
+
+    /// `first_amount` is that of the first leg, if known.
+    pub(crate) fn of_transaction(
+        mut declined: TransactionResult,
+        first_amount: Option<&str>,
+    ) -> Self {
+        let cause = DeclineCause::of(&declined, first_amount);
         let mut problem =
             Self::declined_item(&declined.status, declined.failed_leg, declined.replayed);
         problem.balances = declined
             .balances
             .pop()
             .map(|balance| Box::new([balance.into()]));
-        if let Some(limit) = declined.exceeded_limit {
-            problem.detail = format!(
-                "declined: {} remains of a spending limit of {} per {}",
-                limit.remaining, limit.amount, limit.period
-            );
-            problem.limit = Some(Box::new(limit.into()));
-        }
-        problem
+        problem.caused_by(cause)
     }
 }
 

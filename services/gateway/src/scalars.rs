@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use chrono::DateTime;
+use chrono::{DateTime, FixedOffset};
 use farthing_client::parse_id;
 use farthing_ledger::billing::{
     DESCRIPTION_BYTES_MAX, KEY_BYTES_MAX, METADATA_KEY_BYTES_MAX, METADATA_PAIRS_MAX,
@@ -180,6 +180,7 @@ pub(crate) struct Number<const MIN: u32, const MAX: u32>(pub(crate) u32);
 
 pub(crate) type Positive = Number<1, { u32::MAX }>;
 pub(crate) type Code = Number<1, 65_535>;
+pub(crate) type Index = Number<0, { u32::MAX }>;
 
 impl<const MIN: u32, const MAX: u32> TryFrom<u32> for Number<MIN, MAX> {
     type Error = String;
@@ -243,6 +244,30 @@ impl TryFrom<String> for Time {
 }
 
 impl JsonSchema for Time {
+    inline_schema!("type": "string", "format": "date-time");
+}
+
+/// A time, and the UTC offset that it was written with, unless that is zero.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct ZonedTime {
+    pub(crate) time: Time,
+    pub(crate) offset: Option<FixedOffset>,
+}
+
+impl TryFrom<String> for ZonedTime {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, &'static str> {
+        let offset = DateTime::parse_from_rfc3339(&text).map(|time| time.timezone());
+        Ok(Self {
+            time: text.try_into()?,
+            offset: offset.ok().filter(|offset| offset.local_minus_utc() != 0),
+        })
+    }
+}
+
+impl JsonSchema for ZonedTime {
     inline_schema!("type": "string", "format": "date-time");
 }
 

@@ -116,6 +116,8 @@ impl Scorer {
 /// A transaction on its way to the nodes.
 pub(crate) struct Order {
     transaction: wire::Transaction,
+    /// Kept to explain a decline.
+    first_amount: Option<String>,
     context: Option<PaymentContext>,
     /// Empty without a context.
     scored: Vec<ScoredPayment>,
@@ -139,6 +141,7 @@ impl Order {
             None => Vec::new(),
         };
         Ok(Self {
+            first_amount: transaction.legs.first().and_then(|leg| leg.amount.clone()),
             transaction,
             context,
             scored,
@@ -249,7 +252,10 @@ pub(crate) async fn book(
         results.push(match result {
             None => Err(session.scorer.unavailable()),
             Some(Err(error)) => Err(error.into()),
-            Some(Ok(Decision::Declined(result))) => Err(result.into()),
+            Some(Ok(Decision::Declined(result))) => Err(Problem::of_transaction(
+                result,
+                order.first_amount.as_deref(),
+            )),
             Some(Ok(Decision::Applied(applied))) => {
                 let advice = order.advice.filter(|_| !applied.replayed);
                 if advice.is_some_and(|advice| advice != RiskAdvice::Unscored) {

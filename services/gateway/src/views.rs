@@ -198,6 +198,9 @@ pub(crate) struct Transfer {
     refunded: Option<Decimal>,
     #[serde(flatten)]
     draw: Draw,
+    /// The label that it was spent under; absent if there is none, or the key may not read the wallet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spender: Option<String>,
     created_at: Timestamp,
 }
 
@@ -268,6 +271,7 @@ impl From<TransferView> for Transfer {
             hold,
             original_id: non_empty(view.original_id),
             draw: view.draw.into(),
+            spender: non_empty(view.spender),
             refunded: Some(Decimal::new(&view.refunded, scale)),
             created_at: transfer.timestamp.into(),
         }

@@ -46,6 +46,24 @@ pub(crate) struct Draw {
     /// The part of the amount that became debt; absent if zero.
     #[serde(skip_serializing_if = "Option::is_none")]
     debt: Option<Decimal>,
+    /// The grants of `credit_amount`, in spending order; absent if there are none, or the key may not read the wallet.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    grants: Vec<GrantPart>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct GrantPart {
+    grant_id: String,
+    amount: Decimal,
+}
+
+impl From<wire::GrantPart> for GrantPart {
+    fn from(part: wire::GrantPart) -> Self {
+        Self {
+            grant_id: part.grant_id,
+            amount: Decimal(part.amount),
+        }
+    }
 }
 
 impl From<Option<wire::Draw>> for Draw {
@@ -57,6 +75,7 @@ impl From<Option<wire::Draw>> for Draw {
             credit_amount: unless_zero(draw.credit_amount),
             shortfall: unless_zero(draw.shortfall),
             debt: unless_zero(draw.debt),
+            grants: all(draw.grants),
         }
     }
 }
@@ -67,6 +86,12 @@ pub(crate) struct Movement {
     amount: Decimal,
     #[serde(flatten)]
     draw: Draw,
+    /// The label that it was spent under; absent if there is none, or the key may not read the wallet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spender: Option<String>,
+    /// True if it went to the suspense account; otherwise absent.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    suspended: bool,
 }
 
 impl From<wire::Movement> for Movement {
@@ -74,6 +99,8 @@ impl From<wire::Movement> for Movement {
         Self {
             amount: Decimal(movement.amount),
             draw: movement.draw.into(),
+            spender: non_empty(movement.spender),
+            suspended: movement.suspended,
         }
     }
 }
@@ -115,6 +142,8 @@ struct CreditGrant {
     priority: u32,
     /// The only account that it may pay.
     payee_id: Option<String>,
+    /// Receives what expires or is revoked; null if that returns to the funding account.
+    remainder_to_id: Option<String>,
 }
 
 impl From<wire::CreditGrant> for CreditGrant {
@@ -127,6 +156,7 @@ impl From<wire::CreditGrant> for CreditGrant {
             expires_at: unless_never(grant.expires_at),
             priority: grant.priority,
             payee_id: non_empty(grant.payee_id),
+            remainder_to_id: non_empty(grant.remainder_to_id),
         }
     }
 }
@@ -137,6 +167,8 @@ struct LowBalanceAlert {
     rearm_at: Decimal,
     /// Whether it waits to be re-armed.
     is_low: bool,
+    /// Whether it follows the posted balance.
+    ignore_holds: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -172,6 +204,7 @@ impl From<wire::WalletView> for Wallet {
                 below: Decimal(alert.below),
                 rearm_at: Decimal(alert.rearm_at),
                 is_low: alert.is_low,
+                ignore_holds: alert.ignore_holds,
             }),
         }
     }

@@ -127,6 +127,15 @@ def test_a_payment_after_a_settlement_is_scored(is_late: bool, scored: Api, edge
     edge.await_replay(verdicts=5, labels=0)
 
 
+def test_a_reversed_grant_and_an_incurred_cost_are_not_scored(scored: Api, edge: Edge, books: Books) -> None:
+    sale = {"from_account": books.bank, "amount": "5", "remainder_to": books.shop}
+    sold, payer = scored.post(f"accounts/{books.wallet}/grants", sale)["id"], open_books(scored)
+    legs = [{"kind": "refund", "original_id": sold}, payer.charge("10", kind="transfer")]
+    scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "phone"}})
+    assert knows_device(scored, payer)
+    assert "risk" not in scored.post("transfers", charge(payer, "stolen", incurred=True))
+
+
 def test_a_watching_edge_only_advises(cluster: Cluster, api: Api, books: Books) -> None:
     with Edge(cluster, "--risk=watch", "--model", NEW_DEVICE) as edge, edge.gateway() as url:
         receipts = [Api(url, api.token).post("transfers", charge(books, device)) for device in ["phone", "stolen"]]

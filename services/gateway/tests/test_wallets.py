@@ -207,13 +207,14 @@ def test_wallets_survive_compaction_and_a_restart(tmp_path):
     with new_cluster(tmp_path) as cluster, cluster.gateway() as url:
         api = Api(url, cluster.key())
         books = open_books(api)
-        grant(api, books, "5")
+        given = grant(api, books, "5")["id"]
         limit(api, books, "8")
         grant(api, books, "7", expires_in_s=2)
         cluster.run("backup", "create", tmp_path / "backup")
         cluster.run("cluster", "restart", 1)
         wait_for(api, kind="credit.expired")
         receipt = api.post("transfers", books.charge("9", on_shortfall="collect"))
+        assert receipt["movements"][0].pop("grants") == [{"grant_id": given, "amount": "5.00"}]
         assert receipt["movements"] == [{"amount": "8.00", "credit_amount": "5.00", "shortfall": "1.00"}]
         cluster.run("verify")
 

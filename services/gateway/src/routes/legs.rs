@@ -4,7 +4,7 @@ use farthing_client::billing::{LegKind, wire};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::scalars::{AccountRef, Amount, Code, Id, Positive};
+use crate::scalars::{AccountRef, Amount, Code, Id, Index, Key, Positive};
 
 /// If funds or limits do not cover the amount: decline (the default), collect what there is, or record debt (for a settlement or refund).
 #[derive(Deserialize, JsonSchema)]
@@ -17,6 +17,7 @@ pub(super) enum OnShortfall {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
+#[schemars(transform = crate::original::split_legs)]
 pub(super) enum Leg {
     /// Moves the amount from the debit account to the credit account.
     Transfer {
@@ -29,6 +30,10 @@ pub(super) enum Leg {
         on_shortfall: Option<OnShortfall>,
         /// Whether it spends no granted credit; false by default.
         cash_only: Option<bool>,
+        /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+        incurred: Option<bool>,
+        /// Receives the amount if the credit account cannot take it. The movement is then `suspended`.
+        suspense_account: Option<AccountRef>,
     },
     /// Reserves the amount, for ever unless it has a timeout.
     Hold {
@@ -45,22 +50,44 @@ pub(super) enum Leg {
     },
     /// Posts a hold, in full by default, and releases the rest.
     Capture {
-        original_id: Id,
+        original_id: Option<Id>,
+        /// In place of `original_id`: the idempotency key of your transaction.
+        original_key: Option<Key>,
+        /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
+        original_index: Option<Index>,
         amount: Option<Amount>,
     },
     /// Releases a hold.
-    Void { original_id: Id },
+    Void {
+        original_id: Option<Id>,
+        /// In place of `original_id`: the idempotency key of your transaction.
+        original_key: Option<Key>,
+        /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
+        original_index: Option<Index>,
+    },
     /// Refunds a transfer or capture, by default all that remains.
     Refund {
-        original_id: Id,
+        original_id: Option<Id>,
+        /// In place of `original_id`: the idempotency key of your transaction.
+        original_key: Option<Key>,
+        /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
+        original_index: Option<Index>,
         amount: Option<Amount>,
         on_shortfall: Option<OnShortfall>,
+        /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+        incurred: Option<bool>,
     },
     /// Ends a hold at its actual cost, also above it or after its expiry.
     Settle {
-        original_id: Id,
+        original_id: Option<Id>,
+        /// In place of `original_id`: the idempotency key of your transaction.
+        original_key: Option<Key>,
+        /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
+        original_index: Option<Index>,
         amount: Amount,
         on_shortfall: Option<OnShortfall>,
+        /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+        incurred: Option<bool>,
     },
 }
 
@@ -72,10 +99,18 @@ fn policy(on_shortfall: Option<OnShortfall>) -> i32 {
     })
 }
 
-fn follow_up(kind: LegKind, original: Id, amount: Option<Amount>) -> wire::Leg {
+fn follow_up(
+    kind: LegKind,
+    id: Option<Id>,
+    key: Option<Key>,
+    index: Option<Index>,
+    amount: Option<Amount>,
+) -> wire::Leg {
     wire::Leg {
         kind: kind.into(),
-        original_id: original.0,
+        original_id: id.unwrap_or_default().0,
+        original_key: key.unwrap_or_default().0,
+        original_index: index.map(|index| index.0),
         amount: amount.map(|amount| amount.0),
         ..Default::default()
     }
@@ -92,6 +127,8 @@ impl From<Leg> for wire::Leg {
                 fallback_accounts,
                 on_shortfall,
                 cash_only,
+                incurred,
+                suspense_account,
             } => Self {
                 debit_account: debit_account.0,
                 credit_account: credit_account.0,
@@ -104,6 +141,8 @@ impl From<Leg> for wire::Leg {
                     .collect(),
                 on_shortfall: policy(on_shortfall),
                 cash_only: cash_only == Some(true),
+                incurred: incurred == Some(true),
+                suspense_account: suspense_account.unwrap_or_default().0,
                 ..Self::default()
             },
             Leg::Hold {
@@ -122,6 +161,8 @@ impl From<Leg> for wire::Leg {
                     amount,
                     code,
                     fallback_accounts: None,
+                    incurred: None,
+                    suspense_account: None,
                     on_shortfall,
                     cash_only,
                 });
@@ -134,25 +175,63 @@ impl From<Leg> for wire::Leg {
             }
             Leg::Capture {
                 original_id,
+                original_key,
+                original_index,
                 amount,
-            } => follow_up(LegKind::Capture, original_id, amount),
+            } => follow_up(
+                LegKind::Capture,
+                original_id,
+                original_key,
+                original_index,
+                amount,
+            ),
             Leg::Settle {
                 original_id,
+                original_key,
+                original_index,
                 amount,
                 on_shortfall,
+                incurred,
             } => Self {
+                incurred: incurred == Some(true),
                 settle: true,
                 on_shortfall: policy(on_shortfall),
-                ..follow_up(LegKind::Capture, original_id, Some(amount))
+                ..follow_up(
+                    LegKind::Capture,
+                    original_id,
+                    original_key,
+                    original_index,
+                    Some(amount),
+                )
             },
-            Leg::Void { original_id } => follow_up(LegKind::Void, original_id, None),
+            Leg::Void {
+                original_id,
+                original_key,
+                original_index,
+            } => follow_up(
+                LegKind::Void,
+                original_id,
+                original_key,
+                original_index,
+                None,
+            ),
             Leg::Refund {
                 original_id,
+                original_key,
+                original_index,
                 amount,
                 on_shortfall,
+                incurred,
             } => Self {
+                incurred: incurred == Some(true),
                 on_shortfall: policy(on_shortfall),
-                ..follow_up(LegKind::Refund, original_id, amount)
+                ..follow_up(
+                    LegKind::Refund,
+                    original_id,
+                    original_key,
+                    original_index,
+                    amount,
+                )
             },
         }
     }

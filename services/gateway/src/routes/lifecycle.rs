@@ -8,9 +8,10 @@ use serde::Deserialize;
 
 use super::transactions::Receipt;
 use crate::input::{Json, Path};
+use crate::original::Original;
 use crate::output::Created;
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Description, Id, Key, Metadata};
+use crate::scalars::{AccountRef, Description, Key, Metadata};
 use crate::sessions::Session;
 
 /// They appear in the statements of the accounts.
@@ -88,20 +89,17 @@ pub(super) async fn close_account(
 
 pub(super) async fn refund_transaction(
     session: Arc<Session>,
-    (Path(id), key, Json(notes)): (Path<Id>, Key, Json<NewNotes>),
+    (original, key, Json(notes)): (Original, Key, Json<NewNotes>),
 ) -> Result<Created<Receipt>, Problem> {
     let refund = TransactionRefund {
-        key: key.0,
-        original_id: id.0,
+        key: key.0.clone(),
+        original_id: original.id.unwrap_or_default().0,
+        original_key: original.key.unwrap_or_default().0,
         description: notes.description.unwrap_or_default().0,
         metadata: notes.metadata.unwrap_or_default().0,
     };
-    Ok(Created(
-        session
-            .billing
-            .refund_transaction(refund)
-            .await?
-            .result
-            .into(),
-    ))
+    match session.billing.refund_transaction(refund).await {
+        Ok(applied) => Ok(Created(applied.result.into())),
+        Err(error) => Err(Problem::of_key(&session.billing, &key.0, error).await),
+    }
 }

@@ -28,7 +28,7 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/accounts", accounts::list_accounts, "Search accounts");
     api.add(Get, "/v1/accounts/{account}", accounts::get_account, "Get an account and its balance");
     api.add(Patch, "/v1/accounts/{account}", accounts::update_account, "Change details or the overdraft limit");
-    api.add(Post, "/v1/accounts/{account}/freeze", lifecycle::freeze_account, "Stop new debits and credits");
+    api.add(Post, "/v1/accounts/{account}/freeze", lifecycle::freeze_account, "Stop new debits and credits, except incurred ones");
     api.add(Post, "/v1/accounts/{account}/unfreeze", lifecycle::unfreeze_account, "Lift a freeze");
     api.add(Post, "/v1/accounts/{account}/close", lifecycle::close_account, "Close an account, and optionally sweep its balance");
     api.add(Post, "/v1/accounts/{account}/reopen", lifecycle::reopen_account, "Open a closed account again");
@@ -43,7 +43,7 @@ pub(crate) fn api() -> Api {
     api.add(Post, "/v1/accounts/{account}/alert", wallets::set_alert, "Set or remove the low-balance alert");
     api.add(Post, "/v1/transactions", transactions::create_transaction, "Apply several legs atomically");
     api.add(Get, "/v1/transactions/{key}", transactions::get_transaction, "Get the result of a key; 409 if it was declined");
-    api.add(Post, "/v1/transactions/{id}/refund", lifecycle::refund_transaction, "Refund what remains of every leg, by the id of any leg");
+    api.add(Post, "/v1/transactions/{id}/refund", lifecycle::refund_transaction, "Refund what remains of every leg, by the id of any leg or by key");
     api.add(Post, "/v1/bulk/transactions", bulk::create_transactions, "Apply up to 1,000 independent transactions");
     api.add(Post, "/v1/transfers", transactions::create_transfer, "Move money");
     api.add(Get, "/v1/transfers", transfers::list_transfers, "Search transfers of all kinds");

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use farthing_client::billing::{ListPayoutsRequest, PayoutView};
-use farthing_client::{AccountId, format_id, parse_id};
+use farthing_client::{AccountId, CreateTransferStatus, format_id, parse_id};
 use farthing_ledger::amount;
 use farthing_rails::order;
 use farthing_rails::payee::{Address, Details};
@@ -219,7 +219,16 @@ pub(super) async fn create_payout(
     );
     let id = payout_id::derive(&session.principal, &key.0);
     let now = cluster_time(&session).await?;
-    session.desk.start_with(id, &payment, &details, now).await?;
+    match session.desk.start_with(id, &payment, &details, now).await {
+        Err(error @ DeskError::Refused(CreateTransferStatus::ExceedsCredits)) => {
+            let cause = session
+                .billing
+                .explain_debit(&account.id, &new.amount.0)
+                .await;
+            return Err(Problem::from(error).caused_by(Some(cause)));
+        }
+        started => started?,
+    };
     // A 4xx would now tell the client that nothing was started.
     show(&session, id).await.map(Created).map_err(|_| {
         let detail = "the payout was started, but its status could not be read; retry with the same Idempotency-Key";

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use farthing_client::billing::wire::{StreamAction, StreamChange};
-use farthing_client::billing::{ListStreamsRequest, StreamView};
+use farthing_client::billing::{Decision, ListStreamsRequest, StreamView};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -121,7 +121,15 @@ fn change(action: StreamAction, (Path(id), key): Target) -> StreamChange {
 }
 
 async fn apply(session: &Session, change: StreamChange) -> Outcome {
-    let result = session.billing.change_stream(change).await?.result;
+    let result = match session.billing.decide_stream(change.clone()).await? {
+        Decision::Applied(applied) => applied.result,
+        Decision::Declined(result) => {
+            let cause = session.billing.explain_stream(&change, &result).await;
+            return Err(
+                Problem::declined_item(&result.status, None, result.replayed).caused_by(cause),
+            );
+        }
+    };
     Ok(Json(StreamReceipt {
         id: result.stream_id,
         replayed: result.replayed,

@@ -11,9 +11,12 @@ use super::legs::{Leg, OnShortfall};
 use super::risk::{self, RiskContext};
 use crate::input::{Json, Path};
 use crate::json::Object;
+use crate::original::Original;
 use crate::output::Created;
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Amount, Code, Description, Id, Key, Metadata, Positive, Spender};
+use crate::scalars::{
+    AccountRef, Amount, Code, Description, Index, Key, Metadata, Positive, Spender,
+};
 use crate::scoring::{self, Booked, Order, RiskAdvice};
 use crate::sessions::Session;
 use crate::views::Timestamp;
@@ -46,6 +49,10 @@ pub(super) struct NewTransfer {
     on_shortfall: Option<OnShortfall>,
     /// Whether it spends no granted credit; false by default.
     cash_only: Option<bool>,
+    /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+    incurred: Option<bool>,
+    /// Receives the amount if the credit account cannot take it. The movement is then `suspended`.
+    suspense_account: Option<AccountRef>,
     spender: Option<Spender>,
     description: Option<Description>,
     metadata: Option<Metadata>,
@@ -80,6 +87,10 @@ pub(super) struct CaptureOrRefund {
     amount: Option<Amount>,
     /// For a refund only.
     on_shortfall: Option<OnShortfall>,
+    /// For a refund that has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+    incurred: Option<bool>,
+    /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
+    original_index: Option<Index>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -90,6 +101,10 @@ pub(super) struct NewSettlement {
     /// The actual cost. It may exceed the hold.
     amount: Amount,
     on_shortfall: Option<OnShortfall>,
+    /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+    incurred: Option<bool>,
+    /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
+    original_index: Option<Index>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -97,6 +112,8 @@ pub(super) struct NewSettlement {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewVoid {
+    /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
+    original_index: Option<Index>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -105,7 +122,7 @@ pub(super) struct NewVoid {
 pub(super) struct Receipt {
     /// The transfer of the first leg.
     id: String,
-    /// One per leg, each followed by those of its fallback accounts or its cost above a hold.
+    /// One per leg, each followed by those of its fallback accounts or its cost above a hold. A refund of sold credit has two.
     transfer_ids: Vec<String>,
     /// One per transfer.
     movements: Vec<Movement>,
@@ -170,9 +187,10 @@ async fn apply(
         let mut results = Box::pin(scoring::book(session, vec![order])).await?;
         return Ok(Created(results.remove(0)?.into()));
     }
+    let first_amount = transaction.legs.first().and_then(|leg| leg.amount.clone());
     match session.billing.decide(transaction).await? {
         Decision::Applied(applied) => Ok(Created(applied.result.into())),
-        Decision::Declined(result) => Err(result.into()),
+        Decision::Declined(result) => Err(Problem::of_transaction(result, first_amount.as_deref())),
     }
 }
 
@@ -206,6 +224,8 @@ pub(super) async fn create_transfer(
         fallback_accounts: new.fallback_accounts,
         on_shortfall: new.on_shortfall,
         cash_only: new.cash_only,
+        incurred: new.incurred,
+        suspense_account: new.suspense_account,
     };
     let transaction = transaction(key, vec![leg], new.spender, new.description, new.metadata);
     apply(&session, transaction, new.risk_context).await
@@ -231,15 +251,22 @@ pub(super) async fn create_hold(
 
 pub(super) async fn capture_hold(
     session: Arc<Session>,
-    (Path(original_id), key, Json(new)): (Path<Id>, Key, Json<CaptureOrRefund>),
+    (original, key, Json(new)): (Original, Key, Json<CaptureOrRefund>),
 ) -> Outcome {
     if new.on_shortfall.is_some() {
         return Err(Problem::invalid(
             "on_shortfall: a capture has no shortfall; settle the hold instead",
         ));
     }
+    if new.incurred == Some(true) {
+        return Err(Problem::invalid(
+            "incurred: a capture cannot be incurred; settle the hold instead",
+        ));
+    }
     let leg = Leg::Capture {
-        original_id,
+        original_id: original.id,
+        original_key: original.key,
+        original_index: new.original_index,
         amount: new.amount,
     };
     let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
@@ -248,12 +275,15 @@ pub(super) async fn capture_hold(
 
 pub(super) async fn settle_hold(
     session: Arc<Session>,
-    (Path(original_id), key, Json(new)): (Path<Id>, Key, Json<NewSettlement>),
+    (original, key, Json(new)): (Original, Key, Json<NewSettlement>),
 ) -> Outcome {
     let leg = Leg::Settle {
-        original_id,
+        original_id: original.id,
+        original_key: original.key,
+        original_index: new.original_index,
         amount: new.amount,
         on_shortfall: new.on_shortfall,
+        incurred: new.incurred,
     };
     let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
     apply(&session, transaction, None).await
@@ -261,21 +291,28 @@ pub(super) async fn settle_hold(
 
 pub(super) async fn void_hold(
     session: Arc<Session>,
-    (Path(original_id), key, Json(new)): (Path<Id>, Key, Json<NewVoid>),
+    (original, key, Json(new)): (Original, Key, Json<NewVoid>),
 ) -> Outcome {
-    let leg = Leg::Void { original_id };
+    let leg = Leg::Void {
+        original_id: original.id,
+        original_key: original.key,
+        original_index: new.original_index,
+    };
     let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
     apply(&session, transaction, None).await
 }
 
 pub(super) async fn refund_transfer(
     session: Arc<Session>,
-    (Path(original_id), key, Json(new)): (Path<Id>, Key, Json<CaptureOrRefund>),
+    (original, key, Json(new)): (Original, Key, Json<CaptureOrRefund>),
 ) -> Outcome {
     let leg = Leg::Refund {
-        original_id,
+        original_id: original.id,
+        original_key: original.key,
+        original_index: new.original_index,
         amount: new.amount,
         on_shortfall: new.on_shortfall,
+        incurred: new.incurred,
     };
     let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
     apply(&session, transaction, None).await
@@ -290,11 +327,13 @@ pub(super) async fn get_transaction(
             replayed: true,
             ..result.into()
         })),
-        Some(result) => Err(TransactionResult {
-            replayed: true,
-            ..result
-        }
-        .into()),
+        Some(result) => Err(Problem::of_transaction(
+            TransactionResult {
+                replayed: true,
+                ..result
+            },
+            None,
+        )),
         None => Err(Problem::not_found("transaction")),
     }
 }

@@ -13,7 +13,7 @@ use crate::output::Created;
 use crate::problem::Problem;
 use crate::scalars::{
     AccountRef, Amount, Description, Id, Key, Metadata, Number, Period, Positive, Spender, Time,
-    UtcOffset,
+    UtcOffset, ZonedTime,
 };
 use crate::sessions::Session;
 use crate::views::Timestamp;
@@ -22,7 +22,7 @@ use crate::wallet_views::Wallet;
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewGrant {
-    /// It pays for the credit, and gets back what is not used.
+    /// It pays for the credit. By default, it gets back what is not used.
     from_account: AccountRef,
     amount: Amount,
     /// Give this or `expires_in_s`. Without either, it never expires.
@@ -32,6 +32,10 @@ pub(super) struct NewGrant {
     priority: Option<Number<0, 100>>,
     /// The only account that it may pay.
     payee: Option<AccountRef>,
+    /// For credit that was sold: it receives what expires or is revoked, and the grant can be refunded.
+    remainder_to: Option<AccountRef>,
+    /// Receives the amount, in cash, if the wallet cannot take the grant. The movement is then `suspended`.
+    suspense_account: Option<AccountRef>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -43,7 +47,8 @@ pub(super) struct NewLimit {
     spender: Option<Spender>,
     amount: Amount,
     /// The start of any one window. By default, windows follow the calendar.
-    anchor: Option<Time>,
+    anchor: Option<ZonedTime>,
+    /// The fixed offset of the calendar, such as +01:00. By default that of `anchor`, or UTC.
     utc_offset: Option<UtcOffset>,
 }
 
@@ -59,8 +64,10 @@ pub(super) struct LimitName {
 pub(super) struct NewAlert {
     /// Zero removes the alert.
     below: Amount,
-    /// Funds must reach this before the next event; a fifth above the threshold by default.
+    /// Funds must reach this before the next event. By default a fifth above the threshold, or the threshold with `ignore_holds`.
     rearm_at: Option<Amount>,
+    /// Whether it follows the posted balance, so that a hold causes no event; false by default.
+    ignore_holds: Option<bool>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -95,9 +102,11 @@ async fn book(
 ) -> Result<Created<Receipt>, Problem> {
     change.description = notes.description.unwrap_or_default().0;
     change.metadata = notes.metadata.unwrap_or_default().0;
-    Ok(Created(
-        session.billing.change_wallet(change).await?.result.into(),
-    ))
+    let key = change.key.clone();
+    match session.billing.change_wallet(change).await {
+        Ok(applied) => Ok(Created(applied.result.into())),
+        Err(error) => Err(Problem::of_key(&session.billing, &key, error).await),
+    }
 }
 
 async fn set(session: &Session, change: wire::WalletChange) -> Result<Json<Confirmation>, Problem> {
@@ -132,6 +141,8 @@ pub(super) async fn grant_credit(
         expires_in_s: new.expires_in_s.map(|seconds| seconds.0),
         priority: new.priority.map(|priority| priority.0),
         payee: new.payee.unwrap_or_default().0,
+        remainder_to: new.remainder_to.unwrap_or_default().0,
+        suspense_account: new.suspense_account.unwrap_or_default().0,
     };
     let notes = NewNotes {
         description: new.description,
@@ -165,8 +176,10 @@ pub(super) async fn set_limit(
         period: new.period.0,
         spender: new.spender.unwrap_or_default().0,
         amount: Some(new.amount.0),
-        anchor: new.anchor.map_or(0, |time| time.0.max(1)),
-        utc_offset_minutes: offset.map(|offset| offset.local_minus_utc() / 60),
+        anchor: new.anchor.map_or(0, |anchor| anchor.time.0),
+        utc_offset_minutes: offset
+            .or(new.anchor.and_then(|anchor| anchor.offset))
+            .map(|offset| offset.local_minus_utc() / 60),
     };
     set(&session, change(key, account, Action::Limit(limit))).await
 }
@@ -191,6 +204,7 @@ pub(super) async fn set_alert(
         below: new.below.0,
         rearm_at: new.rearm_at.unwrap_or_default().0,
         is_low: false,
+        ignore_holds: new.ignore_holds == Some(true),
     };
     set(&session, change(key, account, Action::Alert(alert))).await
 }

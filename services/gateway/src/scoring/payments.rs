@@ -30,14 +30,27 @@ impl ScoredPayment {
     }
 }
 
-/// The other kinds follow up on a payment that was scored when it was made.
+/// The other kinds follow up on a payment that was scored when it was made. An incurred cost can no longer be prevented.
 fn is_payment(leg: &wire::Leg) -> bool {
-    matches!(leg.kind(), LegKind::Transfer | LegKind::Hold)
+    matches!(leg.kind(), LegKind::Transfer | LegKind::Hold) && !leg.incurred
 }
 
 /// The ids of the transfers that the scorer learns from. One of zero is left out: every policy allows it, so it would
 /// make any device familiar for free.
 pub(super) fn booked<'a>(sent: &wire::Transaction, result: &'a TransactionResult) -> Vec<&'a str> {
+    // A refund of sold credit has two transfers. If only some refunds do, the payments cannot be located, and none is learned.
+    [1, 2]
+        .into_iter()
+        .find_map(|per_refund| locate(sent, result, per_refund))
+        .unwrap_or_default()
+}
+
+/// `None` if the result does not have `per_refund` transfers for each refund.
+fn locate<'a>(
+    sent: &wire::Transaction,
+    result: &'a TransactionResult,
+    per_refund: usize,
+) -> Option<Vec<&'a str>> {
     let (mut ids, mut first) = (Vec::new(), 0);
     for leg in &sent.legs {
         let has_overrun = leg.settle
@@ -46,7 +59,10 @@ pub(super) fn booked<'a>(sent: &wire::Transaction, result: &'a TransactionResult
                 .get(first)
                 .and_then(|movement| leaves_overrun(leg, movement))
                 == Some(true);
-        let count = 1 + leg.fallback_accounts.len() + usize::from(has_overrun);
+        let count = match leg.kind() {
+            LegKind::Refund => per_refund,
+            _ => 1 + leg.fallback_accounts.len() + usize::from(has_overrun),
+        };
         for (index, id) in result
             .transfer_ids
             .iter()
@@ -65,7 +81,7 @@ pub(super) fn booked<'a>(sent: &wire::Transaction, result: &'a TransactionResult
         }
         first += count;
     }
-    ids
+    (first == result.transfer_ids.len()).then_some(ids)
 }
 
 /// Whether a settlement's first transfer stands for less than the cost, so that a second one follows it.
