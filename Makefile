@@ -112,7 +112,7 @@ test-sim: deps ## test the simulator with a few seeds and planted bugs; part of 
 ifneq ($(shell cat "$(PYTHON_ENV)/installed" 2>/dev/null),$(CURDIR))
 .PHONY: $(PYTHON_ENV)/installed
 endif
-$(PYTHON_ENV)/installed: .ci/requirements.txt client/python/pyproject.toml services/risk/training/pyproject.toml | deps
+$(PYTHON_ENV)/installed: .ci/requirements.txt docs/example/requirements.txt client/python/pyproject.toml services/risk/training/pyproject.toml | deps
 	$(PYTHON) -m venv "$(PYTHON_ENV)"
 	"$(PYTHON_ENV)/bin/pip" install --quiet --disable-pip-version-check --no-compile -e "./client/python[test,generate]" -e services/risk/training -r .ci/requirements.txt
 	@echo "$(CURDIR)" >"$@"

@@ -64,7 +64,7 @@ def test_tarball_runs_the_example(packages, tmp_path):
     example = shutil.copytree(tmp_path / "share/farthing/example", tmp_path / "my example")
     python, sdk = tmp_path / "venv/bin/python", tmp_path / "share/farthing/python-sdk.tar.gz"
     run(sys.executable, "-m", "venv", tmp_path / "venv")
-    run(python, "-I", "-m", "pip", "install", "--quiet", "--no-compile", sdk, cwd=tmp_path)
+    run(python, "-I", "-m", "pip", "install", "--quiet", "--no-compile", sdk, "-r", "requirements.txt", cwd=example)
     # No timeout here: the simulation has its own, and must get to stop its processes.
     output = subprocess.check_output(
         [python, "-m", "simulation", "month"], cwd=example, env={"PATH": str(tmp_path / "bin")}, text=True

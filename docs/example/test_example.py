@@ -15,7 +15,8 @@ from pathlib import Path
 
 import pytest
 from farthing import Client, Leg, NewAccount, Refused
-from metered.settings import LEDGER, PROMOTIONS, PROVIDER, REVENUE
+from metered.calls import Calls
+from metered.settings import LEDGER, PROMOTIONS, PROVIDER, REVENUE, STRIPE
 from simulation import audit
 from simulation.__main__ import VICTIMS, now
 from simulation.bank import Bank
@@ -67,6 +68,7 @@ def test_a_month_with_crashes(request: pytest.FixtureRequest, tmp_path: Path) ->
         ("bank/inbox/statement.xml", r'<Ntry><Amt Ccy="EUR">', r"\g<0>1", "bank statement and ledger"),
         ("bank/inbox/statement.xml", r'CLBD.*?"EUR">', r"\g<0>1", "bank balance"),
         ("bank/collected/*", r"(?s)<CdtTrfTxInf>.*</CdtTrfTxInf>", r"\g<0>\g<0>", "SEPA files"),
+        ("stripe.csv", r",2000,0", ",2001,0", "Stripe report and ledger"),
         ("statements/customers-team-1.csv", r".*keywords.*\n", "", "statement of customers:team-1"),
     ],
 )
@@ -89,6 +91,9 @@ def test_the_roles_are_narrow(month: Path) -> None:
         ("meter", PROVIDER, REVENUE, "0.01"),
         ("meter", "customers:team-1", REVENUE, "1.01"),
         ("wallets", "customers:team-1", REVENUE, "0.01"),
+        ("meter", STRIPE, "customers:team-1", "0.01"),
+        ("cards", REVENUE, STRIPE, "0.01"),
+        ("cards", STRIPE, PROVIDER, "0.01"),
         ("finance", PROVIDER, "customers:team-1", "0.01"),
     ]:
         with Client(endpoints(month), identity=month / f"cluster/certs/client-{role}", deadline_s=60) as client:
@@ -107,7 +112,7 @@ def test_the_audit_detects_a_stray_transfer(month: Path) -> None:
         assert finding in done.stderr
 
 
-def test_repeats_and_bad_requests_charge_nothing(tmp_path: Path) -> None:
+def test_repeats_and_bad_requests_charge_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     bank = Bank(tmp_path / "bank")
     with closing(Stack(tmp_path)) as stack:
         stack.up()
@@ -161,6 +166,20 @@ def test_repeats_and_bad_requests_charge_nothing(tmp_path: Path) -> None:
         with audit.connect(tmp_path) as client:
             balances = [account.balance for account in client.get_accounts([PROVIDER, REVENUE, PROMOTIONS])]
         assert balances == [Decimal("0.001031"), Decimal("0.000443"), Decimal("0.999")]
+
+        # A call that is in flight when its wallet is frozen is billed, and the next one is declined.
+        def freeze_during_the_work(words: list[str]) -> list[str]:
+            stack.farthing("account", "freeze", "customers:team-1")
+            return words
+
+        monkeypatch.setattr("metered.calls.find_keywords", freeze_during_the_work)
+        for name, value in stack.settings.items():
+            monkeypatch.setenv(name, value)
+        meter = Calls()
+        with meter.client:
+            meter.serve("team-1", "in-flight", "debit", "laptop")
+        assert customers.request("/keywords", token, call, "frozen") == {"error": "debit_account_already_closed"}
+        assert funds() == (Decimal("0.008789"), 0)
 
 
 def test_late_month_ends_pay_each_period_once(tmp_path: Path) -> None:

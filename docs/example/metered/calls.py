@@ -3,7 +3,7 @@
 from decimal import ROUND_DOWN
 from os import environ
 
-from farthing import Declined, Leg
+from farthing import ByKey, Declined, Leg
 
 from .gateway import Transactions
 from .settings import CUSTOMERS, KEYWORD_PRICE, MICRO, PROVIDER, PROVIDER_SHARE, REVENUE, connect, sign
@@ -47,7 +47,8 @@ class Calls:
         share = (cost * PROVIDER_SHARE).quantize(MICRO, ROUND_DOWN)
         self.client.transact(
             f"settle/{call}",
-            Leg.settle(held["receipt"]["id"], cost),
+            # The work is done, so it is billed even if the hold has expired or the wallet has been frozen.
+            Leg.settle(ByKey(f"hold/{call}"), cost, incurred=True),
             Leg.transfer(REVENUE, PROVIDER, share),
             description=f"{len(keywords)} keywords",
         )

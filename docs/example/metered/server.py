@@ -11,9 +11,12 @@ from os import environ
 from typing import Any, BinaryIO
 
 from farthing import Declined, FarthingError
+from stripe import SignatureVerificationError, Webhook
 
+from . import stripe_events
 from .calls import Calls
-from .settings import sign
+from .cards import Cards
+from .settings import CUSTOMER_NAME, sign
 from .wallets import Wallets
 
 BODY_BYTES_MAX = 2 << 20
@@ -48,7 +51,7 @@ class Server(ThreadingHTTPServer):
     request_queue_size = 256
 
     def __init__(self, port: int, log: BinaryIO) -> None:
-        self.calls, self.wallets, self.log = Calls(), Wallets(), log
+        self.calls, self.wallets, self.cards, self.log = Calls(), Wallets(), Cards(), log
         super().__init__(("127.0.0.1", port), Handler)
 
 
@@ -76,7 +79,7 @@ class Handler(BaseHTTPRequestHandler):
     def sign_up(self, body: bytes) -> Reply:
         self.authenticate("Authorization", f"Bearer {environ['METERED_OPERATOR_TOKEN']}")
         request = parse(body)
-        customer = field(request, "name", "[a-z0-9-]{1,40}")
+        customer = field(request, "name", CUSTOMER_NAME)
         limit, alert = field(request, "monthly_limit", AMOUNT), field(request, "alert_below", AMOUNT)
         self.server.wallets.sign_up(customer, limit, alert, int(field(request, "credit_life_s", "[1-9][0-9]{0,7}")))
         return 200, {"token": token_of(customer)}
@@ -89,6 +92,26 @@ class Handler(BaseHTTPRequestHandler):
             raise Rejected(401, "the signature has expired")
         for event in parse(body):
             self.server.wallets.handle(event["data"])
+        return 200, {}
+
+    def stripe_webhook(self, body: bytes) -> Reply:
+        signature, secret = field(self.headers, "Stripe-Signature", "[ -~]+"), environ["METERED_STRIPE_SECRET"]
+        try:
+            # This also rejects a signature that is more than five minutes old.
+            event = Webhook.construct_event(body, signature, secret)
+            stripe_events.handle(self.server.cards, event.to_dict())
+        except SignatureVerificationError:
+            raise Rejected(401, "invalid or expired Stripe-Signature") from None
+        except (AttributeError, KeyError, TypeError, ValueError):
+            logging.exception("cannot read a Stripe event")
+            raise Rejected(400, "the body must be a Stripe snapshot event") from None
+        return 200, {}
+
+    def release(self, body: bytes) -> Reply:
+        self.authenticate("Authorization", f"Bearer {environ['METERED_OPERATOR_TOKEN']}")
+        request = parse(body)
+        charge, customer = field(request, "charge", "[A-Za-z0-9_]{1,200}"), field(request, "customer", CUSTOMER_NAME)
+        self.server.cards.release(charge, customer)
         return 200, {}
 
     def customer(self) -> str:
@@ -115,6 +138,10 @@ class Handler(BaseHTTPRequestHandler):
                 return self.sign_up(body)
             case "POST", "/webhook":
                 return self.webhook(body)
+            case "POST", "/stripe":
+                return self.stripe_webhook(body)
+            case "POST", "/releases":
+                return self.release(body)
         raise Rejected(404, "not found")
 
     def do_POST(self) -> None:

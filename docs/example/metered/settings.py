@@ -9,9 +9,11 @@ from farthing import Client, Party
 LEDGER = 978
 WALLET_CODE = 10  # Accounts with this code receive bank deposits; see rails.toml.
 CUSTOMERS = "customers:"
+CUSTOMER_NAME = "[a-z0-9-]{1,40}"
 PROMOTIONS = "platform:promotions"
 REVENUE = "platform:revenue"
 PROVIDER = "providers:lexicon"
+STRIPE, SUSPENSE, CARD_FEES = "cards:stripe", "cards:suspense", "cards:fees"
 
 MICRO, CENT = Decimal("0.000001"), Decimal("0.01")
 KEYWORD_PRICE = Decimal("0.000737")

@@ -13,7 +13,7 @@ from pathlib import Path
 from farthing import Client, TransferFilter, ids
 from metered.settings import CUSTOMERS, PROMOTIONS, PROVIDER
 
-from . import audit
+from . import audit, processor
 from .bank import Bank
 from .customers import DORMANT, REGULAR, Customers
 from .stack import Stack
@@ -41,10 +41,13 @@ def make_calls(stack: Stack, customers: Customers, calls: int, kill: bool) -> No
         customers.call(number)
     numbers = range(len(REGULAR), calls)
     size = min(len(numbers) // len(VICTIMS) + 1, ROUND_CALLS_MAX)
+    rounds = range(0, len(numbers), size)
+    webhooks = processor.month_of_webhooks(stack, DORMANT)
     pool = ThreadPoolExecutor(min(calls // 40, CALLERS_MAX))
     try:
-        for index, first in enumerate(range(0, len(numbers), size)):
-            futures = [pool.submit(customers.call, number) for number in numbers[first : first + size]]
+        for index, first in enumerate(rounds):
+            futures = [pool.submit(processor.deliver, stack, webhook) for webhook in webhooks[index :: len(rounds)]]
+            futures += [pool.submit(customers.call, number) for number in numbers[first : first + size]]
             futures[len(futures) // 10].result()
             if kill:
                 stack.crash(VICTIMS[index % len(VICTIMS)])

@@ -1,4 +1,4 @@
-"""Compares the request log, the ledger, the sink's output, the statements and the bank's files."""
+"""Compares the request log, the ledger, the sink's output, the statements, Stripe's report and the bank's files."""
 
 import argparse
 import contextlib
@@ -14,6 +14,7 @@ from xml.etree import ElementTree
 
 from farthing import Client, ids
 from metered.settings import (
+    CARD_FEES,
     CENT,
     CUSTOMERS,
     DEPOSIT_BONUS,
@@ -22,6 +23,8 @@ from metered.settings import (
     PROVIDER_BANK_ACCOUNT,
     PROVIDER_SHARE,
     REVENUE,
+    STRIPE,
+    SUSPENSE,
 )
 
 from .bank import text
@@ -94,11 +97,28 @@ def check_calls(directory: Path, ledger: list[Posting]) -> Iterator[str]:
         if is_cost(result):
             expected.append((call, CUSTOMERS + call.split("/")[0], REVENUE, Decimal(result)))
             expected.append((call, REVENUE, PROVIDER, Decimal(result) * PROVIDER_SHARE // MICRO * MICRO))
-    # Whatever is not a deposit, payout, grant or expiry must belong to a call.
+    # Whatever is not a deposit, payout, grant, expiry or card entry must belong to a call.
     booked = [row for row in ledger if row.debit and row.credit and row.code not in (GRANT_CODE, EXPIRY_CODE)]
+    booked = [row for row in booked if STRIPE not in (row.debit, row.credit)]
     yield from compare(
         "request log", expected, "ledger", ((row.call, row.debit, row.credit, row.amount) for row in booked)
     )
+
+
+def check_cards(directory: Path, ledger: list[Posting]) -> Iterator[str]:
+    expected: dict[str, Decimal] = defaultdict(Decimal)
+    with (directory / "stripe.csv").open(newline="") as file:
+        for charge in csv.DictReader(file):
+            amount, fees = int(charge["amount"]) * CENT, int(charge["fees"]) * CENT
+            expected[CUSTOMERS + charge["customer"] if charge["customer"] else SUSPENSE] += amount
+            expected[CARD_FEES] -= fees
+            expected[STRIPE] -= amount - fees
+    booked: dict[str, Decimal] = defaultdict(Decimal)
+    for row in ledger:
+        if STRIPE in (row.debit, row.credit):
+            booked[row.debit] -= row.amount
+            booked[row.credit] += row.amount
+    yield from compare("Stripe report", expected.items(), "ledger", booked.items())
 
 
 def check_bank(directory: Path, ledger: list[Posting], balances: dict[str, Decimal]) -> Iterator[str]:
@@ -166,6 +186,7 @@ def check(directory: Path) -> Iterator[str]:
     yield from (f"{view.name or view.id} has open holds" for view in accounts if view.account.balances.debits_pending)
     yield from check_calls(directory, ledger)
     yield from compare("sink", read_sink(directory), "ledger", ledger)
+    yield from check_cards(directory, ledger)
     yield from check_bank(directory, ledger, balances)
     yield from check_statements(directory, ledger)
     yield from check_proof(directory)
@@ -174,7 +195,7 @@ def check(directory: Path) -> Iterator[str]:
 def report(differences: list[str]) -> None:
     if differences:
         sys.exit("\n".join([*differences[:20], f"Differences: {len(differences)}"]))
-    print("The request log, the ledger, the sink, the statements and the bank agree.")
+    print("The request log, the ledger, the sink, the statements, Stripe and the bank agree.")
 
 
 if __name__ == "__main__":

@@ -13,20 +13,21 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-from metered.settings import LEDGER, PROMOTIONS, PROVIDER, REVENUE, WALLET_CODE
+from metered.settings import CARD_FEES, LEDGER, PROMOTIONS, PROVIDER, REVENUE, STRIPE, SUSPENSE, WALLET_CODE
 
 T = TypeVar("T")
 EXAMPLE = Path(__file__).resolve().parents[1]
 TIMEOUT_S = 300
 ROLES = {
     "client/meter": [
-        "read prefix=customers:",
+        "read,record_debt prefix=customers:",
         f"transfer prefix=customers:,{REVENUE} payees={PROVIDER} amount-max=1000000",
     ],
     "client/wallets": [
         "read,open_prepaid,manage_wallets prefix=customers:",
         f"transfer prefix={PROMOTIONS} payees={REVENUE}",
     ],
+    "client/cards": ["read,transfer,record_debt prefix=cards:,customers:"],
     "client/finance": ["read prefix=customers:", "read,request_payouts prefix=providers:"],
     "client/auditor": ["read"],
     "client/worker": ["read,transfer,open_accounts,settle"],
@@ -83,6 +84,8 @@ class Stack:
             self.farthing(
                 "account", "create", f"--ledger={LEDGER}", f"--name={name}", f"--code={code}", "--overdraft-limit=0"
             )
+        for name in [STRIPE, SUSPENSE, CARD_FEES]:
+            self.farthing("account", "create", f"--ledger={LEDGER}", f"--name={name}", "--code=40")
         for principal, grants in ROLES.items():
             kind, name = principal.split("/")
             self.farthing("cert", kind, name)
@@ -90,7 +93,8 @@ class Stack:
                 self.farthing("role", "set", name, *grants)
                 self.farthing("role", "assign", principal, name)
 
-    def up(self) -> None:
+    def up(self, *only: str) -> None:
+        """Starts the cluster and the named processes, by default all."""
         self.create_ledger()
         nodes, (edge, gateway, port) = endpoints(self.directory), free_ports(3)
         self.url = f"http://127.0.0.1:{port}"
@@ -99,7 +103,7 @@ class Stack:
             "METERED_CERTIFICATES": f"{self.directory}/cluster/certs",
             "METERED_GATEWAY": f"http://127.0.0.1:{gateway}",
         }
-        for name in ["SECRET", "OPERATOR_TOKEN", "WEBHOOK_SECRET"]:
+        for name in ["SECRET", "OPERATOR_TOKEN", "WEBHOOK_SECRET", "STRIPE_SECRET"]:
             self.settings[f"METERED_{name}"] = secrets.token_hex(32)
         for name in ["meter", "wallets", "finance"]:
             self.settings[f"METERED_{name.upper()}_KEY"] = self.farthing("api-key", "create", f"client/{name}")
@@ -128,7 +132,7 @@ class Stack:
             str(port),
             f"{self.directory}/requests.log",
         ]
-        for name in self.commands:
+        for name in only or self.commands:
             self.start(name)
 
     def start(self, name: str) -> None:
