@@ -9,6 +9,9 @@ class Grant:
     id: str
     priority: int
     left: int
+    held: int = 0
+    # Credit that charges took from holds in exchange for cash.
+    exchanged: int = 0
 
 
 @dataclasses.dataclass(eq=False)
@@ -40,6 +43,42 @@ class Wallet:
         self.count(len(coins), spender)
         for grant in filter(None, coins):
             grant.left -= 1
+
+    def charge(self, amount, spender=None):
+        """Pays an admitted amount with credit first, also credit that holds reserve. Returns the coins."""
+        coins, spare = [], max(0, self.cash, amount - len(self.credit()))
+        for grant in sorted(self.grants, key=lambda grant: grant.priority):
+            exchanged = max(0, min(grant.held, spare, amount - len(coins) - grant.left))
+            grant.held -= exchanged
+            grant.exchanged += exchanged
+            grant.left += exchanged
+            self.cash -= exchanged
+            spare -= exchanged
+            coins += [grant] * grant.left
+        coins = (coins + [None] * amount)[:amount]
+        self.take(coins, spender)
+        return coins
+
+    def reserve(self, coins, spender=None):
+        self.take(coins, spender)
+        self.held += len(coins)
+        for grant in filter(None, coins):
+            grant.held += 1
+
+    def release(self, coins, spender=None):
+        """Ends a hold, and returns its coins of revoked grants. The first hold to end gets the exchanged cash."""
+        self.held -= len(coins)
+        self.count(-len(coins), spender)
+        freed = []
+        for coin in coins:
+            if coin and coin.exchanged:
+                coin.exchanged -= 1
+                coin = None
+            elif coin:
+                coin.held -= 1
+            freed.append(coin)
+        self.give_back(freed)
+        return [coin for coin in freed if coin and coin not in self.grants]
 
     def give_back(self, coins):
         """Returns how many of them lapse."""

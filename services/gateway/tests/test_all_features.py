@@ -106,8 +106,13 @@ class Run:
             return None
         receipt = self.post(path, body)
         assert Decimal(receipt["movements"][0]["amount"]) == len(coins)
+        if path == "holds":
+            wallet.reserve(coins, spender)
+        elif cash_only:
+            wallet.take(coins, spender)
+        else:
+            coins = wallet.charge(len(coins), spender)
         assert total(receipt, "credit_amount") == len(coins) - coins.count(None)
-        wallet.take(coins, spender)
         return Payment(receipt["id"], wallet, coins, spender)
 
     def charge(self, wallet, amount):
@@ -120,7 +125,6 @@ class Run:
 
     def hold(self, wallet, amount):
         if held := self.debit("holds", wallet, amount, self.random.choice([{}, {"on_shortfall": "collect"}])):
-            wallet.held += len(held.coins)
             self.holds.append(held)
 
     def end_hold(self, _, amount):
@@ -131,13 +135,14 @@ class Run:
         cost = {"capture": min(amount, len(hold.coins)), "void": 0, "settle": amount}[action]
         body = {"capture": {"amount": str(cost)}, "void": {}, "settle": {"amount": str(cost), "on_shortfall": policy}}
         receipt, wallet = self.post(f"holds/{hold.id}/{action}", body[action]), hold.wallet
-        kept, released = hold.coins[:cost], hold.coins[cost:]
-        overrun = wallet.affordable(cost - len(kept), hold.spender, debt=policy == "debt")
+        revoked, posted = wallet.release(hold.coins, hold.spender), min(cost, len(hold.coins))
+        kept = revoked[:posted]
+        wallet.take(kept, hold.spender)
+        kept += wallet.charge(posted - len(kept), hold.spender)
+        admitted = len(wallet.affordable(cost - posted, hold.spender, debt=policy == "debt"))
+        overrun = wallet.charge(admitted, hold.spender)
         assert total(receipt, "shortfall") == cost - len(kept + overrun)
-        wallet.take(overrun, hold.spender)
-        wallet.held -= len(hold.coins)
-        wallet.count(-len(released), hold.spender)
-        self.others["promotions"] += wallet.give_back(released)
+        self.others["promotions"] += len(revoked[posted:])
         self.others["shop"] += len(kept + overrun)
         self.charges += [
             Payment(id, wallet, coins) for id, coins in zip(receipt["transfer_ids"], [kept, overrun], strict=False)
@@ -166,9 +171,14 @@ class Run:
         hold = self.post("holds", books(wallet).charge("5", timeout_s=1, on_shortfall="collect"))["id"]
         wait(lambda: self.api.get(f"holds/{hold}")["hold"]["state"] == "expired")
         self.await_sweeps()
+        # On a slow machine the grant expires first, and the hold takes other credit.
+        parts = {part["grant_id"]: Decimal(part["amount"]) for part in self.api.get(f"holds/{hold}").get("grants", [])}
+        held = [grant for grant in wallet.grants for _ in range(int(parts.get(grant.id, 0)))]
+        wallet.reserve(held)
+        wallet.release(held)
         coins = wallet.affordable(amount)
         self.cluster.run("transfer", "settle", hold, "--amount", amount, "--on-shortfall", "collect")
-        wallet.take(coins)
+        wallet.charge(len(coins))
         self.others["shop"] += len(coins)
 
     def plain(self, wallet, amount):
@@ -188,9 +198,10 @@ class Run:
         while wallet.grants:
             self.revoke(wallet, amount)
         self.await_sweeps()
-        self.provide(wallet, max(1, wallet.cash))
+        self.top_up(wallet, max(1, 1 - wallet.cash))
         self.post(f"accounts/{wallet.name}/close", {"sweep_to": "shop"}, 200)
-        self.pay_shop(wallet, wallet.cash)
+        self.others["shop"] += wallet.cash
+        wallet.cash = 0
         self.post(f"accounts/{wallet.name}/grants", {"from_account": "promotions", "amount": "1"}, 409)
         self.cluster.run("account", "reopen", wallet.name)
 
