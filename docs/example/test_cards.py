@@ -154,6 +154,41 @@ def test_releases_race_with_each_other_and_with_reversals(shop: Shop, seed: int)
     assert shop.books(charge) == {STRIPE: -350, CARD_FEES: -1500, winner: 1850}
 
 
+@pytest.mark.parametrize("kind", ["charge.captured", "charge.updated"])
+@pytest.mark.parametrize("changes", [["open"], ["open", "freeze"]])
+def test_captures_add_up_in_every_order(shop: Shop, kind: str, changes: list[str]) -> None:
+    for order in permutations(range(3)):
+        charge = Charge(customer := shop.customer(*changes))
+        webhooks = [charge.pay(1000, kind), charge.pay(1500, kind), charge.refund(1200)]
+        shop.deliver(*(webhooks[index] for index in order * 2))
+        assert shop.books(charge) == {STRIPE: -1300, SUSPENSE if "freeze" in changes else customer: 1300}, order
+
+
+@pytest.mark.parametrize("own_refund", [1000, 2500])
+@pytest.mark.parametrize("disputed", [400, 2500])
+def test_a_refund_outside_stripe_is_not_taken_twice(shop: Shop, own_refund: int, disputed: int) -> None:
+    charge = Charge(customer := shop.customer("open"))
+    stripe, suspense = shop.balances(STRIPE, SUSPENSE)
+    shop.deliver(charge.pay(2500))
+    [paid] = shop.admin.list_transfers(CUSTOMERS + customer)
+    shop.admin.transact(uuid4().hex, Leg.refund(paid.id, own_refund * CENT))
+    for step, cents in [("funds_withdrawn", -disputed), ("funds_reinstated", disputed)]:
+        shop.deliver(webhook := charge.dispute(step, cents), webhook)
+        expected = [charge.amount, stripe - charge.amount, suspense]
+        assert shop.balances(CUSTOMERS + customer, STRIPE, SUSPENSE) == expected
+
+
+def test_an_api_version_that_refunds_uncaptured_money_is_refused(shop: Shop) -> None:
+    charge = Charge(customer := shop.customer("open"))
+    for webhook in [charge.pay(0), paid := charge.pay(1000, "charge.captured"), charge.refund(1500)]:
+        for version in ["2025-02-24.acacia", "2024-06-20", None]:
+            with pytest.raises(RuntimeError, match="returned 400"):
+                shop.deliver(webhook | {"api_version": version})
+    assert shop.books(charge) == {}
+    shop.deliver(paid | {"api_version": "2025-03-31.basil"})
+    assert shop.books(charge) == {STRIPE: -1000, customer: 1000}
+
+
 @pytest.mark.parametrize(
     ("changes", "fix"), [([], "open"), (["open", "freeze"], "unfreeze"), (["open", "close"], "reopen")]
 )
@@ -199,7 +234,9 @@ def test_a_dispute_leaves_the_freeze_the_limit_and_the_bonus(shop: Shop) -> None
 
 def test_only_money_that_moved_is_booked(shop: Shop) -> None:
     charge = Charge(customer := shop.customer("open"))
-    shop.deliver(charge.pay(0))
+    shop.deliver(authorized := charge.pay(0))
+    subject = authorized["data"]["object"] | {"captured": True, "amount_captured": 2000}
+    shop.deliver(event("charge.captured", subject | {"status": "pending"}), event("charge.updated", subject))
     assert shop.books(charge) == {}
     shop.deliver(captured := charge.pay(2000, "charge.captured"), pending := charge.refund(400, "pending"))
     shop.deliver(event("charge.refunded", captured["data"]["object"]), pending | {"id": "evt_duplicate"})

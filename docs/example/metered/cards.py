@@ -11,7 +11,6 @@ from farthing import Declined, KeyConflict, Leg, TransferView
 
 from .settings import CARD_FEES, CUSTOMERS, STRIPE, SUSPENSE, connect
 
-PAYMENT = "payment"
 ZERO = Decimal(0)
 LOOKUP_KEYS = 8
 
@@ -25,6 +24,8 @@ class Entry:
     amount: Decimal = ZERO
     fee: Decimal = ZERO
     wallet: str | None = None
+    captured: Decimal = ZERO
+    """The sum of the charge's captures so far. Only an increase is booked."""
 
 
 @dataclass(frozen=True)
@@ -41,34 +42,36 @@ class Payment:
         credited = (row.credit_account_name for row in self.transfers)
         return next((account for account in credited if account.startswith(CUSTOMERS)), None)
 
-    def share(self, account: str | None) -> Decimal:
-        received = sum((row.amount for row in self.transfers if row.credit_account_name == account), ZERO)
-        return received - sum(row.amount for row in self.transfers if row.debit_account_name == account)
+    def total(self, name: str) -> Decimal:
+        """Each transaction records Stripe's running totals, `captured` and `net`."""
+        return Decimal(self.transfers[-1].metadata[name]) if self.transfers else ZERO
 
-    def legs(self, entry: Entry) -> list[Leg]:
-        """Brings the wallet and the suspense account to their new shares."""
-        wallet = self.wallet()
-        remaining = max(self.share(wallet) + self.share(SUSPENSE) + entry.amount, ZERO)
-        change, legs = ZERO, []
+    def refundable(self, wallet: str) -> dict[int, Decimal]:
+        """What the wallet still has of each transfer. A customer with a key may have refunded some without Stripe."""
+        credits = (row for row in self.transfers if row.credit_account_name == wallet)
+        return {row.id: row.amount - (row.refunded or ZERO) for row in credits}
+
+    def legs(self, entry: Entry, net: Decimal) -> list[Leg]:
+        """Brings the wallet and the suspense account to their shares of the new net amount."""
+        wallet, legs = self.wallet(), []
+        share = max(net, ZERO) if wallet or entry.wallet else ZERO
+        in_suspense = min(self.total("net"), ZERO) if wallet else self.total("net")
         if wallet:
-            change = remaining - self.share(wallet)
+            change = share - sum(self.refundable(wallet).values())
             legs = (
                 self.refunds(wallet, -change) if change < 0 else [Leg.transfer(STRIPE, wallet, change, incurred=True)]
             )
         elif entry.wallet:
             # A wallet that cannot take the money sends a payment to suspense, and declines a release.
-            change, suspense = remaining, SUSPENSE if entry.name == PAYMENT else ""
-            legs = [Leg.transfer(STRIPE, entry.wallet, change, suspense_account=suspense)]
-        return legs + from_stripe(SUSPENSE, entry.amount - change) + from_stripe(CARD_FEES, -entry.fee)
+            legs = [Leg.transfer(STRIPE, entry.wallet, share, suspense_account=SUSPENSE if entry.captured else "")]
+        return legs + from_stripe(SUSPENSE, net - share - in_suspense) + from_stripe(CARD_FEES, -entry.fee)
 
     def refunds(self, wallet: str, amount: Decimal) -> list[Leg]:
         """Unlike a transfer, a refund takes no bonus credit and does not count against the monthly limit."""
         legs = []
-        for row in self.transfers:
-            refunded = sum(refund.amount for refund in self.transfers if refund.original_id == row.id)
-            part = min(amount, row.amount - refunded)
-            if row.credit_account_name == wallet and part > 0:
-                legs.append(Leg.refund(row.id, part, incurred=True))
+        for transfer_id, refundable in self.refundable(wallet).items():
+            if part := min(amount, refundable):
+                legs.append(Leg.refund(transfer_id, part, incurred=True))
                 amount -= part
         return legs
 
@@ -101,10 +104,13 @@ class Cards:
         """Concurrent entries compete for the next key, so each is computed from all earlier ones."""
         metadata = {"charge": charge, "entry": entry.name} | ({"wallet": entry.wallet} if entry.wallet else {})
         while not (payment := self.read(charge)).has(entry.name):
-            if entry.wallet and payment.wallet():
+            if entry.wallet and not entry.captured and payment.wallet():
                 raise Declined("not_in_suspense", None)
+            captured = max(entry.captured, payment.total("captured"))
+            net = payment.total("net") + entry.amount + captured - payment.total("captured")
+            metadata |= {"captured": str(captured), "net": str(net)}
             try:
-                if legs := payment.legs(entry):
+                if legs := payment.legs(entry, net):
                     self.client.transact(payment.next_key, *legs, description=entry.description, metadata=metadata)
                 return
             except KeyConflict:
@@ -112,7 +118,7 @@ class Cards:
 
     def release(self, charge: str, customer: str) -> None:
         """Moves what remains of a payment from suspense to a wallet. After a decline, it can be tried again."""
-        if not self.read(charge).has(PAYMENT):
+        if not self.read(charge).total("captured"):
             raise Declined("not_in_suspense", None)
         self.book(charge, Entry(f"release/{customer}", "Card payment", wallet=CUSTOMERS + customer))
 

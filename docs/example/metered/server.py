@@ -102,6 +102,9 @@ class Handler(BaseHTTPRequestHandler):
             stripe_events.handle(self.server.cards, event.to_dict())
         except SignatureVerificationError:
             raise Rejected(401, "invalid or expired Stripe-Signature") from None
+        except stripe_events.UnsupportedVersion as error:
+            logging.error("%s", error)
+            raise Rejected(400, str(error)) from None
         except (AttributeError, KeyError, TypeError, ValueError):
             logging.exception("cannot read a Stripe event")
             raise Rejected(400, "the body must be a Stripe snapshot event") from None

@@ -4,8 +4,15 @@ import re
 from decimal import Decimal
 from typing import Any
 
-from .cards import PAYMENT, Cards, Entry
+from .cards import Cards, Entry
 from .settings import CENT, CUSTOMER_NAME, CUSTOMERS
+
+# Earlier versions report the uncaptured part of an authorization as a refund.
+API_VERSION_MIN = "2025-03-31"
+
+
+class UnsupportedVersion(Exception):
+    pass
 
 
 def euros(cents: int) -> Decimal:
@@ -15,7 +22,8 @@ def euros(cents: int) -> Decimal:
 def payment_entries(charge: dict[str, Any]) -> list[Entry]:
     customer = charge["metadata"].get("customer", "")
     wallet = CUSTOMERS + customer if re.fullmatch(CUSTOMER_NAME, customer) else None
-    return [Entry(PAYMENT, "Card payment", euros(charge["amount_captured"]), wallet=wallet)]
+    cents = charge["amount_captured"]
+    return [Entry(f"payment/{cents}", "Card payment", wallet=wallet, captured=euros(cents))]
 
 
 def refund_entries(refund: dict[str, Any]) -> list[Entry]:
@@ -34,7 +42,12 @@ def dispute_entries(dispute: dict[str, Any]) -> list[Entry]:
 
 def handle(cards: Cards, event: dict[str, Any]) -> None:
     kind, subject = event["type"], event["data"]["object"]
-    if kind in ("charge.succeeded", "charge.captured") and subject["captured"]:
+    if (version := event["api_version"] or "") < API_VERSION_MIN:
+        raise UnsupportedVersion(f"the endpoint needs Stripe API version {API_VERSION_MIN} or later, not {version!r}")
+    is_capture = kind in ("charge.succeeded", "charge.captured") or (
+        kind == "charge.updated" and "amount_captured" in event["data"].get("previous_attributes", {})
+    )
+    if is_capture and subject["status"] == "succeeded" and subject["amount_captured"]:
         charge, entries = subject["id"], payment_entries(subject)
     elif kind.startswith("refund.") and subject["charge"]:
         charge, entries = subject["charge"], refund_entries(subject)

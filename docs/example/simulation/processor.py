@@ -14,6 +14,7 @@ from stripe import WebhookSignature
 from .stack import Stack
 
 Event = dict[str, Any]
+VERSION = "2026-09-30.endive"
 
 
 def new_id(prefix: str) -> str:
@@ -21,7 +22,7 @@ def new_id(prefix: str) -> str:
 
 
 def event(kind: str, subject: dict[str, Any]) -> Event:
-    return {"id": new_id("evt"), "object": "event", "type": kind, "data": {"object": subject}}
+    return {"id": new_id("evt"), "object": "event", "api_version": VERSION, "type": kind, "data": {"object": subject}}
 
 
 class Charge:
@@ -29,16 +30,20 @@ class Charge:
 
     def __init__(self, customer: str | None, currency: str = "eur") -> None:
         self.id, self.customer, self.currency = new_id("ch"), customer, currency
-        self.amount = self.fees = 0
+        self.amount = self.captured = self.fees = 0
         self.dispute_id = new_id("du")
         self.disputed: list[dict[str, Any]] = []
 
     def pay(self, cents: int, kind: str = "charge.succeeded") -> Event:
-        """With 0 cents, the card is only authorized."""
+        """Captures a further amount. With 0 cents, the card is only authorized."""
+        self.captured += cents
         self.amount += cents
         metadata = {} if self.customer is None else {"customer": self.customer}
         charge = {"id": self.id, "object": "charge", "currency": self.currency, "metadata": metadata}
-        return event(kind, charge | {"captured": cents > 0, "amount_captured": cents})
+        webhook = event(kind, charge | {"status": "succeeded", "captured": cents > 0, "amount_captured": self.captured})
+        if kind == "charge.updated":
+            webhook["data"]["previous_attributes"] = {"amount_captured": self.captured - cents}
+        return webhook
 
     def refund(self, cents: int, status: str = "succeeded") -> Event:
         self.amount -= cents
