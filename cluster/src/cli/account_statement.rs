@@ -60,6 +60,8 @@ struct Line {
     description: String,
     #[serde(flatten)]
     draw: Option<Draw>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    spender: String,
 }
 
 impl AccountStatement {
@@ -152,6 +154,7 @@ impl Line {
             balance: padded(&change.balance, view.scale),
             description: view.description,
             draw: view.draw.map(Draw::from),
+            spender: view.spender,
         })
     }
 }
@@ -197,7 +200,7 @@ impl Report for Statement {
                 amount_if(line.posted && line.side == "credit"),
                 &line.balance,
                 &line.description,
-                &line.draw.as_ref().map(Draw::text).unwrap_or_default(),
+                &Draw::cell(line.draw.as_ref(), &line.spender),
             ]);
         }
         row([

@@ -79,18 +79,8 @@ impl Details {
         }
     }
 
-    /// The spender, and what the transfer did beyond moving cash.
     pub(super) fn wallet_text(&self) -> String {
-        let spender = (!self.spender.is_empty()).then(|| format!("spender {}", self.spender));
-        let draw = self
-            .draw
-            .as_ref()
-            .map(Draw::text)
-            .filter(|text| !text.is_empty());
-        draw.into_iter()
-            .chain(spender)
-            .collect::<Vec<_>>()
-            .join(", ")
+        Draw::cell(self.draw.as_ref(), &self.spender)
     }
 
     pub(super) fn cells(&self) -> [String; 9] {

@@ -97,9 +97,12 @@ def test_a_charge_shows_its_grants_and_spender(cluster: Cluster, api: Api, books
         assert [row["remainder_to_id"] for row in wallet["grants"]] == [shop, shop]
     paid = api.post("transfers", books.charge("3", spender="agent"))
     parts = [{"grant_id": first, "amount": "1.00"}, {"grant_id": second, "amount": "2.00"}]
-    for shown in [*paid["movements"], api.get(f"transfers/{paid['id']}"), *cluster.json("transfer", "get", paid["id"])]:
+    get, statement = ["transfer", "get", paid["id"]], ["account", "statement", books.wallet]
+    line = cluster.json(*statement)["lines"][-1]
+    for shown in [*paid["movements"], api.get(f"transfers/{paid['id']}"), *cluster.json(*get), line]:
         assert (shown["grants"], shown["spender"]) == (parts, "agent")
-    assert f"2.00 of grant {second}, spender agent" in cluster.run("transfer", "get", paid["id"])
+    for command in [get, statement]:
+        assert f"2.00 of grant {second}, spender agent" in cluster.run(*command)
 
 
 def test_an_alert_can_ignore_holds(cluster: Cluster, api: Api, books: Books) -> None:

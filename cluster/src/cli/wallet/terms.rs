@@ -134,6 +134,16 @@ impl From<wire::Draw> for Draw {
 }
 
 impl Draw {
+    /// The wallet column of a table.
+    pub(in crate::cli) fn cell(draw: Option<&Self>, spender: &str) -> String {
+        let spender = (!spender.is_empty()).then(|| format!("spender {spender}"));
+        let draw = draw.map(Self::text).filter(|text| !text.is_empty());
+        draw.into_iter()
+            .chain(spender)
+            .collect::<Vec<_>>()
+            .join(", ")
+    }
+
     pub(in crate::cli) fn text(&self) -> String {
         let parts = [
             ("granted credit", &self.credit_amount),
