@@ -113,7 +113,7 @@ impl WalletChange {
 
     /// Grants credit. The result's transfer id is the grant's id.
     pub fn grant(key: impl Into<String>, account: impl Into<String>, grant: CreditGrant) -> Self {
-        Self::new(key.into(), account.into(), Action::Grant(grant.0))
+        Self::new(key.into(), account.into(), Action::Grant(grant.0.guarded()))
     }
 
     /// Returns what is neither spent nor held of a grant.

@@ -103,8 +103,13 @@ impl CreditCommand {
                     payee: text(new.payee),
                     remainder_to: text(new.remainder_to),
                     suspense_account: text(new.suspense),
+                    paid_from: String::new(),
                 };
-                (new.account.to_string(), Action::Grant(grant), new.keyed)
+                (
+                    new.account.to_string(),
+                    Action::Grant(grant.guarded()),
+                    new.keyed,
+                )
             }
         };
         let change = WalletChange {

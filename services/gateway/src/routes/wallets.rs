@@ -143,12 +143,18 @@ pub(super) async fn grant_credit(
         payee: new.payee.unwrap_or_default().0,
         remainder_to: new.remainder_to.unwrap_or_default().0,
         suspense_account: new.suspense_account.unwrap_or_default().0,
+        paid_from: String::new(),
     };
     let notes = NewNotes {
         description: new.description,
         metadata: new.metadata,
     };
-    book(&session, change(key, account, Action::Grant(grant)), notes).await
+    book(
+        &session,
+        change(key, account, Action::Grant(grant.guarded())),
+        notes,
+    )
+    .await
 }
 
 pub(super) async fn revoke_credit(
