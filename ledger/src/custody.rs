@@ -9,6 +9,15 @@ pub const FEATURE_LEVEL: u16 = 3;
 pub const TRANSIT_CODE: u16 = 60_001;
 /// The code of our account at a rail.
 pub const RAIL_CODE: u16 = 60_003;
+/// The code of what we owe a rail beyond that.
+pub const OWED_CODE: u16 = 60_004;
+/// The code of a transfer that follows an entry in a bank's statement. In a chain that writes the cash book, from feature level 4,
+/// spending limits and closures do not stop it from paying a rail.
+pub const ADJUSTMENT_CODE: u16 = 60_012;
+/// The same for an adjustment that may also record debt.
+pub const INCURRED_ADJUSTMENT_CODE: u16 = 60_013;
+/// The record namespaces of the cash book. Nodes restrict them to the `settle` permission.
+pub const CASH_BOOK_NAMESPACES: std::ops::Range<u32> = 0x1800_0000..0x1800_1000;
 const FIRST_NAMESPACE: u32 = 0x1000_0000;
 const DAY_MS: u128 = 86_400_000;
 

@@ -130,11 +130,9 @@ impl<'a, A: Field<'a>, B: Field<'a>> Field<'a> for (A, B) {
 }
 
 /// Encodes a struct as the listed fields. Their order is part of the disk format. `usually` is the size of the first allocation.
+/// `then` names what later feature levels append. That is left out at its default, so earlier rows keep their bytes.
 macro_rules! layout {
-    ($kind:ty: $($field:ident),+) => {
-        layout!($kind, usually 384: $($field),+);
-    };
-    ($kind:ty, usually $bytes:literal: $($field:ident),+) => {
+    (@fields $kind:ty: $($field:ident),+) => {
         impl<'a> $crate::billing::encoding::Field<'a> for $kind {
             fn put(&self, out: &mut Vec<u8>) {
                 $($crate::billing::encoding::Field::put(&self.$field, out);)+
@@ -144,7 +142,48 @@ macro_rules! layout {
                 Some(Self { $($field: $crate::billing::encoding::Field::take(bytes)?),+ })
             }
         }
+    };
+    ($kind:ty, then $tail:ty: $($field:ident),+) => {
+        layout!(@fields $kind: $($field),+);
 
+        impl $kind {
+            /// The stored form.
+            pub fn to_bytes(&self) -> Vec<u8> {
+                self.to_bytes_with(&<$tail>::default())
+            }
+
+            pub(crate) fn to_bytes_with(&self, tail: &$tail) -> Vec<u8> {
+                let mut out = Vec::with_capacity(384);
+                $crate::billing::encoding::Field::put(self, &mut out);
+                if *tail != <$tail>::default() {
+                    $crate::billing::encoding::Field::put(tail, &mut out);
+                }
+                out
+            }
+
+            /// Decodes the stored form; `None` if it is malformed.
+            pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+                Self::split(bytes).map(|(head, _)| head)
+            }
+
+            /// The same, with what later feature levels append.
+            pub fn split(mut bytes: &[u8]) -> Option<(Self, $tail)> {
+                let head = $crate::billing::encoding::Field::take(&mut bytes)?;
+                if bytes.is_empty() {
+                    return Some((head, <$tail>::default()));
+                }
+                let tail: $tail = $crate::billing::encoding::Field::whole(bytes)?;
+                (tail != <$tail>::default()).then_some((head, tail))
+            }
+        }
+    };
+    ($kind:ty: $($field:ident),+) => {
+        layout!($kind, usually 384: $($field),+);
+    };
+    ($kind:ty, usually $bytes:literal: $($field:ident),+) => {
+        layout!(@fields $kind: $($field),+);
+
+        #[allow(unreachable_pub)] // Some rows are private to this crate.
         impl<'a> $kind {
             /// The stored form.
             pub fn to_bytes(&self) -> Vec<u8> {

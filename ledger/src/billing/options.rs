@@ -5,6 +5,7 @@
 
 use super::encoding::Field;
 use super::wallet::{Alert, LimitChange, NewGrant, Sweep};
+use crate::AccountId;
 
 /// The feature level that a command with options needs.
 pub const OPTIONS_FEATURE_LEVEL: u16 = 3;
@@ -55,6 +56,7 @@ options! {
     /// Bit n is set if leg n may take the account's cash below its overdraft limit.
     19 => debt: u64,
     /// Bit n is set if leg n settles a hold: a post that also works after the expiry, or the overrun that follows it.
+    /// On a refund, it marks a further transfer of one refunded settlement.
     20 => settles: u64,
     /// Bit n is set if leg n spends no credit.
     21 => cash_only: u64,
@@ -70,9 +72,23 @@ options! {
     26 => limit: Option<Box<LimitChange>>,
     /// The update changes the alert, and no details.
     27 => alert: Option<Box<Alert>>,
+    /// Bit n is set if leg n records what has happened, so that funds, limits and closures cannot decline it. This and the
+    /// following need [`super::wallet::RULES_FEATURE_LEVEL`].
+    32 => incurred: u64,
+    /// Legs by number, each with the account that it credits if its own cannot take the amount.
+    33 => suspense: Vec<(u8, u128)>,
+    /// Held funds count for the alert.
+    34 => alert_ignores_holds: bool,
+    /// ns. The transaction closes an account that had no unfinished stream at this time. Its sweep skips spending limits.
+    35 => closure_planned_at: u64,
 }
 
 impl Options {
+    pub(crate) fn suspense_of(&self, leg: u8) -> Option<AccountId> {
+        let found = self.suspense.iter().find(|(number, _)| *number == leg);
+        found.map(|(_, account)| AccountId(*account))
+    }
+
     /// Whether the transaction grants or returns credit.
     pub fn moves_credit(&self) -> bool {
         self.grant.is_some() || self.revoke.is_some() || self.sweep.is_some()
@@ -80,7 +96,8 @@ impl Options {
 
     /// Whether the wallet rules apply even to accounts without a wallet row.
     pub fn needs_wallets(&self) -> bool {
-        self.up_to | self.takes_rest | self.debt | self.settles | self.cash_only != 0
+        self.up_to | self.takes_rest | self.debt | self.settles | self.cash_only | self.incurred
+            != 0
             || !self.spender.is_empty()
             || self.moves_credit()
             || self.limit.is_some()

@@ -1,7 +1,7 @@
 //! Keys and values of the billing rows and events.
 
 use super::encoding::{Field, layout};
-use super::wallet::{Decline, Draw, Lapse, SpenderLimits, Sweep, Wallet};
+use super::wallet::{Counted, Decline, Draw, GrantState, Lapse, SpenderLimits, Sweep, Wallet};
 use super::{NAMESPACE, Name, Notes, Stream};
 use crate::event::{Event, EventBody};
 use crate::ids::{AccountId, TransferId};
@@ -45,6 +45,14 @@ pub enum Row<'a> {
     Swept,
     /// [`super::wallet::Notice`], stored only as an event.
     Notice(AccountId),
+    /// The state of a grant outside its wallet's row.
+    Grant(u128),
+    /// What the account's limits have counted for the stream or payout with this id.
+    Counted(AccountId, u128),
+    /// Empty. Its timestamp is that of the last stream that was opened from or to the account.
+    LastStream(AccountId),
+    /// The id, little-endian, of the transfer that billed the rest of a hold's cost after another client had captured less.
+    Supplement(TransferId),
 }
 
 impl Row<'_> {
@@ -64,6 +72,10 @@ impl Row<'_> {
                 &sweep.queued_at.to_be_bytes(),
                 &sweep.grant.to_be_bytes(),
             ]),
+            Self::Grant(id) => key(&[b"c", &id.to_be_bytes()]),
+            Self::Counted(account, id) => key(&[b"l", &account.0.to_be_bytes(), &id.to_be_bytes()]),
+            Self::LastStream(id) => key(&[b"e", &id.0.to_be_bytes()]),
+            Self::Supplement(id) => key(&[b"m", &id.0.to_be_bytes()]),
             Self::Swept => key(&[b"y"]),
             Self::Notice(id) => key(&[b"v", &id.0.to_be_bytes()]),
             Self::Setup => key(&[b"s"]),
@@ -86,9 +98,11 @@ impl Row<'_> {
         key.namespace() != NAMESPACE
             || match key.key().first() {
                 Some(b's') => Setup::from_bytes(value).is_some(),
-                Some(b'o') => value.is_empty(),
+                Some(b'o' | b'e') => value.is_empty(),
+                Some(b'c') => GrantState::from_bytes(value).is_some(),
+                Some(b'l') => Counted::from_bytes(value).is_some(),
                 Some(b'a') => AccountDetails::from_bytes(value).is_some(),
-                Some(b'n') => value.len() == size_of::<u128>(),
+                Some(b'n' | b'm') => value.len() == size_of::<u128>(),
                 Some(b'd' | b'k') => Decline::split(value).is_some(),
                 Some(b'w') => Wallet::from_bytes(value).is_some(),
                 Some(b'p') => SpenderLimits::from_bytes(value).is_some(),

@@ -129,7 +129,7 @@ pub struct StreamReceipt {
     /// Back to the payer.
     pub refunded: u128,
 }
-layout!(StreamReceipt: fingerprint, status, paid, refunded);
+layout!(StreamReceipt, then Option<super::wallet::Exceeded>: fingerprint, status, paid, refunded);
 
 /// A stream at one time. Amounts are totals since it was opened, in minor units.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -3,7 +3,9 @@
 use super::billing::hash;
 use super::{Rows, Violation};
 use crate::billing::Refunds;
-use crate::billing::wallet::{Draw, DrawKind, Lapse, Limit, Part, SpenderLimits, Wallet};
+use crate::billing::wallet::{
+    Draw, DrawKind, GrantState, Lapse, Limit, Part, SpenderLimits, Wallet,
+};
 use crate::{AccountFlags, AccountId, Transfer, TransferFlags, TransferId};
 
 /// Each sum is zero in the end.
@@ -42,11 +44,23 @@ impl WalletAudit {
     ) -> Result<(), R::Error> {
         let id = key.first_chunk().map_or(0, |id| u128::from_be_bytes(*id));
         match tag {
-            b'w' => self.wallet(
-                AccountId(id),
-                &Wallet::from_bytes(value).unwrap_or_default(),
-                rows,
-            )?,
+            b'w' => {
+                let (wallet, extension) = Wallet::split(value).unwrap_or_default();
+                // Both a hold and a charge list it.
+                for part in &extension.displaced {
+                    self.credit = self.credit.wrapping_add(weight(part));
+                }
+                self.wallet(AccountId(id), &wallet, rows)?;
+            }
+            b'c' => {
+                let GrantState { parked, sale } = GrantState::from_bytes(value).unwrap_or_default();
+                self.refunds = self
+                    .refunds
+                    .wrapping_sub(weight(&sale.unwrap_or_default().repaid));
+                self.expect(parked.is_none_or(|grant| grant.is_spent()), 14, || {
+                    format!("grant {} has credit outside its wallet", TransferId(id))
+                });
+            }
             b'u' => self.draw(
                 &Draw::from_bytes(value).unwrap_or_default(),
                 &rows.find_transfer(TransferId(id))?.unwrap_or_default(),
@@ -54,6 +68,7 @@ impl WalletAudit {
             b'r' => {
                 if let Some(total) = Refunds::from_bytes(value).and_then(|row| row.total)
                     && let Some(draw) = rows.find_draw(TransferId(id))?
+                    && draw.kind != DrawKind::Granted
                 {
                     let mut kept = rows
                         .find_transfer(TransferId(id))?
@@ -121,7 +136,10 @@ impl WalletAudit {
 
     fn draw(&mut self, draw: &Draw, transfer: &Transfer) {
         let fits = match draw.kind {
-            DrawKind::Granted | DrawKind::Returned => draw.credit() == transfer.amount,
+            DrawKind::Granted => draw.credit() == transfer.amount,
+            DrawKind::Returned if draw.settlement.is_none() => {
+                draw.credit().checked_sub(draw.shortfall.unwrap_or(0)) == Some(transfer.amount)
+            }
             _ => draw.credit() <= transfer.amount,
         };
         self.expect(fits, 14, || {

@@ -20,6 +20,8 @@ pub(super) struct Scope<'a> {
     pub(super) is_imported: bool,
     /// Set once the chain has changed a payout's record.
     pub(super) step: Option<Step>,
+    /// Set once the chain has written a rail's cash book.
+    pub(super) writes_cash_book: bool,
     /// The rest of the last wallet hold that the chain has voided.
     pub(super) carry: Option<Box<Carry>>,
 }

@@ -46,6 +46,9 @@ impl Command for Transfer {
         if let Some(step) = &mut scope.step {
             policy = step.policy(overlay, self, policy)?;
         }
+        if scope.writes_cash_book {
+            policy = super::adjustment::policy(overlay, self, policy, now);
+        }
         let result = create_transfer(overlay, self, &policy, now)?;
         if result.carry.is_some() {
             scope.carry = result.carry;

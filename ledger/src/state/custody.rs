@@ -1,6 +1,6 @@
 //! Only a payout's own steps move its funds, and neither a closure nor a lowered overdraft stops them.
 
-use super::policy::{Access, Funds, Policy};
+use super::policy::{Access, Funds, Policy, WalletTerms};
 use super::resolve_pending::find_accounts;
 use super::{Broken, Overlay, View};
 use crate::billing::STREAM_CODE;
@@ -113,6 +113,10 @@ impl Step {
             && overlay.account(debit).code == RAIL_CODE;
         if is_return {
             return Ok(Policy {
+                wallet: WalletTerms {
+                    returns_from: Some(self.payout),
+                    ..plain.wallet
+                },
                 credit_access: Access::ExceptEscrow,
                 ..plain
             });

@@ -131,6 +131,9 @@ pub fn round_one(entry: &EntryReader<'_>, clock: &Clock) -> Keys {
             keys.transfers.reserve(section.transfers().len());
             for transfer in section.transfers() {
                 keys.transfers.push(transfer.id);
+                if transfer.code == crate::custody::INCURRED_ADJUSTMENT_CODE {
+                    keys.records.push(Row::Swept.key());
+                }
                 if transfer.flags.contains(TransferFlags::IMPORTED) {
                     keys.account_times.push(transfer.timestamp);
                 }

@@ -7,6 +7,7 @@
 //! Every item takes one nanosecond of the clock, refused or not (a pulse: one for each transfer it expires, at least
 //! one), so requests that share an entry get the results they would have had alone.
 
+mod adjustment;
 mod billing;
 mod broken;
 mod change_setting;
@@ -214,6 +215,7 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
             }
             if self.chain.is_none() {
                 self.scope.step = None;
+                self.scope.writes_cash_book = false;
                 self.scope.carry = None;
                 wallet::finish(self.overlay)?;
             }

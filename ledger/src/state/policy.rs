@@ -4,8 +4,9 @@
 //! rules and the invariant check read the same value. Nothing stores it, so it cannot affect another leg.
 
 use super::wallet::holds::Carry;
+use super::wallet::sales::Reclaim;
 use crate::billing::STREAM_CODE;
-use crate::billing::wallet::Exceeded;
+use crate::billing::wallet::{Exceeded, SERVICE_CODES_FROM};
 use crate::status::CreateTransferStatus as Status;
 use crate::{Account, AccountFlags, TransferId};
 
@@ -22,6 +23,8 @@ pub(super) struct Policy<'a> {
     pub(super) payout: Option<u128>,
     /// The hold that the leg settles, even if it is due.
     pub(super) settles: Option<TransferId>,
+    /// Neither a void nor another client's capture of that hold prevents its settlement.
+    pub(super) settles_ended: bool,
     /// The ended hold that the leg continues, if it debits the same account.
     pub(super) carry: Option<&'a Carry>,
     pub(super) wallet: WalletTerms<'a>,
@@ -45,6 +48,8 @@ pub(super) enum Access {
     Open,
     /// Also frozen and closed accounts, except a stream's escrow, which relies on being closed.
     ExceptEscrow,
+    /// Also frozen and closed accounts, except those of services.
+    ExceptServices,
     Any,
 }
 
@@ -55,6 +60,7 @@ impl Access {
             || match self {
                 Self::Open => false,
                 Self::ExceptEscrow => account.code != STREAM_CODE,
+                Self::ExceptServices => account.code < SERVICE_CODES_FROM,
                 Self::Any => true,
             }
     }
@@ -101,8 +107,23 @@ pub(super) struct WalletTerms<'a> {
     pub(super) up_to: bool,
     /// The next leg takes any shortfall.
     pub(super) has_fallback: bool,
-    /// Spending limits neither bind nor count the leg.
-    pub(super) unlimited: bool,
+    pub(super) limits: Limiting,
+    /// The sold grant that the leg refunds. It takes that credit first, and no other.
+    pub(super) reverses: Option<u128>,
+    /// The stream that the leg funds.
+    pub(super) funds_stream: Option<u128>,
+    /// The stream or payout whose unspent money the leg returns.
+    pub(super) returns_from: Option<u128>,
+}
+
+/// What spending limits do with a leg.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(super) enum Limiting {
+    #[default]
+    Bind,
+    /// They count it, and admit any amount.
+    Count,
+    Skip,
 }
 
 /// The result of one leg. The caller decides what later legs get of it. Rare parts are boxed to keep plain transfers cheap.
@@ -114,6 +135,8 @@ pub(super) struct LegResult {
     pub(super) timestamp: Option<u64>,
     /// How much less it moved than was asked for.
     pub(super) shortfall: u128,
+    /// What the remainder account must add to the refund of a grant.
+    pub(super) reclaim: Option<Box<Reclaim>>,
     /// The spending limit that declined it.
     pub(super) exceeded: Option<Box<Exceeded>>,
     /// The hold that it ended, or the rest of the one that it continued.

@@ -58,6 +58,7 @@ pub(super) fn pulse<V: View>(overlay: &mut Overlay<'_, V>, due: Due) -> Result<I
             overlay,
             &pending.transfer,
             None,
+            &Policy::default(),
             [debit_slot, credit_slot],
             timestamp,
         );

@@ -2,6 +2,7 @@
 
 use crate::AMOUNT_MAX;
 use crate::account::{Account, AccountFlags};
+use crate::billing::is_closing;
 use crate::ids::{AccountId, TransferId};
 use crate::pending::{Pending, PendingStatus};
 use crate::planted;
@@ -58,12 +59,18 @@ pub(super) fn resolve_pending<V: View>(
         return Ok(Status::PendingTransferNotPending.into());
     }
     let posts = item.flags.contains(TransferFlags::POST_PENDING_TRANSFER);
+    // No exemption can post the hold that closes an account.
+    let access = if is_closing(&pending.transfer) {
+        Policy::default()
+    } else {
+        *policy
+    };
     // The only movement a closed account takes is the voiding of what is pending.
     if posts
         && let Err(status) = check_access(
             overlay.account(debit_slot),
             overlay.account(credit_slot),
-            policy,
+            &access,
         )
     {
         return Ok(status.into());
@@ -87,6 +94,7 @@ pub(super) fn resolve_pending<V: View>(
         overlay,
         &pending.transfer,
         Some(&transfer),
+        policy,
         [debit_slot, credit_slot],
         now,
     );

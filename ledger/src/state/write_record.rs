@@ -69,6 +69,7 @@ impl Command for RecordItem<'_> {
         {
             scope.step = Some(custody::Step::new(payout));
         }
+        scope.writes_cash_book |= crate::custody::CASH_BOOK_NAMESPACES.contains(&self.namespace);
         overlay.set_namespace(self.namespace, totals_after);
         overlay.set_record(key, record.clone());
         overlay.add_event(now, EventBody::RecordWritten { key, record })?;

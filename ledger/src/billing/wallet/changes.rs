@@ -19,6 +19,17 @@ pub struct NewGrant {
 }
 layout!(NewGrant: expiry, is_relative, priority, payee);
 
+impl NewGrant {
+    /// ns. Its expiry if it is granted at `now`.
+    pub(crate) fn expires_at(&self, now: u64) -> u64 {
+        if self.is_relative {
+            now.saturating_add(self.expiry)
+        } else {
+            self.expiry
+        }
+    }
+}
+
 /// Names a [`super::Lapse`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
 pub struct Sweep {
@@ -74,6 +85,8 @@ pub enum Notice {
     AlertSet(Alert),
     /// The funds fell below the threshold, to this amount.
     LowBalance(Alert, u128),
+    /// An alert that ignores holds was set.
+    PostedAlertSet(Alert),
 }
 
 impl Notice {
@@ -95,6 +108,7 @@ impl Notice {
             5 => Field::whole(body).map(|(spender, limit)| Self::LimitRemoved(spender, limit)),
             6 => Field::whole(body).map(Self::AlertSet),
             7 => Field::whole(body).map(|(alert, funds)| Self::LowBalance(alert, funds)),
+            8 => Field::whole(body).map(Self::PostedAlertSet),
             _ => None,
         };
         Some((AccountId(u128::from_be_bytes(id.try_into().ok()?)), notice?))
@@ -110,6 +124,7 @@ impl Notice {
             Self::LimitRemoved(spender, limit) => (5_u8, (spender, limit)).put(&mut out),
             Self::AlertSet(alert) => (6_u8, alert).put(&mut out),
             Self::LowBalance(alert, funds) => (7_u8, (alert, funds)).put(&mut out),
+            Self::PostedAlertSet(alert) => (8_u8, alert).put(&mut out),
         }
         out
     }

@@ -117,7 +117,7 @@ pub struct Limit {
     pub amount: u128,
     /// Spent or held since `counted_from`.
     pub spent: u128,
-    /// What `spent` has legitimately reached above `amount`: by lowering the limit, or renewing an earlier window's hold.
+    /// What `spent` has legitimately reached above `amount`: by an incurred cost, lowering the limit, or renewing an earlier window's hold.
     pub tolerated: Option<u128>,
     /// ns. Earlier holds are not part of `spent`.
     pub counted_from: u64,

@@ -9,10 +9,11 @@ mod rows;
 
 pub use changes::{LimitChange, NewGrant, Notice, Sweep};
 pub use limit::{Exceeded, Limit, Period, Schedule, SpenderLimits};
+pub(crate) use rows::{Counted, CountedDebit, GrantState, Sale};
 pub use rows::{Decline, Draw, DrawKind, Lapse, Part};
 
 use super::encoding::layout;
-use crate::Account;
+use crate::{Account, AccountId, Transfer};
 
 /// Unexpired grants of a wallet that are not fully spent.
 pub const GRANTS_MAX: usize = 16;
@@ -22,6 +23,10 @@ pub const SPENDER_BYTES_MAX: usize = 47;
 pub const GRANT_CODE: u16 = 60_031;
 /// The code of a transfer that returns expired or revoked credit.
 pub const RETURN_CODE: u16 = 60_032;
+/// The code of a transfer that went to its suspense account.
+pub const SUSPENSE_CODE: u16 = 60_033;
+/// The feature level of incurred legs, suspense accounts, sold credit and alerts that ignore holds.
+pub const RULES_FEATURE_LEVEL: u16 = crate::setting::POLICY_FEATURE_LEVEL;
 /// Accounts with codes from here on belong to payouts, edges and streams, from which money comes back as cash.
 pub const SERVICE_CODES_FROM: u16 = 60_000;
 /// The expiry of a grant without one.
@@ -46,6 +51,11 @@ pub fn spender_of(principal: &str) -> Option<&str> {
         .filter(|name| is_spender(name))
 }
 
+/// Where the remainder of sold credit goes, from the transfer that granted it. `None` for credit that was given.
+pub fn remainder_account(grant: &Transfer) -> Option<AccountId> {
+    (grant.user_data_128 != 0).then_some(AccountId(grant.user_data_128))
+}
+
 impl Account {
     /// Whether this stored account has a [`Wallet`] row. The mark is in `reserved`, so that other accounts need no read.
     #[inline]
@@ -66,7 +76,7 @@ impl Account {
 /// Credit on a wallet. Amounts are in minor units.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Grant {
-    /// The id of the transfer that granted it. Unused credit returns to that transfer's debit account.
+    /// The id of the transfer that granted it. Unused credit goes to that transfer's [`remainder_account`], or else its debit account.
     pub id: u128,
     /// As granted.
     pub amount: u128,
@@ -84,6 +94,17 @@ pub struct Grant {
 layout!(Grant: id, amount, remaining, held, expires_at, priority, payee);
 
 impl Grant {
+    /// Whether it may pay this account at `now` (ns).
+    pub(crate) fn may_pay(&self, payee: &Account, now: u64) -> bool {
+        (now < self.expires_at || crate::planted("expired-credit-spent"))
+            && payee.code < SERVICE_CODES_FROM
+            && self.payee.is_none_or(|only| only == payee.id.0)
+    }
+
+    pub(crate) fn is_spent(&self) -> bool {
+        self.remaining == 0 && self.held == 0
+    }
+
     /// An amount of it.
     pub fn part(&self, amount: u128) -> Part {
         Part {
@@ -122,7 +143,20 @@ pub struct Wallet {
     /// The largest [`Wallet::debt`] that an overdraft or a debt policy has allowed.
     pub debt_allowed: u128,
 }
-layout!(Wallet: grants, lapsed, limits, spender_count, alert, debt_allowed);
+layout!(Wallet, then WalletExtension: grants, lapsed, limits, spender_count, alert, debt_allowed);
+
+/// What feature level 4 appends to a [`Wallet`].
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+#[non_exhaustive]
+pub struct WalletExtension {
+    /// Credit that open holds had reserved and that charges have spent since. Those holds now reserve cash instead.
+    pub displaced: Vec<Part>,
+    /// Whether held funds count for the alert.
+    pub alert_ignores_holds: bool,
+    /// The funds have been low since the alert was set, so reaching the threshold arms it.
+    pub alert_is_new: bool,
+}
+layout!(@fields WalletExtension: displaced, alert_ignores_holds, alert_is_new);
 
 impl Wallet {
     /// The `reserved` field of its account.
@@ -171,5 +205,18 @@ impl Wallet {
             .credits_posted
             .saturating_sub(self.committed(account))
             .saturating_add(self.credit(now))
+    }
+
+    /// The same, including what holds reserve.
+    pub(crate) fn posted_funds(&self, account: &Account, now: u64) -> u128 {
+        let held = self.grants.iter().map(|grant| grant.held).sum();
+        self.funds(
+            &Account {
+                debits_pending: held,
+                ..*account
+            },
+            now,
+        )
+        .saturating_add(held)
     }
 }

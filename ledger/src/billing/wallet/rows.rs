@@ -1,6 +1,6 @@
 //! What transfers did with credit, and the queue of credit to return.
 
-use super::Exceeded;
+use super::{Exceeded, Grant};
 use crate::billing::Outcome;
 use crate::billing::encoding::{Field, layout, numbered};
 
@@ -30,7 +30,7 @@ pub enum DrawKind {
     Restored = 4,
     /// It granted them.
     Granted = 5,
-    /// It returned them to the account that funded them.
+    /// They left the wallet unspent: by expiry, revocation or a refund of their grant.
     Returned = 6,
 }
 numbered!(DrawKind: Spent, Held, Released, Restored, Granted, Returned);
@@ -48,7 +48,7 @@ pub struct Draw {
     pub shortfall: Option<u128>,
     /// How much of it became debt.
     pub debt: Option<u128>,
-    /// The hold that it settles without posting it. On that hold, once expired: the transfer that settled it.
+    /// The hold that it settles without posting it. On that hold, once ended: the transfer that settled it. On the refund of a grant: that grant.
     pub settlement: Option<u128>,
     /// Whether it is a hold whose settlement may spend no credit either.
     pub cash_only: bool,
@@ -75,6 +75,43 @@ pub struct Lapse {
     pub is_done: bool,
 }
 layout!(Lapse: account, part, is_done);
+
+/// The row of a grant that was sold, or that had to make room for another.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct GrantState {
+    /// It is fully spent and not in its wallet's row, but has not ended. A refund puts it back.
+    pub(crate) parked: Option<Grant>,
+    pub(crate) sale: Option<Sale>,
+}
+layout!(GrantState, usually 128: parked, sale);
+
+/// What a refund of sold credit must know.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Sale {
+    /// What the remainder account has received and not paid back.
+    pub(crate) returned: u128,
+    /// What refunds have taken from the wallet's cash. Credit that comes back or ends later repays that first.
+    pub(crate) covered: u128,
+    /// What refunds of charges have therefore given back as cash.
+    pub(crate) repaid: Part,
+}
+layout!(@fields Sale: returned, covered, repaid);
+
+/// What limits have counted for a stream or payout, and would get back if the money returned.
+#[derive(Default)]
+pub(crate) struct Counted {
+    /// Oldest first.
+    pub(crate) debits: Vec<CountedDebit>,
+}
+layout!(Counted, usually 64: debits);
+
+pub(crate) struct CountedDebit {
+    /// ns.
+    pub(crate) admitted_at: u64,
+    pub(crate) amount: u128,
+    pub(crate) spenders: Vec<String>,
+}
+layout!(@fields CountedDebit: admitted_at, amount, spenders);
 
 /// What follows the [`Outcome`] of a transaction that was declined at feature level 3.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

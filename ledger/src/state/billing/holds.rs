@@ -5,8 +5,9 @@ use crate::billing::{
     BillingStatus, CLOSE_CODE, HoldControl, OPTIONS_FEATURE_LEVEL, Row, is_closing,
 };
 use crate::state::policy::Access;
+use crate::state::wallet::find;
 use crate::state::{Overlay, View};
-use crate::{AccountFlags, AccountId, PendingStatus, Transfer, TransferFlags, TransferId};
+use crate::{AccountFlags, PendingStatus, Transfer, TransferFlags, TransferId};
 
 pub(super) fn is_enabled<V: View>(overlay: &mut Overlay<'_, V>) -> bool {
     overlay.has_level(OPTIONS_FEATURE_LEVEL)
@@ -53,10 +54,6 @@ pub(super) fn give_to_payee<V: View>(overlay: &mut Overlay<'_, V>, hold: Transfe
     put(overlay, Row::HoldControl(hold), control.to_bytes(), now);
 }
 
-fn find<V: View>(overlay: &mut Overlay<'_, V>, id: AccountId) -> Option<usize> {
-    overlay.find_account(Some(id).filter(|id| *id != AccountId::ZERO)?)
-}
-
 fn is_closure(leg: &Transfer) -> bool {
     leg.amount == 0
         && leg.flags.without(TransferFlags::LINKED)
@@ -67,8 +64,9 @@ fn is_closure(leg: &Transfer) -> bool {
 pub(super) fn debit_access<V: View>(
     overlay: &mut Overlay<'_, V>,
     leg: &Transfer,
+    planned_at: u64,
 ) -> Result<Access, BillingStatus> {
-    if let Some(status) = obstacle_to_closing(overlay, leg) {
+    if let Some(status) = obstacle_to_closing(overlay, leg, planned_at) {
         return Err(status);
     }
     let is_capture = leg.flags.contains(TransferFlags::POST_PENDING_TRANSFER)
@@ -88,9 +86,19 @@ pub(super) fn debit_access<V: View>(
 fn obstacle_to_closing<V: View>(
     overlay: &mut Overlay<'_, V>,
     leg: &Transfer,
+    planned_at: u64,
 ) -> Option<BillingStatus> {
     if !is_closure(leg) || leg.code != CLOSE_CODE {
         return None;
+    }
+    // The leader has checked the streams that were opened before it planned the closure.
+    let last_stream = Row::LastStream(leg.credit_account_id).key();
+    if planned_at != 0
+        && overlay
+            .record(&last_stream)
+            .is_some_and(|row| row.timestamp > planned_at)
+    {
+        return Some(BillingStatus::AccountHasStreams);
     }
     let slot = find(overlay, leg.credit_account_id)?;
     let account = overlay.account(slot);

@@ -1,13 +1,14 @@
 //! One leg of a keyed transaction: its policy, and the command that its options select.
 
 use super::{holds, put};
-use crate::billing::wallet::{Notice, Sweep};
+use crate::billing::wallet::{Notice, remainder_account};
 use crate::billing::{BillingStatus as Status, Leg, Options, Refunds, Row};
 use crate::setting::POLICY_FEATURE_LEVEL;
 use crate::state::create_transfer::create_transfer;
-use crate::state::policy::{Funds, LegResult, Policy, WalletTerms};
+use crate::state::policy::{Access, Funds, LegResult, Limiting, Policy, WalletTerms};
 use crate::state::wallet::holds::Carry;
-use crate::state::wallet::{grants, legs};
+use crate::state::wallet::sales::Reclaim;
+use crate::state::wallet::{grants, legs, mark_used, suspense};
 use crate::state::{Broken, Overlay, Seen, View};
 use crate::{AMOUNT_MAX, Transfer, TransferFlags, TransferId};
 
@@ -17,6 +18,8 @@ pub(super) struct Legs<'a> {
     principal: &'a str,
     /// What the previous leg could not move, for its fallback.
     shortfall: u128,
+    /// What the previous leg left to a sold grant's remainder account.
+    reclaim: Option<Box<Reclaim>>,
     /// The rest of the last voided hold. Below level 4, a settled hold also takes this place.
     voided: Option<Box<Carry>>,
     /// The last settled hold, for its overrun.
@@ -33,9 +36,17 @@ impl<'a> Legs<'a> {
             options,
             principal,
             shortfall: 0,
+            reclaim: None,
             voided: None,
             settled: None,
         }
+    }
+
+    /// A hold or a grant is never something that has already happened.
+    fn is_incurred(&self, leg: &Leg, number: u8) -> bool {
+        is_set(self.options.incurred, number)
+            && !leg.transfer.flags.contains(TransferFlags::PENDING)
+            && !self.options.moves_credit()
     }
 
     fn policy(&self, leg: &Leg, number: u8) -> Policy<'_> {
@@ -49,9 +60,26 @@ impl<'a> Legs<'a> {
             .settled
             .as_deref()
             .filter(|carry| carry.settled == settles);
+        let is_incurred = self.is_incurred(leg, number);
+        let access = if is_incurred {
+            Access::ExceptServices
+        } else {
+            Access::Open
+        };
+        let is_reversal = is_refund && (is_incurred || is_set(options.unlimited, number));
+        let limits = if is_reversal || options.closure_planned_at != 0 {
+            Limiting::Skip
+        } else if is_incurred {
+            Limiting::Count
+        } else {
+            Limiting::Bind
+        };
         Policy {
             principal: self.principal,
-            funds: if is_set(options.debt, number) {
+            debit_access: access,
+            credit_access: access,
+            settles_ended: is_incurred,
+            funds: if is_incurred || is_set(options.debt, number) {
                 Funds::Debt
             } else {
                 Funds::Available
@@ -65,7 +93,8 @@ impl<'a> Legs<'a> {
                 cash_only,
                 up_to: is_set(options.up_to, number) && !options.moves_credit(),
                 has_fallback: is_set(options.takes_rest >> 1, number),
-                unlimited: is_refund && is_set(options.unlimited, number),
+                limits,
+                ..WalletTerms::default()
             },
             ..Policy::default()
         }
@@ -80,21 +109,34 @@ impl<'a> Legs<'a> {
         now: u64,
     ) -> Result<LegResult, Broken> {
         let (options, mut transfer) = (self.options, leg.transfer);
-        if let Some(original) = leg.refund_of
-            && let Err(status) = count_refund(overlay, &mut transfer, original, now)
-        {
-            return Ok(status.into());
-        }
+        let is_incurred = self.is_incurred(&leg, number);
+        let reclaim = self.reclaim.take().filter(|reclaim| {
+            is_set(options.takes_rest, number) && leg.refund_of == Some(reclaim.grant)
+        });
+        let counted = leg.refund_of.map(|original| {
+            count_refund(
+                overlay,
+                &mut transfer,
+                original,
+                reclaim.as_deref(),
+                is_incurred,
+                now,
+            )
+        });
+        let excess = match counted.unwrap_or(Ok(0)) {
+            Ok(excess) => excess,
+            Err(status) => return Ok(status.into()),
+        };
         let mut policy = self.policy(&leg, number);
-        if is_set(options.closed_debits, number) {
-            policy.debit_access = match holds::debit_access(overlay, &transfer) {
-                Ok(access) => access,
-                Err(status) => return Ok(status.into()),
-            };
+        if is_set(options.closed_debits, number) && !is_incurred {
+            policy.debit_access =
+                match holds::debit_access(overlay, &transfer, options.closure_planned_at) {
+                    Ok(access) => access,
+                    Err(status) => return Ok(status.into()),
+                };
         }
-        // While this row is absent, readers know that there are neither draws to show nor sweeps to make.
-        if policy.wallet.always && overlay.record(&Row::Swept.key()).is_none() {
-            put(overlay, Row::Swept, Sweep::default().to_bytes(), now);
+        if policy.wallet.always {
+            mark_used(overlay, now);
         }
         if is_set(options.takes_rest, number) && number > 0 && leg.refund_of.is_none() {
             transfer.amount = transfer.amount.min(self.shortfall);
@@ -105,6 +147,11 @@ impl<'a> Legs<'a> {
         } else if let Some(sweep) = &options.sweep {
             let part = grants::lapse(overlay, **sweep).unwrap_or_default().part;
             grants::book_return(overlay, &transfer, &policy, part, Notice::Expired, now)?
+        } else if let Some(account) = options.suspense_of(number)
+            && let Some(diverted) =
+                suspense::divert(overlay, &transfer, options.grant.as_deref(), account, now)
+        {
+            create_transfer(overlay, &diverted, &policy, now)?
         } else if let Some(terms) = &options.grant {
             grants::grant(overlay, &transfer, &policy, **terms, now)?
         } else if let Some(id) = &options.revoke {
@@ -125,7 +172,11 @@ impl<'a> Legs<'a> {
             let marker = Refunds { total: None };
             put(overlay, Row::Refunds(transfer.id), marker.to_bytes(), now);
         }
+        if excess > 0 {
+            legs::report_excess(overlay, transfer.id, excess, now);
+        }
         self.shortfall = result.shortfall;
+        self.reclaim = result.reclaim.take();
         if let Some(carry) = result.carry.take() {
             if carry.settled.is_some() && overlay.has_level(POLICY_FEATURE_LEVEL) {
                 // An overrun may spend the funds of a hold that was voided earlier.
@@ -140,12 +191,16 @@ impl<'a> Legs<'a> {
 }
 
 /// Fixes the amount of a refund and adds it to the original's total.
+///
+/// An incurred refund is cut to what remains, so that the payee cannot block it with a small refund of its own. Returns what was cut.
 fn count_refund<V: View>(
     overlay: &mut Overlay<'_, V>,
     refund: &mut Transfer,
     id: TransferId,
+    reclaim: Option<&Reclaim>,
+    is_incurred: bool,
     now: u64,
-) -> Result<(), Status> {
+) -> Result<u128, Status> {
     let Some(Seen::Applied {
         transfer: original, ..
     }) = overlay.seen(id)
@@ -155,7 +210,14 @@ fn count_refund<V: View>(
     let moved_nothing = original
         .flags
         .intersects(TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER));
-    let reverses = refund.debit_account_id == original.credit_account_id
+    let payer = match reclaim {
+        Some(reclaim) => {
+            refund.amount = reclaim.amount;
+            remainder_account(&original)
+        }
+        None => Some(original.credit_account_id),
+    };
+    let reverses = Some(refund.debit_account_id) == payer
         && refund.credit_account_id == original.debit_account_id
         && TransferFlags::LINKED.contains(refund.flags);
     if moved_nothing || !reverses {
@@ -171,9 +233,16 @@ fn count_refund<V: View>(
     if refund.amount == AMOUNT_MAX && rest > 0 {
         refund.amount = rest;
     }
-    if refund.amount > rest {
+    let most = if is_incurred && rest > 0 {
+        original.amount
+    } else {
+        rest
+    };
+    if refund.amount > most {
         return Err(Status::ExceedsRefundable);
     }
+    let excess = refund.amount.saturating_sub(rest);
+    refund.amount -= excess;
     let refunded = if crate::planted("refund-total-overwritten") {
         0
     } else {
@@ -188,5 +257,5 @@ fn count_refund<V: View>(
         .to_bytes(),
         now,
     );
-    Ok(())
+    Ok(excess)
 }

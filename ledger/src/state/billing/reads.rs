@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::account::AccountFlags;
-use crate::billing::{Command, Leg, Name, Row, outlines};
+use crate::billing::{Command, Leg, Name, Row, StreamAction, outlines};
 use crate::entry::Request;
 use crate::ids::{AccountId, TransferId};
 use crate::record::RecordKey;
@@ -36,6 +36,11 @@ pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
                     Row::Stream(it.stream).key(),
                     Row::StreamReceipt(it.id).key(),
                 ]);
+                if it.action == StreamAction::Open {
+                    keys.records.extend(
+                        [it.payer, it.payee].map(|id| Row::LastStream(AccountId(id)).key()),
+                    );
+                }
                 // `Overdrafts` does not count deposits, so this also serves the payer's other debits in the entry.
                 if it.action.has_amount() {
                     keys.records.push(Row::Account(AccountId(it.payer)).key());
@@ -52,6 +57,10 @@ pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
                 {
                     keys.transfers.push(TransferId(it.id + number));
                     keys.transfers.extend(refund_of);
+                    if decoded.options.closure_planned_at != 0 {
+                        keys.records
+                            .push(Row::LastStream(transfer.credit_account_id).key());
+                    }
                     if transfer.timestamp != 0 {
                         keys.account_times.push(transfer.timestamp);
                     }
@@ -63,6 +72,10 @@ pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
                     } else {
                         keys.accounts
                             .extend([transfer.debit_account_id, transfer.credit_account_id]);
+                        if ((decoded.options.incurred & decoded.options.settles) >> number) & 1 == 1
+                        {
+                            keys.pendings.push(transfer.pending_id);
+                        }
                     }
                 }
             }

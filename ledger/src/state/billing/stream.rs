@@ -7,6 +7,7 @@
 
 use super::{put, record};
 use crate::account::{Account, AccountFlags};
+use crate::billing::wallet::{Exceeded, RULES_FEATURE_LEVEL};
 use crate::billing::{
     BillingStatus as Status, Row, STREAM_CODE, Stream, StreamAction as Action, StreamChange,
     StreamReceipt, StreamState as State,
@@ -17,7 +18,7 @@ use crate::record::Record;
 use crate::state::command::{Command as _, Scope};
 use crate::state::create_transfer::create_transfer;
 use crate::state::overlay::next;
-use crate::state::policy::{Access, Policy};
+use crate::state::policy::{Access, LegResult, Policy, WalletTerms};
 use crate::state::{Broken, Overlay, View};
 use crate::status::CreateTransferStatus;
 use crate::transfer::Transfer;
@@ -35,15 +36,14 @@ pub(super) fn apply<V: View>(
         return Ok(Status::Repeated.code());
     }
     overlay.begin_chain();
-    let receipt = StreamReceipt {
-        fingerprint: change.fingerprint,
-        ..attempt(overlay, change, principal, now)?
-    };
+    let (mut receipt, exceeded) = attempt(overlay, change, principal, now)?;
+    receipt.fingerprint = change.fingerprint;
     match receipt.status {
         OK => overlay.keep_chain(),
         _ => overlay.undo_chain(),
     }
-    put(overlay, row, receipt.to_bytes(), now);
+    let exceeded = exceeded.filter(|_| overlay.has_level(RULES_FEATURE_LEVEL));
+    put(overlay, row, receipt.to_bytes_with(&exceeded), now);
     Ok(receipt.status)
 }
 
@@ -52,12 +52,10 @@ fn attempt<V: View>(
     change: &StreamChange,
     principal: &str,
     now: u64,
-) -> Result<StreamReceipt, Broken> {
-    let declined = |status| {
-        Ok(StreamReceipt {
-            status,
-            ..StreamReceipt::default()
-        })
+) -> Result<(StreamReceipt, Option<Exceeded>), Broken> {
+    let declined = |status| StreamReceipt {
+        status,
+        ..StreamReceipt::default()
     };
     let key = Row::Stream(change.stream).key();
     let row = overlay.record(&key).cloned().unwrap_or_default();
@@ -72,12 +70,12 @@ fn attempt<V: View>(
     };
     let before = match found {
         Ok(stream) => stream.at(now),
-        Err(status) => return declined(status),
+        Err(status) => return Ok((declined(status), None)),
     };
     let mut stream = before;
-    let status = act(overlay, change, principal, &mut stream, now)?;
-    if status != OK {
-        return declined(status);
+    let result = act(overlay, change, principal, &mut stream, now)?;
+    if !result.is_booked() {
+        return Ok((declined(result.status), result.exceeded.map(|limit| *limit)));
     }
     if stream != before {
         let record = Record {
@@ -87,11 +85,12 @@ fn attempt<V: View>(
         overlay.set_record(key, record.clone());
         overlay.add_event(now + 2, EventBody::RecordWritten { key, record })?;
     }
-    Ok(StreamReceipt {
+    let receipt = StreamReceipt {
         paid: stream.paid - before.paid,
         refunded: stream.refunded - before.refunded,
         ..StreamReceipt::default()
-    })
+    };
+    Ok((receipt, None))
 }
 
 /// Checks the payee and creates the escrow account. The first deposit checks the payer.
@@ -133,6 +132,13 @@ fn open<V: View>(
     if escrow.execute(overlay, &mut Scope::default(), now)?.status != OK {
         return Ok(Err(CreateTransferStatus::IdAlreadyFailed.code()));
     }
+    if overlay.has_level(RULES_FEATURE_LEVEL) {
+        for row in [payer, payee].map(|id| Row::LastStream(AccountId(id))) {
+            // A row must be read before it is replaced.
+            overlay.record(&row.key());
+            put(overlay, row, Vec::new(), now);
+        }
+    }
     Ok(Ok(Stream {
         payer,
         payee,
@@ -155,12 +161,12 @@ fn act<V: View>(
     principal: &str,
     stream: &mut Stream,
     now: u64,
-) -> Result<u32, Broken> {
+) -> Result<LegResult, Broken> {
     match change.action {
         Action::Settle => return settle(overlay, change, principal, stream, now),
-        _ if stream.state == State::Closed => return Ok(Status::StreamClosed.code()),
+        _ if stream.state == State::Closed => return Ok(Status::StreamClosed.into()),
         Action::Open | Action::TopUp => {
-            let status = transfer(
+            let result = transfer(
                 overlay,
                 change,
                 principal,
@@ -168,8 +174,8 @@ fn act<V: View>(
                 change.amount,
                 now,
             )?;
-            if status != OK {
-                return Ok(status);
+            if !result.is_booked() {
+                return Ok(result);
             }
             // This equals the escrow account's credits, so it fits.
             stream.funded += change.amount;
@@ -186,7 +192,7 @@ fn act<V: View>(
             settle(overlay, change, principal, stream, now)?;
         }
     }
-    Ok(OK)
+    Ok(LegResult::default())
 }
 
 /// Delivers each share independently, so that neither party can block the other by closing its own account. It is declined only
@@ -197,7 +203,7 @@ fn settle<V: View>(
     principal: &str,
     stream: &mut Stream,
     now: u64,
-) -> Result<u32, Broken> {
+) -> Result<LegResult, Broken> {
     let due = stream.due();
     let rest = if stream.state == State::Closed {
         stream.remaining()
@@ -212,7 +218,7 @@ fn settle<V: View>(
         if amount == 0 {
             continue;
         }
-        match transfer(overlay, change, principal, flow, amount, now)? {
+        match transfer(overlay, change, principal, flow, amount, now)?.status {
             OK => {
                 if crate::planted("stream-payment-forgotten") && *total > 0 {
                     continue;
@@ -223,7 +229,10 @@ fn settle<V: View>(
             status => outcome = outcome.or(Some(status)),
         }
     }
-    Ok(outcome.unwrap_or(OK))
+    Ok(LegResult {
+        status: outcome.unwrap_or(OK),
+        ..LegResult::default()
+    })
 }
 
 #[derive(Clone, Copy)]
@@ -241,7 +250,7 @@ fn transfer<V: View>(
     flow: Flow,
     amount: u128,
     now: u64,
-) -> Result<u32, Broken> {
+) -> Result<LegResult, Broken> {
     let (tick, debit, credit) = match flow {
         Flow::Payment => (0_u64, change.stream, change.payee),
         Flow::Deposit => (1, change.payer, change.stream),
@@ -264,7 +273,12 @@ fn transfer<V: View>(
         principal,
         debit_access,
         credit_access,
+        wallet: WalletTerms {
+            funds_stream: matches!(flow, Flow::Deposit).then_some(change.stream),
+            returns_from: matches!(flow, Flow::Refund).then_some(change.stream),
+            ..WalletTerms::default()
+        },
         ..Policy::default()
     };
-    Ok(create_transfer(overlay, &transfer, &policy, now + tick)?.status)
+    create_transfer(overlay, &transfer, &policy, now + tick)
 }

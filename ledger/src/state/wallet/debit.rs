@@ -1,10 +1,11 @@
 //! How much a transfer or hold may take from a wallet, and from which of its funds: credit, then cash, then overdraft or debt.
 
+use super::credit::Purpose;
 use super::holds::Carry;
 use super::limits::Limits;
-use super::{load, put, store};
+use super::{load, put, returns, store};
 use crate::billing::Row;
-use crate::billing::wallet::{Draw, DrawKind, Grant, Part, SERVICE_CODES_FROM, Wallet};
+use crate::billing::wallet::{CountedDebit, Draw, DrawKind, Grant, RULES_FEATURE_LEVEL, Wallet};
 use crate::state::movement_rules::{balanced_amount, check_amount};
 use crate::state::policy::{Funds, LegResult, Policy};
 use crate::state::{Overlay, View};
@@ -34,14 +35,9 @@ pub(in crate::state) fn admit<V: View>(
     let is_balancing = item.flags.contains(TransferFlags::BALANCING_DEBIT);
     let continued = policy.carry.filter(|carry| carry.slot == debit_slot);
     let carry = continued.cloned().unwrap_or_default();
-    let spends_credit = terms.spends_credit
-        && !carry.cash_only
-        && !is_balancing
-        && credit.code < SERVICE_CODES_FROM;
+    let spends_credit = terms.spends_credit && !carry.cash_only && !is_balancing;
     let is_usable = |grant: &Grant| {
-        spends_credit
-            && (now < grant.expires_at || planted("expired-credit-spent"))
-            && grant.payee.is_none_or(|payee| payee == credit.id.0)
+        terms.reverses == Some(grant.id) || (spends_credit && grant.may_pay(&credit, now))
     };
 
     let mut wallet = load(overlay, debit_slot);
@@ -54,16 +50,12 @@ pub(in crate::state) fn admit<V: View>(
         &debit,
         &credit,
     );
-    let usable: u128 = wallet
-        .grants
-        .iter()
-        .filter(|grant| is_usable(grant))
-        .map(|grant| grant.remaining)
-        .sum();
+    let usable = wallet.free_credit(is_usable);
+    let free_cash = debit
+        .credits_posted
+        .saturating_sub(wallet.committed(&debit));
     let cash = match is_balancing {
-        true => debit
-            .credits_posted
-            .saturating_sub(wallet.committed(&debit)),
+        true => free_cash,
         false => cash(
             overlay,
             &debit,
@@ -94,24 +86,31 @@ pub(in crate::state) fn admit<V: View>(
     }
 
     // The line of no return.
-    let parts = spend(
-        wallet.grants.iter_mut().filter(|grant| is_usable(grant)),
-        amount,
-        is_hold,
-    );
-    let from_cash = amount.saturating_sub(usable);
+    let purpose = if is_hold {
+        Purpose::Hold
+    } else if overlay.has_level(RULES_FEATURE_LEVEL) {
+        Purpose::Charge {
+            backing: free_cash.max(amount.saturating_sub(usable)),
+        }
+    } else {
+        Purpose::Charge { backing: 0 }
+    };
+    let parts = wallet.spend(is_usable, amount, purpose);
+    let paid_in_cash = amount - parts.iter().map(|part| part.amount).sum::<u128>();
+    // It includes the cash that now backs other holds.
+    let from_cash = amount - (usable - wallet.free_credit(is_usable));
     let draw = Draw {
         parts,
         spenders: limits.count(overlay, &mut wallet, amount, now),
         shortfall: Some(asked - amount)
             .filter(|shortfall| *shortfall > 0 && terms.up_to && !terms.has_fallback),
-        debt: from_cash.checked_sub(cash).filter(|debt| *debt > 0),
+        debt: Some(from_cash.saturating_sub(cash).min(paid_in_cash)).filter(|debt| *debt > 0),
         settlement: policy.settles.map(|hold| hold.0),
         cash_only: is_hold && terms.cash_only,
         kind: DrawKind::default(),
     };
-    debug_assert_eq!(draw.credit() + from_cash, amount);
-    debug_assert!(draw.debt.is_none() || policy.funds == Funds::Debt);
+    debug_assert!(paid_in_cash <= from_cash);
+    debug_assert!(from_cash <= cash || policy.funds == Funds::Debt);
     debug_assert!(amount == asked || is_balancing || terms.up_to);
     if debit.has_wallet() || draw.debt.is_some() {
         let after = Account {
@@ -120,6 +119,17 @@ pub(in crate::state) fn admit<V: View>(
         };
         wallet.debt_allowed = wallet.debt_allowed.max(wallet.debt(&after));
         store(overlay, debit_slot, &wallet, now);
+    }
+    if let Some(stream) = terms.funds_stream {
+        let counted = CountedDebit {
+            admitted_at: now,
+            amount,
+            spenders: draw.spenders.clone(),
+        };
+        returns::remember(overlay, debit.id, &wallet, stream, counted, now);
+    }
+    if let Some(source) = terms.returns_from {
+        returns::free(overlay, credit_slot, source, amount, now);
     }
     if draw != Draw::default() {
         let kind = if is_hold {
@@ -173,23 +183,4 @@ fn cash<V: View>(
     } else {
         funds.overdraft(|| overlay.overdraft_limit(account.id))
     })
-}
-
-/// Takes up to `amount` from the grants, in their order.
-fn spend<'a>(
-    grants: impl Iterator<Item = &'a mut Grant>,
-    mut amount: u128,
-    is_hold: bool,
-) -> Vec<Part> {
-    let mut parts = Vec::new();
-    for grant in grants {
-        let taken = grant.remaining.min(amount);
-        if taken > 0 {
-            grant.remaining -= taken;
-            grant.held += if is_hold { taken } else { 0 };
-            amount -= taken;
-            parts.push(grant.part(taken));
-        }
-    }
-    parts
 }

@@ -2,9 +2,9 @@
 //!
 //! Credit is unusable from its expiry instant. The transfer that returns it follows when the leader reaches its entry in the queue.
 
-use super::{load, notify, put, read, store};
+use super::{capacity, find, load, notify, put, read, sales, store};
 use crate::billing::wallet::{
-    Draw, DrawKind, GRANTS_MAX, Grant, Lapse, NEVER, NewGrant, Notice, Part, Sweep, Wallet,
+    Draw, DrawKind, Grant, Lapse, NEVER, NewGrant, Notice, Part, Sweep, Wallet,
 };
 use crate::billing::{BillingStatus as Status, Row, Transaction};
 use crate::state::create_transfer::create_transfer;
@@ -14,10 +14,6 @@ use crate::{AccountFlags, AccountId, NS_PER_S, Transfer};
 
 /// When to try again if the funding account cannot take the credit back.
 const RETRY_NS: u64 = 3_600 * NS_PER_S;
-
-pub(super) fn find<V: View>(overlay: &mut Overlay<'_, V>, id: AccountId) -> Option<usize> {
-    overlay.find_account(Some(id).filter(|id| *id != AccountId::ZERO)?)
-}
 
 /// The entry is new, because one tick queues a grant at most once.
 fn enqueue<V: View>(
@@ -81,11 +77,7 @@ pub(in crate::state) fn grant<V: View>(
     terms: NewGrant,
     now: u64,
 ) -> Result<LegResult, Broken> {
-    let expires_at = if terms.is_relative {
-        now.saturating_add(terms.expiry)
-    } else {
-        terms.expiry
-    };
+    let expires_at = terms.expires_at(now);
     if expires_at <= now {
         return Ok(Status::ExpiryInPast.into());
     }
@@ -103,28 +95,8 @@ pub(in crate::state) fn grant<V: View>(
     {
         return Ok(Status::AccountHasNoLimit.into());
     }
-    if wallet.grants.len() >= GRANTS_MAX {
-        let expired = wallet
-            .grants
-            .iter()
-            .position(|grant| grant.expires_at <= now);
-        let spent = || {
-            wallet
-                .grants
-                .iter()
-                .position(|grant| grant.remaining == 0 && grant.held == 0)
-        };
-        let Some(position) = expired.or_else(spent) else {
-            return Ok(Status::TooManyGrants.into());
-        };
-        let ended = wallet.grants.remove(position);
-        give_back(
-            overlay,
-            account,
-            &mut wallet,
-            ended.part(ended.remaining),
-            now,
-        );
+    if !capacity::has_room(&wallet, now) {
+        return Ok(Status::TooManyGrants.into());
     }
     let grant = Grant {
         id: transfer.id.0,
@@ -135,10 +107,8 @@ pub(in crate::state) fn grant<V: View>(
         priority: terms.priority,
         payee: terms.payee,
     };
-    wallet.grants.push(grant);
-    wallet
-        .grants
-        .sort_by_key(|grant| (grant.priority, grant.expires_at));
+    capacity::add(overlay, account, &mut wallet, grant, now);
+    sales::open(overlay, transfer, now);
     store(overlay, slot, &wallet, now);
     if expires_at != NEVER {
         enqueue(
@@ -180,7 +150,7 @@ pub(in crate::state) fn revoke<V: View>(
         return Ok(Status::GrantNotFound.into());
     };
     let mut wallet = load(overlay, slot);
-    let Some(grant) = wallet.grants.extract_if(.., |grant| grant.id == id).next() else {
+    let Some(grant) = capacity::take(overlay, &mut wallet, id, now) else {
         return Ok(Status::GrantNotFound.into());
     };
     store(overlay, slot, &wallet, now);
@@ -209,9 +179,8 @@ pub(in crate::state) fn sweep<'a, V: View>(
         return Ok(Status::Repeated.code());
     };
     let mut wallet = load(overlay, slot);
-    for expired in wallet.grants.extract_if(.., |grant| {
-        grant.id == sweep.grant && grant.expires_at <= now
-    }) {
+    let is_expired = |grant: &Grant| grant.id == sweep.grant && grant.expires_at <= now;
+    if let Some(expired) = capacity::remove_first(&mut wallet, is_expired) {
         wallet.lapsed += expired.remaining;
         entry.part.amount += expired.remaining;
     }
@@ -259,7 +228,7 @@ pub(in crate::state) fn lapse<V: View>(
     read(overlay, Row::Lapse(sweep), |bytes| Lapse::from_bytes(bytes))
 }
 
-/// Moves credit back to the account that funded it, even if either account is frozen or closed.
+/// Moves ended credit to its funding or remainder account, even if either account is frozen or closed.
 pub(in crate::state) fn book_return<V: View>(
     overlay: &mut Overlay<'_, V>,
     transfer: &Transfer,
@@ -274,8 +243,9 @@ pub(in crate::state) fn book_return<V: View>(
         funds: Funds::ReturnedCredit,
         ..*policy
     };
+    let amount = sales::end_credit(overlay, part, now);
     let transfer = Transfer {
-        amount: part.amount,
+        amount,
         ..*transfer
     };
     let result = create_transfer(overlay, &transfer, &policy, now)?;
@@ -288,12 +258,13 @@ pub(in crate::state) fn book_return<V: View>(
             Draw {
                 kind: DrawKind::Returned,
                 parts: vec![part],
+                shortfall: Some(part.amount - amount).filter(|kept| *kept > 0),
                 ..Draw::default()
             }
             .to_bytes(),
             now,
         );
-        notify(overlay, slot, notice(part))?;
+        notify(overlay, slot, notice(Part { amount, ..part }))?;
     }
     Ok(result)
 }

@@ -1,10 +1,12 @@
 //! What the end of a hold gives back to grants and limits.
 
-use super::{draw, grants, limits, load, put, store};
+use super::credit::Purpose;
+use super::{draw, grants, limits, load, put, returns, store};
 use crate::billing::Row;
-use crate::billing::wallet::{Draw, DrawKind, Part, SpenderLimits};
+use crate::billing::wallet::{CountedDebit, Draw, DrawKind, Grant, Part, RULES_FEATURE_LEVEL};
+use crate::state::policy::Policy;
 use crate::state::{Overlay, View};
-use crate::{Transfer, TransferFlags, TransferId};
+use crate::{Account, Transfer, TransferFlags, TransferId};
 
 /// Labels that a hold passes on. Each renewal could otherwise add two.
 const CARRIED_SPENDERS_MAX: usize = 6;
@@ -28,6 +30,14 @@ pub(in crate::state) struct Carry {
 }
 
 impl Carry {
+    pub(super) fn of_settled(slot: usize, hold: TransferId, held: &Draw) -> Self {
+        Self {
+            settled: Some(hold),
+            cash_only: held.cash_only,
+            ..Self::new(slot, held)
+        }
+    }
+
     /// Passes on the labels of a hold, and no funds.
     pub(super) fn new(slot: usize, held: &Draw) -> Self {
         Self {
@@ -49,6 +59,7 @@ pub(in crate::state) fn release<V: View>(
     overlay: &mut Overlay<'_, V>,
     hold: &Transfer,
     end: Option<&Transfer>,
+    policy: &Policy<'_>,
     [debit_slot, credit_slot]: [usize; 2],
     now: u64,
 ) -> Option<Box<Carry>> {
@@ -58,14 +69,15 @@ pub(in crate::state) fn release<V: View>(
     if !overlay.account(debit_slot).has_wallet() {
         return None;
     }
-    release_wallet(overlay, hold, end, debit_slot, now)
+    release_wallet(overlay, hold, end, policy, [debit_slot, credit_slot], now)
 }
 
 fn release_wallet<V: View>(
     overlay: &mut Overlay<'_, V>,
     hold: &Transfer,
     end: Option<&Transfer>,
-    slot: usize,
+    policy: &Policy<'_>,
+    [slot, credit_slot]: [usize; 2],
     now: u64,
 ) -> Option<Box<Carry>> {
     let post = end.filter(|end| end.flags.contains(TransferFlags::POST_PENDING_TRANSFER));
@@ -78,41 +90,54 @@ fn release_wallet<V: View>(
         spenders: held.spenders.clone(),
         ..Draw::default()
     };
+    let (payer, payee) = (*overlay.account(slot), *overlay.account(credit_slot));
+    // A capture chooses its grants anew, as a charge would. It keeps only the credit of grants that have ended since.
+    let chooses_grants = posted > 0
+        && (!held.parts.is_empty() || (policy.wallet.spends_credit && !held.cash_only))
+        && overlay.has_level(RULES_FEATURE_LEVEL);
+    let is_usable = |grant: &Grant| chooses_grants && grant.may_pay(&payee, now);
+    let mut held_cash = hold.amount;
     for part in &held.parts {
-        let amount = part.amount.min(posted - spent.credit());
-        spent
-            .parts
-            .extend((amount > 0).then_some(Part { amount, ..*part }));
-        if let Some(grant) = wallet
+        let mut part = wallet.unreserve(*part);
+        held_cash -= part.amount;
+        if !wallet
             .grants
-            .iter_mut()
-            .find(|grant| grant.id == part.grant)
+            .iter()
+            .any(|grant| grant.id == part.grant && is_usable(grant))
         {
-            grant.held = grant.held.saturating_sub(part.amount);
+            let amount = part.amount.min(posted - spent.credit());
+            spent
+                .parts
+                .extend((amount > 0).then_some(Part { amount, ..part }));
+            part.amount -= amount;
         }
-        grants::give_back(
-            overlay,
-            account,
-            &mut wallet,
-            Part {
-                amount: part.amount - amount,
-                ..*part
-            },
-            now,
-        );
+        grants::give_back(overlay, account, &mut wallet, part, now);
     }
-    limits::restore(&mut wallet.limits, hold.timestamp, hold.amount - posted);
-    for spender in held.spenders.iter().filter(|_| wallet.spender_count > 0) {
-        let mut limits = limits::of_spender(overlay, account, spender);
-        if !limits.is_empty() {
-            limits::restore(&mut limits, hold.timestamp, hold.amount - posted);
-            put(
-                overlay,
-                Row::Spender(account, spender),
-                SpenderLimits { limits }.to_bytes(),
-                now,
-            );
-        }
+    let rest = posted - spent.credit();
+    let before = Account {
+        debits_posted: payer.debits_posted - rest,
+        ..payer
+    };
+    let free_cash = payer
+        .credits_posted
+        .saturating_sub(wallet.committed(&before));
+    let backing = free_cash.max(rest.saturating_sub(wallet.free_credit(is_usable)));
+    spent
+        .parts
+        .extend(wallet.spend(is_usable, rest, Purpose::Charge { backing }));
+
+    let unspent = CountedDebit {
+        admitted_at: hold.timestamp,
+        amount: hold.amount - posted,
+        spenders: held.spenders.clone(),
+    };
+    limits::restore(overlay, account, &mut wallet, &unspent, now);
+    if let Some(payout) = policy.payout.filter(|_| posted > 0) {
+        let paid = CountedDebit {
+            amount: posted,
+            ..unspent
+        };
+        returns::remember(overlay, account, &wallet, payout, paid, now);
     }
     store(overlay, slot, &wallet, now);
     if let Some(post) = post
@@ -123,7 +148,7 @@ fn release_wallet<V: View>(
     let carry = (end.is_some() && post.is_none()).then(|| Carry {
         admitted_at: hold.timestamp,
         amount: hold.amount,
-        cash: hold.amount - held.credit(),
+        cash: held_cash,
         ..Carry::new(slot, &held)
     });
     if held != Draw::default() {

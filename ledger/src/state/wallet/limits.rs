@@ -3,8 +3,8 @@
 use super::holds::Carry;
 use super::{put, read};
 use crate::billing::Row;
-use crate::billing::wallet::{Exceeded, Limit, SpenderLimits, Wallet, spender_of};
-use crate::state::policy::Policy;
+use crate::billing::wallet::{CountedDebit, Exceeded, Limit, SpenderLimits, Wallet, spender_of};
+use crate::state::policy::{Limiting, Policy};
 use crate::state::{Overlay, View};
 use crate::{AccountId, planted};
 
@@ -24,6 +24,8 @@ pub(super) struct Limits {
     admitted_at: Option<u64>,
     /// A bound that no single limit gives.
     cap: Option<u128>,
+    /// The limits only count the debit.
+    admits_all: bool,
 }
 
 /// A spender's limits as they are stored.
@@ -49,7 +51,7 @@ impl Limits {
         is_hold: bool,
         now: u64,
     ) -> Self {
-        if policy.wallet.unlimited {
+        if policy.wallet.limits == Limiting::Skip {
             return Self::default();
         }
         // An edge pays for any caller, so a spender could pass its limit there. It may only use up what it has reserved.
@@ -91,6 +93,7 @@ impl Limits {
             groups,
             admitted_at: (!is_hold).then_some(carry.admitted_at),
             cap,
+            admits_all: policy.wallet.limits == Limiting::Count,
         }
     }
 
@@ -123,6 +126,9 @@ impl Limits {
     }
 
     pub(super) fn room(&self) -> u128 {
+        if self.admits_all {
+            return u128::MAX;
+        }
         let rooms = self.rooms().map(|(.., room)| {
             if planted("limit-checked-late") && room > 0 {
                 u128::MAX
@@ -160,7 +166,9 @@ impl Limits {
                 limit.spent = limit
                     .spent
                     .saturating_add(amount.saturating_sub(self.uncounted(&group, limit)));
-                if (1..=group.carried).contains(&amount) && limit.spent > limit.amount {
+                if (self.admits_all || (1..=group.carried).contains(&amount))
+                    && limit.spent > limit.amount
+                {
                     limit.tolerated = Some(limit.spent);
                 }
             }
@@ -182,12 +190,33 @@ impl Limits {
     }
 }
 
-/// Gives the unspent part of a hold back to the windows that admitted it.
-pub(super) fn restore(limits: &mut [Limit], admitted_at: u64, amount: u128) {
-    for limit in limits
-        .iter_mut()
-        .filter(|limit| admitted_at >= limit.counted_from)
-    {
-        limit.spent = limit.spent.saturating_sub(amount);
+/// Gives an unspent amount back to the windows that admitted it. The caller stores the wallet.
+pub(super) fn restore<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    account: AccountId,
+    wallet: &mut Wallet,
+    unspent: &CountedDebit,
+    now: u64,
+) {
+    let lower = |limits: &mut [Limit]| {
+        for limit in limits
+            .iter_mut()
+            .filter(|limit| unspent.admitted_at >= limit.counted_from)
+        {
+            limit.spent = limit.spent.saturating_sub(unspent.amount);
+        }
+    };
+    lower(&mut wallet.limits);
+    for spender in unspent.spenders.iter().filter(|_| wallet.spender_count > 0) {
+        let mut limits = of_spender(overlay, account, spender);
+        if !limits.is_empty() {
+            lower(&mut limits);
+            put(
+                overlay,
+                Row::Spender(account, spender),
+                SpenderLimits { limits }.to_bytes(),
+                now,
+            );
+        }
     }
 }

@@ -1,13 +1,18 @@
 //! The rules of wallets. Every debit of one passes [`debit::admit`], and the end of every hold [`holds::release`], whichever
 //! API caused it. Accounts without a wallet row reach neither.
 
+mod capacity;
+mod credit;
 pub(super) mod debit;
 pub(super) mod grants;
 pub(super) mod holds;
 pub(super) mod legs;
 mod limits;
 mod reads;
+mod returns;
+pub(super) mod sales;
 pub(super) mod settings;
+pub(super) mod suspense;
 
 pub use reads::WalletReads;
 pub(super) use reads::announce;
@@ -15,8 +20,40 @@ pub(super) use reads::announce;
 use super::billing::{put, record};
 use super::{Broken, Overlay, View};
 use crate::billing::Row;
-use crate::billing::wallet::{Draw, Notice, Wallet};
-use crate::{Account, EventBody, TransferId};
+use crate::billing::wallet::{Draw, GrantState, Notice, Sweep, Wallet, WalletExtension};
+use crate::{Account, AccountId, EventBody, TransferId};
+
+/// A wallet's whole row.
+#[derive(Default)]
+struct WalletRow {
+    wallet: Wallet,
+    extension: WalletExtension,
+}
+
+impl std::ops::Deref for WalletRow {
+    type Target = Wallet;
+
+    fn deref(&self) -> &Wallet {
+        &self.wallet
+    }
+}
+
+impl std::ops::DerefMut for WalletRow {
+    fn deref_mut(&mut self) -> &mut Wallet {
+        &mut self.wallet
+    }
+}
+
+pub(super) fn find<V: View>(overlay: &mut Overlay<'_, V>, id: AccountId) -> Option<usize> {
+    overlay.find_account(Some(id).filter(|id| *id != AccountId::ZERO)?)
+}
+
+/// While [`Row::Swept`] is absent, readers know that there are neither draws to show nor sweeps to make.
+pub(super) fn mark_used<V: View>(overlay: &mut Overlay<'_, V>, now: u64) {
+    if overlay.record(&Row::Swept.key()).is_none() {
+        put(overlay, Row::Swept, Sweep::default().to_bytes(), now);
+    }
+}
 
 /// Rows are checked when they are prefetched, so one that does not decode does not exist.
 fn read<V: View, T>(
@@ -31,21 +68,38 @@ fn draw<V: View>(overlay: &mut Overlay<'_, V>, id: TransferId) -> Option<Draw> {
     read(overlay, Row::Draw(id), |bytes| Draw::from_bytes(bytes))
 }
 
-fn load<V: View>(overlay: &mut Overlay<'_, V>, slot: usize) -> Wallet {
-    let account = *overlay.account(slot);
-    let stored = account.has_wallet().then(|| {
-        read(overlay, Row::Wallet(account.id), |bytes| {
-            Wallet::from_bytes(bytes)
-        })
-    });
-    stored.flatten().unwrap_or_else(|| Wallet {
-        debt_allowed: account.overdrawn(),
-        ..Wallet::default()
+fn grant_state<V: View>(overlay: &mut Overlay<'_, V>, id: u128) -> GrantState {
+    read(overlay, Row::Grant(id), |bytes| {
+        GrantState::from_bytes(bytes)
     })
+    .unwrap_or_default()
+}
+
+fn edit_grant_state<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    id: u128,
+    now: u64,
+    edit: impl FnOnce(&mut GrantState),
+) {
+    let mut state = grant_state(overlay, id);
+    edit(&mut state);
+    put(overlay, Row::Grant(id), state.to_bytes(), now);
+}
+
+fn load<V: View>(overlay: &mut Overlay<'_, V>, slot: usize) -> WalletRow {
+    let account = *overlay.account(slot);
+    if account.has_wallet()
+        && let Some((wallet, extension)) = read(overlay, Row::Wallet(account.id), Wallet::split)
+    {
+        return WalletRow { wallet, extension };
+    }
+    let mut row = WalletRow::default();
+    row.wallet.debt_allowed = account.overdrawn();
+    row
 }
 
 /// Writes the row, and marks the account as having one.
-fn store<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, wallet: &Wallet, now: u64) {
+fn store<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, wallet: &WalletRow, now: u64) {
     let account = *overlay.account(slot);
     if account.reserved != wallet.marks() {
         overlay.set_account(
@@ -59,7 +113,12 @@ fn store<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, wallet: &Wallet, no
     if wallet.alert.is_some() {
         overlay.touch(slot);
     }
-    put(overlay, Row::Wallet(account.id), wallet.to_bytes(), now);
+    put(
+        overlay,
+        Row::Wallet(account.id),
+        wallet.to_bytes_with(&wallet.extension),
+        now,
+    );
 }
 
 fn notify<V: View>(

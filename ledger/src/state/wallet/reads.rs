@@ -2,23 +2,34 @@
 
 use std::collections::BTreeSet;
 
-use crate::billing::wallet::{Draw, spender_of};
+use crate::billing::wallet::{Counted, Draw, Wallet, spender_of};
 use crate::billing::{Command, Decoded, Row, outlines};
+use crate::custody::{self, INCURRED_ADJUSTMENT_CODE, RAIL_CODE, TRANSIT_CODE};
 use crate::state::overlay::WARM_TRANSFERS;
 use crate::state::{Due, Keys, View};
 use crate::{AccountId, EntryReader, Transfer, TransferFlags, TransferId};
 
 /// Round one of a command with wallet options. [`Row::Swept`] also tells [`WalletReads::are_needed`].
 pub(in crate::state) fn announce(decoded: &Decoded<'_>, keys: &mut Keys) {
-    if decoded.options.needs_wallets() {
-        keys.records.push(Row::Swept.key());
-        keys.records.extend(
-            decoded
-                .options
-                .sweep
-                .as_deref()
-                .map(|sweep| Row::Lapse(*sweep).key()),
-        );
+    let options = &decoded.options;
+    keys.accounts
+        .extend(options.suspense.iter().map(|(_, id)| AccountId(*id)));
+    if !options.needs_wallets() {
+        return;
+    }
+    keys.records.push(Row::Swept.key());
+    if let Some(sweep) = &options.sweep {
+        keys.records
+            .extend([Row::Lapse(**sweep), Row::Grant(sweep.grant)].map(Row::key));
+    }
+    keys.records
+        .extend(options.revoke.as_deref().map(|id| Row::Grant(*id).key()));
+    match &decoded.command {
+        Some(Command::Transaction(transaction)) if options.grant.is_some() => {
+            keys.records.push(Row::Grant(transaction.id).key())
+        }
+        Some(Command::Update(_)) => keys.settings.push(crate::SETTING_FEATURE_LEVEL),
+        _ => {}
     }
 }
 
@@ -58,6 +69,12 @@ pub struct WalletReads {
     /// Transfers whose [`Draw`] may be read, each with the account of its labels.
     draws: Vec<(AccountId, TransferId)>,
     spenders: Vec<(AccountId, String)>,
+    /// Wallets that a grant or refund may add a grant to.
+    regranted: BTreeSet<AccountId>,
+    /// Accounts with a stream or payout that may be funded, or may give money back.
+    counted: Vec<(AccountId, u128)>,
+    /// Holds whose cost may get a supplement.
+    supplemented: Vec<TransferId>,
 }
 
 impl WalletReads {
@@ -75,6 +92,9 @@ impl WalletReads {
                 .and_then(spender_of)
                 .unwrap_or_default();
             for transfer in request.sections().flat_map(|section| section.transfers()) {
+                if transfer.code == INCURRED_ADJUSTMENT_CODE {
+                    reads.changed.insert(transfer.debit_account_id);
+                }
                 reads.add(view, &transfer, &[client], false);
             }
             let (mut rest, mut ahead) = (outlines(&request).peekable(), Vec::new());
@@ -97,6 +117,16 @@ impl WalletReads {
                 }
             }
         }
+        // An account can get its first limit between a payout's hold and its end.
+        reads.counted.retain(|(id, _)| {
+            reads.changed.contains(id)
+                || view
+                    .account(*id)
+                    .is_some_and(|account| account.has_wallet())
+        });
+        reads
+            .wallets
+            .extend(reads.counted.iter().map(|(id, _)| *id));
         reads.wallets.sort_unstable();
         reads.wallets.dedup();
         reads
@@ -114,6 +144,7 @@ impl WalletReads {
             Some(Command::Stream(change)) => {
                 let (debit_account_id, credit_account_id) =
                     (AccountId(change.payer), AccountId(change.payee));
+                self.counted.push((debit_account_id, change.stream));
                 self.add(
                     view,
                     &Transfer {
@@ -136,16 +167,35 @@ impl WalletReads {
                 );
             }
             Some(Command::Transaction(transaction)) => {
-                for (number, leg) in (0..).zip(transaction.legs) {
+                for (number, leg) in (0_u8..).zip(transaction.legs) {
                     let Transfer {
                         debit_account_id,
                         credit_account_id,
                         ..
                     } = movement(view, &leg.transfer).unwrap_or(leg.transfer);
                     self.changed
-                        .extend((options.debt != 0).then_some(debit_account_id));
-                    self.changed
-                        .extend(options.grant.is_some().then_some(credit_account_id));
+                        .extend((options.debt | options.incurred != 0).then_some(debit_account_id));
+                    if ((options.incurred & options.settles) >> number) & 1 == 1
+                        && !leg.transfer.flags.resolves_pending()
+                    {
+                        self.supplemented.push(leg.transfer.pending_id);
+                        self.draws.push((debit_account_id, leg.transfer.pending_id));
+                    }
+                    if options.grant.is_some() {
+                        self.changed.insert(credit_account_id);
+                        self.regranted.insert(credit_account_id);
+                    }
+                    if let Some(credit_account_id) = options.suspense_of(number) {
+                        self.add(
+                            view,
+                            &Transfer {
+                                credit_account_id,
+                                ..leg.transfer
+                            },
+                            &[],
+                            false,
+                        );
+                    }
                     if self.add(
                         view,
                         &leg.transfer,
@@ -155,8 +205,9 @@ impl WalletReads {
                     {
                         // It may give credit back.
                         self.wallets.push(credit_account_id);
+                        self.regranted.insert(credit_account_id);
                         self.draws.extend(
-                            [original, TransferId(transaction.id + number)]
+                            [original, TransferId(transaction.id + u128::from(number))]
                                 .map(|id| (AccountId::ZERO, id)),
                         );
                     }
@@ -183,6 +234,17 @@ impl WalletReads {
         let ids @ [debit, credit] = [moved.debit_account_id, moved.credit_account_id];
         let [payer, payee] = ids.map(|id| view.account(id).unwrap_or_default());
         let [payer_changes, payee_changes] = ids.map(|id| self.changed.contains(&id));
+        // An account that is missing has code 0, and the entry may create it.
+        if [payer.code, payee.code]
+            .iter()
+            .any(|code| matches!(*code, 0 | TRANSIT_CODE))
+        {
+            self.counted
+                .extend(custody::owner(&moved).map(|payout| (debit, payout)));
+        }
+        if moved.user_data_128 != 0 && matches!(payer.code, 0 | RAIL_CODE) {
+            self.counted.push((credit, moved.user_data_128));
+        }
         let is_drawn_on = always || payer_changes || payer.has_wallet();
         if is_drawn_on {
             self.wallets.push(debit);
@@ -208,6 +270,16 @@ impl WalletReads {
             .extend(self.wallets.iter().map(|id| Row::Wallet(*id).key()));
         keys.records
             .extend(self.draws.iter().map(|(_, id)| Row::Draw(*id).key()));
+        keys.records.extend(
+            self.counted
+                .iter()
+                .map(|(account, id)| Row::Counted(*account, *id).key()),
+        );
+        keys.records.extend(
+            self.supplemented
+                .iter()
+                .map(|id| Row::Supplement(*id).key()),
+        );
         if !self.wallets.is_empty() && view.record(&Row::Overdrafts.key()).is_some() {
             keys.records
                 .extend(self.wallets.iter().map(|id| Row::Account(*id).key()));
@@ -217,24 +289,36 @@ impl WalletReads {
 
     /// The keys of the fourth round, from the answers to the third.
     pub fn spenders(mut self, view: &impl View) -> Keys {
-        for (account, id) in self
-            .draws
-            .into_iter()
-            .filter(|(account, _)| *account != AccountId::ZERO)
-        {
-            let draw = view
-                .record(&Row::Draw(id).key())
-                .and_then(|row| Draw::from_bytes(&row.value));
-            self.spenders.extend(
-                draw.into_iter()
-                    .flat_map(|draw| draw.spenders)
-                    .map(|label| (account, label)),
-            );
+        let value = |row: Row<'_>| view.record(&row.key()).unwrap_or_default().value;
+        let mut grants = BTreeSet::new();
+        for (account, id) in self.draws {
+            let draw = Draw::from_bytes(&value(Row::Draw(id))).unwrap_or_default();
+            if account == AccountId::ZERO || self.regranted.contains(&account) {
+                grants.extend(draw.parts.iter().map(|part| part.grant));
+            }
+            if account != AccountId::ZERO {
+                self.spenders
+                    .extend(draw.spenders.into_iter().map(|label| (account, label)));
+            }
         }
-        let rows = self.spenders.iter();
+        for account in self.regranted {
+            let wallet = Wallet::from_bytes(&value(Row::Wallet(account))).unwrap_or_default();
+            grants.extend(wallet.grants.iter().map(|grant| grant.id));
+        }
+        for (account, id) in self.counted {
+            let counted =
+                Counted::from_bytes(&value(Row::Counted(account, id))).unwrap_or_default();
+            let labels = counted.debits.into_iter().flat_map(|debit| debit.spenders);
+            self.spenders.extend(labels.map(|label| (account, label)));
+        }
+        let spenders = self
+            .spenders
+            .iter()
+            .map(|(account, label)| Row::Spender(*account, label));
         Keys {
-            records: rows
-                .map(|(account, label)| Row::Spender(*account, label).key())
+            records: spenders
+                .chain(grants.into_iter().map(Row::Grant))
+                .map(Row::key)
                 .collect(),
             ..Keys::default()
         }

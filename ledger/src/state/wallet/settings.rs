@@ -1,11 +1,12 @@
 //! Sets limits and alerts, and raises low-balance events.
 
-use super::grants::find;
-use super::{limits, load, notify, put, store};
-use crate::AccountId;
-use crate::billing::wallet::{Alert, Limit, LimitChange, Notice, SpenderLimits};
+use super::{WalletRow, find, limits, load, mark_used, notify, put, store};
+use crate::billing::wallet::{
+    Alert, Limit, LimitChange, Notice, RULES_FEATURE_LEVEL, SpenderLimits,
+};
 use crate::billing::{BillingStatus as Status, Options, Row};
 use crate::state::{Broken, Overlay, View};
+use crate::{Account, AccountId};
 
 /// Applies the options of an update.
 pub(in crate::state) fn change<V: View>(
@@ -21,6 +22,10 @@ pub(in crate::state) fn change<V: View>(
     let notice = match (&options.limit, &options.alert) {
         (Some(change), _) if spender.is_empty() => edit(&mut wallet.limits, spender, **change, now),
         (Some(change), _) => {
+            // A limited client spends under its own label without any option.
+            if overlay.has_level(RULES_FEATURE_LEVEL) {
+                mark_used(overlay, now);
+            }
             let mut limits = limits::of_spender(overlay, account, spender);
             wallet.spender_count -= u32::from(!limits.is_empty());
             let notice = edit(&mut limits, spender, **change, now);
@@ -37,14 +42,21 @@ pub(in crate::state) fn change<V: View>(
             })
         }
         (None, Some(alert)) => {
+            wallet.extension.alert_ignores_holds =
+                options.alert_ignores_holds && alert.threshold > 0;
             // Funds that are already low have not crossed the threshold.
             let alert = Alert {
-                is_low: wallet.funds(overlay.account(slot), now) < alert.threshold,
+                is_low: alert_funds(&wallet, overlay.account(slot), now) < alert.threshold,
                 rearm_at: alert.rearm_at.max(alert.threshold),
                 ..**alert
             };
             wallet.alert = (alert.threshold > 0).then_some(alert);
-            Some(Notice::AlertSet(alert))
+            wallet.extension.alert_is_new = alert.is_low && overlay.has_level(RULES_FEATURE_LEVEL);
+            Some(if wallet.extension.alert_ignores_holds {
+                Notice::PostedAlertSet(alert)
+            } else {
+                Notice::AlertSet(alert)
+            })
         }
         (None, None) => return Ok(Status::Malformed),
     };
@@ -84,6 +96,14 @@ fn edit(limits: &mut Vec<Limit>, spender: &str, change: LimitChange, now: u64) -
     Some(Notice::LimitSet(spender.to_owned(), limit))
 }
 
+fn alert_funds(wallet: &WalletRow, account: &Account, now: u64) -> u128 {
+    if wallet.extension.alert_ignores_holds {
+        wallet.posted_funds(account, now)
+    } else {
+        wallet.funds(account, now)
+    }
+}
+
 pub(super) fn check_alert<V: View>(
     overlay: &mut Overlay<'_, V>,
     slot: usize,
@@ -92,15 +112,16 @@ pub(super) fn check_alert<V: View>(
     let Some(mut alert) = wallet.alert else {
         return Ok(());
     };
-    let funds = wallet.funds(overlay.account(slot), now);
+    let funds = alert_funds(&wallet, overlay.account(slot), now);
     let is_low = funds
-        < if alert.is_low {
+        < if alert.is_low && !wallet.extension.alert_is_new {
             alert.rearm_at
         } else {
             alert.threshold
         };
     if std::mem::replace(&mut alert.is_low, is_low) != is_low {
         wallet.alert = Some(alert);
+        wallet.extension.alert_is_new = false;
         store(overlay, slot, &wallet, now);
         if is_low {
             notify(overlay, slot, Notice::LowBalance(alert, funds))?;

@@ -29,7 +29,7 @@ pub const FEES_CODE: u16 = 60_002;
 /// Of what we have at a rail.
 pub const RAIL_CODE: u16 = farthing_ledger::custody::RAIL_CODE;
 /// Of what we owe to a rail beside that.
-pub const OWED_CODE: u16 = 60_004;
+pub const OWED_CODE: u16 = farthing_ledger::custody::OWED_CODE;
 
 /// Where money is between payer and rail; it stands at zero but for payments on their way.
 #[must_use]

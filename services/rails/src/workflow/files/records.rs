@@ -14,7 +14,7 @@ use crate::workflow::books::link;
 use crate::workflow::chain::{Step, submit};
 
 /// The first of 4,096 namespaces that share the hashed keys.
-const HASHED: u32 = 0x1800_0000;
+const HASHED: u32 = farthing_ledger::custody::CASH_BOOK_NAMESPACES.start;
 pub(super) const QUARANTINE: u32 = 0x1800_1000;
 pub(super) const SUSPENSE: u32 = 0x1800_1001;
 pub(super) const CORRECTIONS: u32 = 0x1800_1002;

@@ -24,7 +24,7 @@ use crate::workflow::books::rail_account;
 use crate::workflow::units_per_minor;
 
 /// The code of bank charges and of resolved exceptions.
-const ADJUSTMENT_CODE: u16 = 60_012;
+const ADJUSTMENT_CODE: u16 = farthing_ledger::custody::ADJUSTMENT_CODE;
 /// A chain is committed at this many writes. One more step, such as the debit of a full file, must still fit a request.
 const WRITES_MAX: usize = 2_000;
 

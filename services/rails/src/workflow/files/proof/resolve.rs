@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use farthing_client::{AccountId, Client, format_id};
+use farthing_ledger::custody::{ADJUSTMENT_CODE, INCURRED_ADJUSTMENT_CODE};
 
 use super::super::cash::{Cash, Kind};
 use super::super::duplicates::resolved_key;
@@ -29,6 +30,8 @@ pub enum Resolution {
     Match(Vec<u128>),
     /// The bank has confirmed a payout whose status contradicted it.
     Paid,
+    /// Like [`Resolution::Account`], and what the account cannot pay becomes its debt. Needs feature level 4.
+    Incurred(AccountId),
 }
 
 fn refused<T>(text: impl Into<String>) -> Result<T, Error> {
@@ -124,10 +127,19 @@ impl Cash<'_> {
             _ if is_disputed => {
                 refused("ask the bank, then use --paid or `farthing payout tell ID returned`")
             }
-            Resolution::Account(account) => self.book(id, amount, *account).await,
-            Resolution::Fee => {
-                self.book(id, amount, fees_account(self.home_ledger().unwrap_or(0)))
+            Resolution::Account(account) => self.book(id, amount, *account, ADJUSTMENT_CODE).await,
+            Resolution::Incurred(account) => {
+                self.book(id, amount, *account, INCURRED_ADJUSTMENT_CODE)
                     .await
+            }
+            Resolution::Fee => {
+                self.book(
+                    id,
+                    amount,
+                    fees_account(self.home_ledger().unwrap_or(0)),
+                    ADJUSTMENT_CODE,
+                )
+                .await
             }
             Resolution::Match(others) => {
                 let others: BTreeSet<_> = others
@@ -159,7 +171,13 @@ impl Cash<'_> {
         }
     }
 
-    async fn book(&mut self, id: u128, amount: i128, account: AccountId) -> Result<(), Error> {
+    async fn book(
+        &mut self,
+        id: u128,
+        amount: i128,
+        account: AccountId,
+        code: u16,
+    ) -> Result<(), Error> {
         let item = &self.items[&id];
         if let Some(payout) = Payout::load(self.store, item.payout).await? {
             let name = format_id(item.payout);
@@ -191,6 +209,7 @@ impl Cash<'_> {
             return refused("that account is part of the rail's balance");
         }
         let mut transfer = self.transfer(id, amount, account, ledger)?;
+        transfer.code = code;
         // The bank has taken the money, even if our balance there does not cover it.
         let ours = self
             .store
