@@ -1,6 +1,6 @@
 //! What clients and nodes both need to know about a transaction's legs.
 
-use crate::v1::{Leg, Transaction};
+use crate::v1::{Leg, NewCreditGrant, Transaction};
 
 impl Transaction {
     /// The label that it spends under; empty if no leg has one.
@@ -36,6 +36,17 @@ impl Leg {
     /// Whether the ledger decides how much each of its transfers moves.
     #[must_use]
     pub fn is_flexible(&self) -> bool {
-        self.settle || self.on_shortfall != 0 || !self.fallback_accounts.is_empty()
+        self.settle || self.incurred || self.on_shortfall != 0 || !self.fallback_accounts.is_empty()
+    }
+}
+
+impl NewCreditGrant {
+    /// The same grant in a form that a node refuses if it would ignore `remainder_to`.
+    #[must_use]
+    pub fn guarded(mut self) -> Self {
+        if !self.remainder_to.is_empty() && self.paid_from.is_empty() {
+            self.paid_from = std::mem::take(&mut self.from_account);
+        }
+        self
     }
 }

@@ -110,6 +110,7 @@ pub async fn serve(
     context: Context,
     stop: impl Future<Output = ()> + Send + 'static,
 ) -> anyhow::Result<()> {
+    use farthing_proto::v1::import_checks_server::ImportChecksServer;
     use farthing_proto::v1::{
         accounts_server::AccountsServer, admin_server::AdminServer, backups_server::BackupsServer,
         billing_server::BillingServer, events_server::EventsServer, imports_server::ImportsServer,
@@ -137,6 +138,11 @@ pub async fn serve(
         .add_service(reflection_alpha)
         .add_service(service!(
             WalletsServer<billing::Service>,
+            billing::Service(context.clone()),
+            context
+        ))
+        .add_service(service!(
+            ImportChecksServer<billing::Service>,
             billing::Service(context.clone()),
             context
         ))
@@ -264,6 +270,7 @@ fn reflection() -> tonic_reflection::server::Builder<'static> {
         "Streams",
         "Lifecycle",
         "Wallets",
+        "ImportChecks",
         "Imports",
         "Relay",
         "Events",

@@ -37,6 +37,7 @@ const SERVICES: [(&str, &str, &str); 11] = [
         ".farthing.v1.CreateTransactionsRequest",
     ),
     (
+        "farthing.v1.ImportChecks",
         "farthing.v1.Imports",
         "ImportTransfers",
         ".farthing.v1.ImportTransfersRequest",

@@ -1,5 +1,6 @@
 //! A caller's permissions. Checks take account ids, and look up names where a grant is limited to a prefix, so one rule covers every API.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -16,6 +17,7 @@ pub(in crate::server) struct Rights {
     broad: access::Rights,
     narrow: Vec<NarrowGrant>,
     names: Option<Arc<Names>>,
+    planned_names: BTreeMap<u128, Arc<str>>,
     has_failed: AtomicBool,
 }
 
@@ -49,7 +51,20 @@ impl Rights {
         access::Rights::all().into()
     }
 
+    /// The permissions once these accounts have these names. The caller chose them, so the result must authorise no read or write.
+    pub(in crate::server) fn assuming(&self, planned_names: BTreeMap<u128, Arc<str>>) -> Self {
+        Self {
+            narrow: self.narrow.clone(),
+            names: self.names.clone(),
+            planned_names,
+            ..self.broad.clone().into()
+        }
+    }
+
     fn name(&self, account: u128) -> Option<Arc<str>> {
+        if let Some(name) = self.planned_names.get(&account) {
+            return Some(Arc::clone(name));
+        }
         self.names
             .as_ref()?
             .name(AccountId(account), &self.has_failed)
@@ -162,6 +177,14 @@ impl Rights {
                 debit.debit_account_id.0,
                 debit.amount,
             )
+    }
+
+    /// Whether it has `open_accounts` for the account. `open_prepaid` is not enough.
+    pub(in crate::server) fn may_close(&self, account: &Account) -> bool {
+        let gives = |narrow: &NarrowGrant| narrow.grant.verbs.contains(&Verb::OpenAccounts);
+        self.broad
+            .may_with(Verb::OpenAccounts, account.ledger, account.id.0)
+            || self.narrowly(gives, account.ledger, account.id.0, 0)
     }
 
     /// Whether the caller may use a name at all. One that has only prefixes must not learn which other names exist.

@@ -121,6 +121,7 @@ const RULES: &[(&str, Needs)] = &[
         "/farthing.v1.Imports/FindDeclined",
         Needs::One(Verb::Transfer),
     ),
+    ("/farthing.v1.ImportChecks/CheckImport", Needs::WhatItHolds),
     // Which records: by their namespaces.
     ("/farthing.v1.Records/WriteRecords", Needs::WhatItHolds),
     ("/farthing.v1.Records/LookupRecords", Needs::WhatItHolds),

@@ -7,14 +7,15 @@ use std::collections::BTreeMap;
 use farthing_ledger::billing::{Command, LEGS_MAX, Notes, TransactionDetails};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::consistency::Consistency;
-use farthing_proto::convert::id::parse_id;
+
+use farthing_proto::limits::ITEMS_MAX;
 use farthing_proto::v1::{self, LegKind};
 
-use super::commit::{Prepared, REFUSED};
+use super::commit::{Prepared, REFUSED, of_item};
 use super::hashes::Secret;
 use super::results::{Parts, finish, status};
-use super::transactions;
 use super::{Call, Failure, Views};
+use super::{originals, transactions};
 
 /// Inherited bytes in one proposal. A request with more is committed in parts, because it might not fit a log entry.
 const PART_BYTES: usize = 256 << 10;
@@ -49,15 +50,22 @@ pub(super) async fn commit(
     secret: Secret,
     with_transfers: bool,
 ) -> Result<v1::TransactionResults, Failure> {
-    let items = items(call, sent).await?;
+    let items = items(call, sent, secret).await?;
     let mut reply = v1::TransactionResults::default();
     while let rest @ [_, ..] = &items[reply.results.len()..] {
-        let mut bytes = 0;
+        let (mut bytes, mut weight) = (0, 0);
         let count = rest
             .iter()
             .take_while(|item| {
                 bytes += item.notes.len();
-                bytes <= PART_BYTES
+                // A refund can book up to three transfers, which the client could not count.
+                let refunds = item
+                    .sent
+                    .legs
+                    .iter()
+                    .filter(|leg| leg.kind() == LegKind::Refund);
+                weight += 1 + LEGS_MAX.min(item.sent.transfers_max() + 2 * refunds.count());
+                bytes <= PART_BYTES && weight <= ITEMS_MAX
             })
             .count();
         let mut sent = rest.iter();
@@ -92,19 +100,18 @@ pub(super) async fn commit(
     Ok(reply)
 }
 
-/// Invalid legs are reported when the transaction is prepared.
-fn captured(sent: &v1::Transaction) -> impl Iterator<Item = &str> {
-    let captures = sent
-        .legs
+fn captured(sent: &v1::Transaction) -> impl Iterator<Item = &v1::Leg> {
+    sent.legs
         .iter()
         .take(LEGS_MAX)
-        .filter(|leg| leg.kind() == LegKind::Capture);
-    captures
-        .map(|leg| leg.original_id.as_str())
-        .filter(|id| parse_id(id).is_ok())
+        .filter(|leg| leg.kind() == LegKind::Capture)
 }
 
-async fn items<'a>(call: &Call, sent: &'a [v1::Transaction]) -> Result<Vec<Item<'a>>, Failure> {
+async fn items<'a>(
+    call: &Call,
+    sent: &'a [v1::Transaction],
+    secret: Secret,
+) -> Result<Vec<Item<'a>>, Failure> {
     let mut items: Vec<_> = sent
         .iter()
         .map(|sent| Item {
@@ -119,9 +126,9 @@ async fn items<'a>(call: &Call, sent: &'a [v1::Transaction]) -> Result<Vec<Item<
         let reader = call.context.reader(consistency, call.until).await?;
         let mut views = Views::new(call, &reader, Verb::Read);
         super::commit::blocking(items.len(), || {
-            items
-                .iter_mut()
-                .try_for_each(|item| notes(&mut views, item.sent).map(|notes| item.notes = notes))
+            items.iter_mut().try_for_each(|item| {
+                notes(&mut views, item.sent, secret).map(|notes| item.notes = notes)
+            })
         })?;
         if !views.has_missed {
             break;
@@ -130,10 +137,17 @@ async fn items<'a>(call: &Call, sent: &'a [v1::Transaction]) -> Result<Vec<Item<
     Ok(items)
 }
 
-fn notes(views: &mut Views<'_>, sent: &v1::Transaction) -> Result<Vec<u8>, Failure> {
+fn notes(
+    views: &mut Views<'_>,
+    sent: &v1::Transaction,
+    secret: Secret,
+) -> Result<Vec<u8>, Failure> {
     let mut rows = Vec::new();
-    for id in captured(sent) {
-        let hold = views.find_transfer("original_id", id)?;
+    for leg in captured(sent) {
+        let hold = originals::with_id(views, secret, leg)
+            .and_then(|(leg, _)| views.find_transfer("original_id", &leg.original_id));
+        // Invalid legs are reported when the transaction is prepared.
+        let hold = of_item(hold)?.unwrap_or_default();
         let found = hold
             .map(|hold| views.reader.transaction_of(hold.transfer.id, hold.sequence))
             .transpose()?;

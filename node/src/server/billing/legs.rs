@@ -1,5 +1,6 @@
 //! Turns a leg with names and a decimal amount into a transfer.
 
+use farthing_ledger::billing::wallet::SUSPENSE_CODE;
 use farthing_ledger::billing::{BillingStatus, Leg};
 use farthing_ledger::custody::TRANSIT_CODE;
 use farthing_ledger::{AMOUNT_MAX, CreateTransferStatus, Transfer, TransferFlags};
@@ -8,6 +9,7 @@ use farthing_proto::services::{DEPOSIT_CODE, PAYOUT_ACCOUNT_CODES};
 use farthing_proto::v1::{self, LegKind, OnShortfall};
 
 use super::input::{self, invalid};
+use super::wallets::terms::other_account;
 use super::{Failure, Views};
 
 /// The leg and the transfer whose permissions it needs, or the status for something that does not exist.
@@ -85,7 +87,23 @@ fn check_fields(leg: &v1::Leg) -> Result<LegKind, Failure> {
         (
             "on_shortfall",
             policy == OnShortfall::Debt && !is_owed,
-            "debt is only for a settlement or refund",
+            "debt is only for a settlement or refund; set incurred to record usage that has already happened",
+        ),
+        (
+            "incurred",
+            leg.incurred && !is_owed && kind != LegKind::Transfer,
+            "is only for a transfer, settlement or refund",
+        ),
+        (
+            "incurred",
+            leg.incurred && (policy == OnShortfall::Collect || !leg.fallback_accounts.is_empty()),
+            "cannot be combined with collect or fallback_accounts",
+        ),
+        (
+            "suspense_account",
+            !leg.suspense_account.is_empty()
+                && (kind != LegKind::Transfer || !leg.fallback_accounts.is_empty()),
+            "is only for a transfer without fallback_accounts",
         ),
         (
             "on_shortfall",
@@ -144,6 +162,17 @@ fn movement(views: &mut Views<'_>, leg: &v1::Leg, base: Transfer) -> Result<Foun
     let credit = match leg.controlling_payee.as_str() {
         "" => views.find_id("credit_account", &leg.credit_account)?,
         payee => views.find_id("controlling_payee", payee)?,
+    };
+    // Any other obstacle can change, so the state machine finds it.
+    let (credit, base) = match (credit, debit) {
+        (None, Some((_, ledger))) => (
+            other_account(views, "suspense_account", &leg.suspense_account, ledger)?,
+            Transfer {
+                code: SUSPENSE_CODE,
+                ..base
+            },
+        ),
+        _ => (credit, base),
     };
     Ok(match (debit, credit) {
         (None, _) => Err(CreateTransferStatus::DebitAccountNotFound.code()),

@@ -1,6 +1,6 @@
 //! The results of transactions. They are built from stored rows that never change, so a replay gets the same.
 
-use farthing_ledger::billing::wallet::{Decline, spender_of};
+use farthing_ledger::billing::wallet::{Decline, SUSPENSE_CODE};
 use farthing_ledger::billing::{BillingStatus, Command, TransactionDetails};
 use farthing_ledger::{AccountId, Balances, CreateTransferStatus, TransferId};
 use farthing_proto::convert::{self, id::format_id};
@@ -9,6 +9,7 @@ use farthing_proto::v1;
 use super::super::transfers::check_count;
 use super::commit::{Done, REFUSED};
 use super::hashes::Secret;
+use super::wallets::details::WalletDetails;
 use super::wallets::view;
 use super::{Call, Failure, Views, input};
 use crate::storage::{Error, Lead};
@@ -35,7 +36,11 @@ impl Parts {
         Self {
             transfers,
             balances,
-            movements: balances || sent.legs.iter().any(v1::Leg::is_flexible),
+            movements: balances
+                || sent
+                    .legs
+                    .iter()
+                    .any(|leg| leg.is_flexible() || !leg.suspense_account.is_empty()),
         }
     }
 }
@@ -45,7 +50,7 @@ pub(super) fn finish(
     done: Done<'_, '_>,
     parts: Parts,
 ) -> Result<v1::TransactionResult, Error> {
-    let Ok((Command::Transaction(sent), [first, legs @ ..])) = &done else {
+    let Ok((Command::Transaction(sent), [first, ..])) = &done else {
         return Ok(v1::TransactionResult {
             refusal: done.err(),
             ..status(REFUSED)
@@ -53,7 +58,8 @@ pub(super) fn finish(
     };
     let found = match BillingStatus::from_code(first.status) {
         Some(BillingStatus::Ok) => {
-            return applied(views, sent.id, legs.len(), first.timestamp, parts);
+            let refunds = sent.legs.iter().map(|leg| leg.refund_of.map(|id| id.0));
+            return applied(views, sent.id, refunds, first.timestamp, parts);
         }
         Some(BillingStatus::Repeated) => stored(views, sent.id, parts)?,
         Some(BillingStatus::Malformed) => return Ok(status(status_name(first.status))),
@@ -112,7 +118,7 @@ pub(super) fn stored(
             match TransactionDetails::from_bytes(&row.value) {
                 Some(details) => Some((
                     details.fingerprint,
-                    applied(views, id, details.refunds.len(), row.timestamp, parts)?,
+                    applied(views, id, details.refunds.into_iter(), row.timestamp, parts)?,
                 )),
                 None => None,
             }
@@ -166,14 +172,8 @@ fn declined(
         && let Some(account) = views.reader.account(AccountId(*account))?
         && account.timestamp < timestamp
     {
-        let scale = views.scale(account.ledger)?;
-        result.exceeded_limit = exceeded
-            .as_ref()
-            .filter(|exceeded| {
-                views.sees(account.ledger, account.id)
-                    || spender_of(&views.call.principal) == Some(&exceeded.spender)
-            })
-            .map(|exceeded| view::limit(&exceeded.spender, &exceeded.limit, scale));
+        result.exceeded_limit =
+            view::exceeded(views, account.ledger, account.id, exceeded.as_ref())?;
         if parts.balances {
             let balances = views.reader.balances_at_decline(&decline)?;
             set_balance(views, &mut result, account.ledger, account.id, &balances)?;
@@ -182,13 +182,15 @@ fn declined(
     Ok(Some((outcome.fingerprint, result)))
 }
 
+/// `refunds` has an item for each transfer: the one that it refunds, if any.
 fn applied(
     views: &mut Views<'_>,
     id: u128,
-    legs: usize,
+    refunds: impl ExactSizeIterator<Item = Option<u128>>,
     timestamp: u64,
     parts: Parts,
 ) -> Result<v1::TransactionResult, Error> {
+    let legs = refunds.len();
     let mut result = v1::TransactionResult {
         timestamp,
         transfer_ids: (0..legs as u128).map(|leg| format_id(id + leg)).collect(),
@@ -197,7 +199,7 @@ fn applied(
     if !parts.transfers && !parts.movements {
         return Ok(result);
     }
-    for row in views.reader.legs(id, legs)? {
+    for (row, refund_of) in views.reader.legs(id, legs)?.iter().zip(refunds) {
         let (transfer, scale) = (&row.transfer, views.scale(row.transfer.ledger)?);
         if parts.transfers {
             result
@@ -205,10 +207,13 @@ fn applied(
                 .push(convert::transfer::to_wire(transfer, scale));
         }
         if parts.movements {
+            let wallet = WalletDetails::of(views, transfer, refund_of)?;
             result.movements.push(v1::Movement {
                 transfer_id: format_id(transfer.id.0),
                 amount: view::fixed(transfer.amount, scale),
-                draw: view::draw(&views.draw(transfer)?, scale),
+                draw: wallet.to_wire(scale),
+                spender: wallet.spender.unwrap_or_default(),
+                suspended: transfer.code == SUSPENSE_CODE && refund_of.is_none(),
             });
         }
         if parts.balances {

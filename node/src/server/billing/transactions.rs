@@ -8,8 +8,9 @@ use super::super::transfers::check_count;
 use super::commit::Prepared;
 use super::hashes::{Fingerprint, Secret};
 use super::input::{self, invalid};
-use super::wallets::terms::{self, Plan};
-use super::{Call, Failure, Views, inherit};
+use super::wallets::plan::Plan;
+use super::wallets::terms;
+use super::{Call, Failure, Views, inherit, originals};
 
 pub(super) async fn create(
     call: &Call,
@@ -41,7 +42,13 @@ pub(super) fn prepare<'a>(
     for (number, leg) in message.legs.iter().enumerate() {
         let (leg, risk) = super::risk::split(views, leg)?;
         let leg = leg.as_ref();
-        plan.add(views, leg, risk)
+        originals::with_id(views, secret, leg)
+            .and_then(|(leg, further)| {
+                plan.add(views, &leg, risk)?;
+                further
+                    .iter()
+                    .try_for_each(|leg| plan.add_further_refund(views, leg))
+            })
             .map_err(|it| input::renamed(it, |field| format!("legs[{number}].{field}")))?;
         for reference in [
             &leg.debit_account,
@@ -74,6 +81,7 @@ pub(super) fn prepare<'a>(
         options,
         needs,
         declined,
+        ..
     } = plan;
     Ok(Prepared {
         options,

@@ -16,7 +16,7 @@ use farthing_proto::{convert, v1};
 
 use super::input::invalid;
 use super::lifecycle::State;
-use super::wallets::view;
+use super::wallets::details::WalletDetails;
 use super::{Call, Failure};
 use crate::server::names::Named;
 use crate::storage::{Error, Reader};
@@ -163,12 +163,16 @@ impl<'a> Views<'a> {
         Ok(found)
     }
 
-    /// The wallet details of a transfer as it was booked.
-    pub(super) fn draw(&mut self, transfer: &Transfer) -> Result<Draw, Error> {
+    pub(super) fn has_draws(&mut self) -> Result<bool, Error> {
         if self.has_draws.is_none() {
             self.has_draws = Some(self.reader.swept()?.is_some());
         }
-        if self.has_draws == Some(false) {
+        Ok(self.has_draws == Some(true))
+    }
+
+    /// The wallet details of a transfer as it was booked.
+    pub(super) fn draw(&mut self, transfer: &Transfer) -> Result<Draw, Error> {
+        if !self.has_draws()? {
             return Ok(Draw::default());
         }
         let mut draw = self.reader.draw(transfer.id)?.unwrap_or_default();
@@ -300,9 +304,10 @@ impl<'a> Views<'a> {
             _ => v1::LegKind::Transfer,
         };
         let scale = self.scale(transfer.ledger)?;
-        let draw = self.draw(transfer)?;
+        let wallet = WalletDetails::of(self, transfer, refund_of)?;
         Ok(v1::TransferView {
-            draw: view::draw(&draw, scale),
+            draw: wallet.to_wire(scale),
+            spender: wallet.spender.unwrap_or_default(),
             transfer: Some(convert::transfer::to_wire(transfer, scale)),
             kind: kind.into(),
             has_key: Some(!details.key.is_empty()),
@@ -317,7 +322,7 @@ impl<'a> Views<'a> {
             metadata: metadata(&details.notes),
             original_id: format_optional_id(
                 refund_of
-                    .or(draw.settlement)
+                    .or(wallet.draw.settlement)
                     .unwrap_or(transfer.pending_id.0),
             ),
             currency: self.currency(transfer.ledger)?,
@@ -352,11 +357,15 @@ impl<'a> Views<'a> {
         let (state, resolver) = match hold.status {
             PendingStatus::Pending => (v1::HoldState::Open, None),
             PendingStatus::Posted => (v1::HoldState::Posted, resolver()?),
-            PendingStatus::Voided => (v1::HoldState::Voided, resolver()?),
-            PendingStatus::Expired => match self.reader.late_settlement(&hold)? {
-                None => (v1::HoldState::Expired, None),
-                settled => (v1::HoldState::Posted, settled),
-            },
+            PendingStatus::Voided | PendingStatus::Expired => {
+                match self.reader.late_settlement(&hold)? {
+                    None if hold.status == PendingStatus::Voided => {
+                        (v1::HoldState::Voided, resolver()?)
+                    }
+                    None => (v1::HoldState::Expired, None),
+                    settled => (v1::HoldState::Posted, settled),
+                }
+            }
         };
         let post = resolver.filter(|_| state != v1::HoldState::Voided);
         Ok(Some(v1::Hold {

@@ -1,5 +1,6 @@
 //! Point lookups of billing rows.
 
+use farthing_ledger::billing::wallet::Exceeded;
 use farthing_ledger::billing::{
     AccountDetails, LEGS_MAX, Name, Outcome, Refunds, Row, Setup, Stream, StreamReceipt,
     TransactionDetails,
@@ -88,6 +89,14 @@ impl Reader {
         self.billing_row(Row::StreamReceipt(id), |it| {
             Some((StreamReceipt::from_bytes(&it.value)?, it.timestamp))
         })
+    }
+
+    /// The spending limit that declined a stream change.
+    pub(crate) fn stream_limit(&self, id: u128) -> Result<Option<Exceeded>, Error> {
+        let row = self.billing_row(Row::StreamReceipt(id), |row| {
+            StreamReceipt::split(&row.value)
+        })?;
+        Ok(row.and_then(|(_, exceeded)| exceeded))
     }
 
     /// A stored outcome and its time.

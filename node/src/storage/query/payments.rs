@@ -1,8 +1,9 @@
 //! Finds payment streams and the holds of payouts.
 
 use std::ops::ControlFlow;
+use std::time::Instant;
 
-use farthing_ledger::billing::Stream;
+use farthing_ledger::billing::{Stream, StreamState};
 use farthing_ledger::{AccountId, Order, Transfer, TransferRow};
 
 use super::walk::{Source, Walk};
@@ -48,6 +49,35 @@ impl Reader {
             rows: page.rows.into_iter().collect::<Result<_, _>>()?,
             next: page.next,
         })
+    }
+
+    /// Whether a stream may still move money from or to the account.
+    pub(crate) fn has_unfinished_stream(
+        &self,
+        account: AccountId,
+        until: Instant,
+    ) -> Result<bool, Error> {
+        let is_unfinished = |stream: &Stream| {
+            let is_open = stream.state != StreamState::Closed;
+            (stream.payer == account.0 && (is_open || stream.remaining() > 0))
+                || (stream.payee == account.0 && (is_open || stream.due() > 0))
+        };
+        let mut paging = Paging {
+            order: Order::Forward,
+            after: None,
+            limit: 1,
+            until,
+        };
+        while Instant::now() < until {
+            let page = self.streams(&[Scope::of_account(account)], &paging, is_unfinished)?;
+            if !page.rows.is_empty() || page.next.is_none() {
+                return Ok(!page.rows.is_empty());
+            }
+            paging.after = page.next;
+        }
+        Err(Error::Cancelled(
+            "the search for the account's streams timed out",
+        ))
     }
 
     /// The matching transfers of any of `accounts`, which are on different ledgers, in log order. Their other account is in each of `scopes`.

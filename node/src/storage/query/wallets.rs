@@ -1,7 +1,9 @@
 //! Reads the rows of wallets.
 
-use farthing_ledger::billing::wallet::{Decline, Draw, Lapse, SpenderLimits, Sweep, Wallet};
-use farthing_ledger::billing::{Outcome, Row};
+use farthing_ledger::billing::wallet::{
+    Decline, Draw, Lapse, SpenderLimits, Sweep, Wallet, WalletExtension, remainder_account,
+};
+use farthing_ledger::billing::{Outcome, Refunds, Row};
 use farthing_ledger::{
     Account, AccountId, Balances, Pending, PendingStatus, Record, Transfer, TransferId,
 };
@@ -11,11 +13,21 @@ use crate::storage::{Error, Reader};
 
 impl Reader {
     pub(crate) fn wallet(&self, account: &Account) -> Result<Wallet, Error> {
-        let read = || {
-            self.billing_row(Row::Wallet(account.id), |row| {
-                Wallet::from_bytes(&row.value)
-            })
-        };
+        Ok(self.whole_wallet(account)?.0)
+    }
+
+    pub(crate) fn remainder_account(&self, grant: u128) -> Result<Option<AccountId>, Error> {
+        Ok(self
+            .applied_transfer(grant)?
+            .as_ref()
+            .and_then(remainder_account))
+    }
+
+    pub(crate) fn whole_wallet(
+        &self,
+        account: &Account,
+    ) -> Result<(Wallet, WalletExtension), Error> {
+        let read = || self.billing_row(Row::Wallet(account.id), |row| Wallet::split(&row.value));
         Ok(account
             .has_wallet()
             .then(read)
@@ -39,13 +51,15 @@ impl Reader {
         self.balances_before(AccountId(decline.account), decline.sequence + 1, 0)
     }
 
-    /// The transfer that settled a hold after its expiry.
+    /// The transfer that settled a hold after its expiry or void.
     pub(crate) fn late_settlement(&self, hold: &Pending) -> Result<Option<Transfer>, Error> {
         match self
             .draw(hold.transfer.id)?
             .and_then(|draw| draw.settlement)
         {
-            Some(id) if hold.status == PendingStatus::Expired => self.applied_transfer(id),
+            Some(id) if matches!(hold.status, PendingStatus::Expired | PendingStatus::Voided) => {
+                self.applied_transfer(id)
+            }
             _ => Ok(None),
         }
     }
@@ -60,6 +74,23 @@ impl Reader {
             Some(draw) if draw.settlement == Some(hold.0) => self.applied_transfer(first.0 + 1),
             _ => Ok(None),
         }
+    }
+
+    /// The rest of a hold's cost, if another client had captured less.
+    pub(crate) fn supplement(&self, hold: TransferId) -> Result<Option<Transfer>, Error> {
+        let id = self.billing_row(Row::Supplement(hold), |row| {
+            row.value
+                .as_slice()
+                .try_into()
+                .ok()
+                .map(u128::from_le_bytes)
+        })?;
+        id.map_or(Ok(None), |id| self.applied_transfer(id))
+    }
+
+    pub(crate) fn is_refund(&self, id: TransferId) -> Result<bool, Error> {
+        let row = self.billing_row(Row::Refunds(id), |row| Refunds::from_bytes(&row.value))?;
+        Ok(row.is_some_and(|row| row.total.is_none()))
     }
 
     pub(crate) fn applied_transfer(&self, id: u128) -> Result<Option<Transfer>, Error> {

@@ -1,5 +1,6 @@
 //! Freezes and closes an account with a closing hold of zero from its ledger's closure account, and reopens it with a void.
 
+use farthing_ledger::billing::wallet::RULES_FEATURE_LEVEL;
 use farthing_ledger::billing::{
     BillingStatus, CLOSE_CODE, CLOSURE_ACCOUNT_CODE, Command, FREEZE_CODE, Leg, Options,
     Transaction, closed_accounts,
@@ -15,9 +16,10 @@ use super::super::commit::Prepared;
 use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
 use super::super::results::{Parts, finish};
+use super::super::wallets::terms::is_at_level;
 use super::super::{Call, Failure, Views};
 use super::{LEVEL_NEEDED, has_level, replay, response};
-use crate::server::access::Access;
+use crate::server::access::{Access, Rights};
 
 #[derive(Clone, Copy)]
 pub(in crate::server::billing) enum State {
@@ -57,6 +59,8 @@ struct Plan {
     closing: Option<Transfer>,
     /// The ledger's closure account, if it does not exist yet.
     new_account: Option<Account>,
+    /// ns. The time of the state in which a closure found no stream; 0 below the feature level that checks it.
+    planned_at: u64,
 }
 
 pub(super) async fn change(
@@ -97,6 +101,15 @@ pub(super) async fn change(
         SectionKind::Accounts,
         plan.account.iter().flat_map(Account::to_bytes).collect(),
     );
+
+    // `open_prepaid` may only lift a closing hold of its own.
+    if let (Some(account), Action::Freeze | Action::Close) = (&plan.account, request.action()) {
+        let refusal = |rights: &Rights| {
+            (!rights.may_close(account))
+                .then(|| "freezing or closing an account needs `open_accounts` for it".to_owned())
+        };
+        call.access.require(refusal).await?;
+    }
     call.authorise_part(&needs).await?;
     if let Some(hold) = &plan.lifted {
         call.access.check_reopening(hold).await?;
@@ -120,6 +133,7 @@ pub(super) async fn change(
 
     let legs = plan.legs();
     let mut options = Options::default();
+    options.closure_planned_at = plan.planned_at;
     options.closed_debits = u64::from(plan.closing.is_some()) << (legs.len() - 1);
     let declined = plan.declined.map(|status| (0, status));
     let command = [Command::Transaction(Transaction {
@@ -192,6 +206,24 @@ impl Plan {
         if request.action() == Action::Close && views.reader.wallet(&account)?.restricted() > 0 {
             return declined(BillingStatus::AccountNotEmpty.code());
         }
+        let has_rules = is_at_level(views, RULES_FEATURE_LEVEL)?;
+        // A closed account can be swept again whatever it still waits for.
+        if request.action() == Action::Close
+            && !matches!(State::of(&account, lifted.as_ref()), State::Closed)
+            && views
+                .reader
+                .has_unfinished_stream(account.id, views.call.until)?
+        {
+            // Older nodes have no name for the exact status.
+            return declined(
+                if has_rules {
+                    BillingStatus::AccountHasStreams
+                } else {
+                    BillingStatus::AccountHasHolds
+                }
+                .code(),
+            );
+        }
         if recipient == Some(None) {
             return declined(CreateTransferStatus::CreditAccountNotFound.code());
         }
@@ -237,6 +269,11 @@ impl Plan {
                 .account(closure_account.id)?
                 .is_none()
                 .then_some(closure_account),
+            planned_at: if has_rules && code == CLOSE_CODE {
+                views.reader.applied().clock.timestamp
+            } else {
+                0
+            },
             ..reopening
         })
     }

@@ -1,7 +1,7 @@
 //! Refunds a whole transaction with one ordinary refund leg for each payment that has something left.
 
-use farthing_ledger::billing::{BillingStatus, Command, TransactionDetails};
-use farthing_ledger::{PendingStatus, Transfer, TransferFlags};
+use farthing_ledger::Transfer;
+use farthing_ledger::billing::{BillingStatus, Command};
 use farthing_proto::convert::id::format_id;
 use farthing_proto::v1;
 
@@ -10,6 +10,7 @@ use super::super::input::{self, invalid};
 use super::super::results::{Parts, finish};
 use super::super::transactions::prepare;
 use super::super::{Call, Failure, Views};
+use super::super::{originals, payments};
 use super::{replay, response};
 
 pub(super) async fn create(
@@ -20,15 +21,24 @@ pub(super) async fn create(
     let notes = input::notes(&request.description, &request.metadata)?;
     let secret = call.secret().await?;
     let id = secret.transaction_id(&call.principal, key);
-    let fingerprint = Fingerprint::new(&notes)
+    let mut content = Fingerprint::new(&notes);
+    content
         .text(Some("whole refund"))
-        .reference(&request.original_id)
-        .finish();
-    let (replayed, plan) = call
+        .reference(&request.original_id);
+    if !request.original_key.is_empty() {
+        content.text(Some(&request.original_key));
+    }
+    let fingerprint = content.finish();
+    let (replayed, plan, original_id) = call
         .read(None, |views| {
+            let original_id = match request.original_key.as_str() {
+                "" => request.original_id.clone(),
+                key => format_id(originals::by_key(views, secret, key, &request.original_id)?.0),
+            };
             Ok((
                 replay(views, id, fingerprint)?,
-                plan(call, views, &request.original_id)?,
+                plan(views, &original_id, !request.original_key.is_empty())?,
+                original_id,
             ))
         })
         .await?;
@@ -38,7 +48,7 @@ pub(super) async fn create(
     }
     let declined = plan.as_ref().err().map(|status| (0, status.code()));
     // A decline still needs the permission to refund the named transfer.
-    let originals = plan.unwrap_or_else(|_| vec![request.original_id.clone()]);
+    let originals = plan.unwrap_or_else(|_| vec![original_id]);
     let leg = |original_id| v1::Leg {
         kind: v1::LegKind::Refund.into(),
         original_id,
@@ -67,61 +77,29 @@ pub(super) async fn create(
 
 /// The transfers to refund, last first: a later leg may have spent what an earlier one paid.
 fn plan(
-    call: &Call,
     views: &mut Views<'_>,
     original_id: &str,
+    is_by_key: bool,
 ) -> Result<Result<Vec<String>, BillingStatus>, Failure> {
     let Some(named) = views.find_transfer("original_id", original_id)? else {
         return Ok(Err(BillingStatus::OriginalNotFound));
     };
-    let reader = views.reader;
-    let (row, position) = reader
-        .transaction_of(named.transfer.id, named.sequence)?
-        .ok_or_else(|| {
-            invalid(
-                "original_id",
-                "this transfer is not part of a keyed transaction; refund it as a single transfer",
-            )
-        })?;
-    let count =
-        TransactionDetails::from_bytes(&row.value).map_or(0, |details| details.refunds.len());
-    let mut payments: Vec<Transfer> = Vec::new();
-    for leg in reader
-        .legs(named.transfer.id.0 - position as u128, count)?
-        .into_iter()
-        .rev()
-    {
-        match reader.pending(leg.transfer.id)? {
-            None if leg
-                .transfer
-                .flags
-                .contains(TransferFlags::VOID_PENDING_TRANSFER) => {}
-            None => payments.push(leg.transfer),
-            Some(hold) => {
-                let timed_out =
-                    crate::storage::Error::Cancelled("the search for a capture timed out");
-                let payment = match hold.status {
-                    PendingStatus::Pending => return Ok(Err(BillingStatus::NotRefundable)),
-                    PendingStatus::Posted => {
-                        Some(reader.resolver(&hold, call.until)?.ok_or(timed_out)?)
-                    }
-                    PendingStatus::Voided | PendingStatus::Expired => {
-                        reader.late_settlement(&hold)?
-                    }
-                };
-                if let Some(payment) = payment {
-                    payments.extend(reader.overrun(hold.transfer.id, payment.id)?);
-                    payments.push(payment);
-                }
-            }
-        }
-    }
+    let why = "this transfer is not part of a keyed transaction; refund it as a single transfer";
+    let transfers =
+        payments::siblings(views, &named)?.ok_or_else(|| invalid("original_id", why))?;
+    let payments = if is_by_key {
+        complete_payments(views, &transfers)?
+    } else {
+        payments::of(views, &transfers)?
+            .unwrap_or_default()
+            .concat()
+    };
     if payments.is_empty() {
         return Ok(Err(BillingStatus::NotRefundable));
     }
     let mut ids = Vec::new();
-    for payment in payments {
-        if reader.refunded(payment.id)? < payment.amount {
+    for payment in payments.iter().rev() {
+        if views.reader.refunded(payment.id)? < payment.amount {
             ids.push(format_id(payment.id.0));
         }
     }
@@ -130,4 +108,32 @@ fn plan(
     } else {
         Ok(ids)
     })
+}
+
+/// Refuses to refund a hold's settlement without what was booked with it, such as a fee split.
+fn complete_payments(
+    views: &mut Views<'_>,
+    transfers: &[Transfer],
+) -> Result<Vec<Transfer>, Failure> {
+    let paid = payments::of_settled(views, transfers)?.concat();
+    for settlement in paid.iter().filter(|payment| !transfers.contains(payment)) {
+        let Some(row) = views
+            .reader
+            .transfer(settlement.id)?
+            .and_then(|lead| lead.row())
+        else {
+            continue;
+        };
+        if payments::siblings(views, &row)?
+            .iter()
+            .flatten()
+            .any(|leg| !paid.contains(leg))
+        {
+            return Err(invalid(
+                "original_key",
+                "that hold was settled together with other legs; use the key of its settlement",
+            ));
+        }
+    }
+    Ok(paid)
 }

@@ -17,6 +17,7 @@ use super::input::{self, invalid};
 use super::lifecycle::UNKNOWN_ACCOUNT;
 use super::lists::page_of;
 use super::results::{KEY_CONFLICT, status_name};
+use super::wallets::view::exceeded;
 use super::{Call, Failure, Service, Views};
 use crate::server::forward;
 use crate::server::queries::token::Kind;
@@ -87,7 +88,11 @@ fn finish(views: &mut Views<'_>, done: Done<'_, '_>) -> Result<v1::StreamResult,
         ..status(status_name(receipt.status))
     };
     if receipt.status != BillingStatus::Ok.code() {
-        return Ok(result);
+        let limit = views.reader.stream_limit(sent.id)?;
+        return Ok(v1::StreamResult {
+            exceeded_limit: exceeded(views, sent.ledger, AccountId(sent.payer), limit.as_ref())?,
+            ..result
+        });
     }
     // This attempt may have been resolved before the accounts existed, so its own ledger can be missing.
     let ledger = views

@@ -1,26 +1,26 @@
 //! Grants and revocations become transactions of one leg. Limits and alerts become account updates.
 
+mod grants;
+
 use farthing_ledger::billing::wallet::{
-    Alert, DrawKind, GRANT_CODE, LimitChange, NewGrant, Period, RETURN_CODE, SERVICE_CODES_FROM,
-    Schedule,
+    Alert, LimitChange, Period, RULES_FEATURE_LEVEL, SERVICE_CODES_FROM, Schedule,
 };
 use farthing_ledger::billing::{
     BillingStatus, Command, Leg, Notes, OPTIONS_FEATURE_LEVEL, Options, Row, Transaction,
     UpdateAccount,
 };
-use farthing_ledger::{Account, CreateTransferStatus, NS_PER_S, SectionKind, Transfer};
+use farthing_ledger::{Account, SectionKind, Transfer};
 use farthing_proto::v1::{self, wallet_change::Action};
 
+pub(super) use self::grants::reverse;
 use super::super::commit::{Done, Prepared};
 use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
 use super::super::lifecycle::response;
 use super::super::results::{self, KEY_CONFLICT, Parts, status, status_name};
 use super::super::{Call, Failure, Views};
-use super::terms::{is_limited_spender, spender};
+use super::terms::{check_level, is_limited_spender, spender};
 
-const PRIORITY_DEFAULT: u32 = 50;
-const PRIORITY_MAX: u32 = 100;
 const UTC_OFFSET_MINUTES_MAX: u32 = 14 * 60;
 
 pub(super) async fn apply(
@@ -39,23 +39,13 @@ pub(super) async fn apply(
     .map(response)
 }
 
-/// The transfer that takes a grant's credit back. The state machine sets the amount.
-pub(super) fn reverse(grant: &Transfer) -> Transfer {
-    Transfer {
-        debit_account_id: grant.credit_account_id,
-        credit_account_id: grant.debit_account_id,
-        user_data_128: grant.id.0,
-        ledger: grant.ledger,
-        code: RETURN_CODE,
-        ..Transfer::default()
-    }
-}
-
 struct Draft {
     wallet: Option<Account>,
     scale: Option<u8>,
     content: Fingerprint,
     options: Options,
+    /// The transfers whose permissions a grant needs.
+    needs: Vec<u8>,
 }
 
 /// The transfer to book, or the status of a decline.
@@ -93,6 +83,7 @@ fn prepare<'a>(
             .transpose()?,
         content: Fingerprint::new(&notes),
         options: Options::default(),
+        needs: Vec::new(),
     };
     draft
         .content
@@ -108,7 +99,7 @@ fn prepare<'a>(
             ));
         }
         Action::Limit(limit) => draft.limit(views, limit).map(|()| None)?,
-        Action::Alert(alert) => draft.alert(alert).map(|()| None)?,
+        Action::Alert(alert) => draft.alert(views, alert).map(|()| None)?,
     };
     let (principal, fingerprint, options) =
         (&views.call.principal, draft.content.finish(), draft.options);
@@ -125,14 +116,7 @@ fn prepare<'a>(
                 }],
                 notes,
             }),
-            needs: (
-                SectionKind::Transfers,
-                booking
-                    .iter()
-                    .filter(|_| options.grant.is_some())
-                    .flat_map(Transfer::to_bytes)
-                    .collect(),
-            ),
+            needs: (SectionKind::Transfers, draft.needs),
             options,
         },
         None => Prepared {
@@ -152,96 +136,6 @@ fn prepare<'a>(
 }
 
 impl Draft {
-    fn grant(
-        &mut self,
-        views: &mut Views<'_>,
-        sent: &v1::NewCreditGrant,
-    ) -> Result<Booking, Failure> {
-        let amount = input::amount("amount", &sent.amount, self.scale)?;
-        if amount == 0 {
-            return Err(invalid("amount", "must be above zero"));
-        }
-        let priority = sent.priority.unwrap_or(PRIORITY_DEFAULT);
-        if priority > PRIORITY_MAX {
-            return Err(invalid("priority", format!("expected 0 to {PRIORITY_MAX}")));
-        }
-        let (expiry, is_relative) = match (sent.expires_at, sent.expires_in_s) {
-            (Some(_), Some(_)) => {
-                return Err(invalid(
-                    "expires_in_s",
-                    "cannot be combined with expires_at",
-                ));
-            }
-            (_, Some(0)) => return Err(invalid("expires_in_s", "must be above zero")),
-            (_, Some(seconds)) => (u64::from(seconds) * NS_PER_S, true),
-            (time, None) => (time.unwrap_or(u64::MAX), false),
-        };
-        self.content
-            .text(Some("grant"))
-            .reference(&sent.from_account)
-            .reference(&sent.payee)
-            .amount(Some(&sent.amount));
-        self.content
-            .number(expiry)
-            .number(is_relative)
-            .number(priority);
-        let funder = views.find_id("from_account", &sent.from_account)?;
-        let Some(wallet) = self.wallet else {
-            return Ok(Err(BillingStatus::AccountNotFound.code()));
-        };
-        let Some(debit_account_id) = funder else {
-            return Ok(Err(CreateTransferStatus::DebitAccountNotFound.code()));
-        };
-        let payee = match sent.payee.as_str() {
-            "" => None,
-            payee => {
-                let found = views
-                    .find_with_ledger("payee", payee)?
-                    .filter(|payee| payee.ledger == wallet.ledger);
-                Some(
-                    found
-                        .ok_or_else(|| invalid("payee", "no such account on the wallet's ledger"))?
-                        .id
-                        .0,
-                )
-            }
-        };
-        self.options.grant = Some(Box::new(NewGrant {
-            expiry,
-            is_relative,
-            priority: priority as u8,
-            payee,
-        }));
-        Ok(Ok(Transfer {
-            debit_account_id,
-            credit_account_id: wallet.id,
-            amount,
-            ledger: wallet.ledger,
-            code: GRANT_CODE,
-            ..Transfer::default()
-        }))
-    }
-
-    fn revoke(
-        &mut self,
-        views: &mut Views<'_>,
-        id: &str,
-        names_wallet: bool,
-    ) -> Result<Booking, Failure> {
-        self.content.text(Some("revoke")).reference(id);
-        if let Some(grant) = views.find_transfer("revoke", id)?.map(|row| row.transfer)
-            && views.draw(&grant)?.kind == DrawKind::Granted
-            && (!names_wallet
-                || self
-                    .wallet
-                    .is_some_and(|wallet| wallet.id == grant.credit_account_id))
-        {
-            self.options.revoke = Some(Box::new(grant.id.0));
-            return Ok(Ok(reverse(&grant)));
-        }
-        Ok(Err(BillingStatus::GrantNotFound.code()))
-    }
-
     fn limit(
         &mut self,
         views: &mut Views<'_>,
@@ -299,9 +193,17 @@ impl Draft {
         Ok(())
     }
 
-    fn alert(&mut self, sent: &v1::LowBalanceAlert) -> Result<(), Failure> {
+    fn alert(&mut self, views: &mut Views<'_>, sent: &v1::LowBalanceAlert) -> Result<(), Failure> {
+        check_level(
+            views,
+            RULES_FEATURE_LEVEL,
+            &[("ignore_holds", sent.ignore_holds)],
+        )?;
+        self.options.alert_ignores_holds = sent.ignore_holds;
         let threshold = input::amount("below", &sent.below, self.scale)?;
         let rearm_at = match sent.rearm_at.as_str() {
+            // Only holds make the funds fluctuate.
+            "" if sent.ignore_holds => threshold,
             "" => threshold.saturating_add(threshold.div_ceil(5)),
             level => input::amount("rearm_at", level, self.scale)?,
         };
@@ -314,7 +216,11 @@ impl Draft {
             is_low: false,
         }));
         self.content
-            .text(Some("alert"))
+            .text(Some(if sent.ignore_holds {
+                "posted alert"
+            } else {
+                "alert"
+            }))
             .amount(Some(&sent.below))
             .amount(Some(&sent.rearm_at));
         Ok(())

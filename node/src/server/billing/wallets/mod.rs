@@ -1,6 +1,8 @@
 //! `farthing.v1.Wallets`, and the wallet fields of transactions. The state machine has the rules.
 
 mod changes;
+pub(super) mod details;
+pub(super) mod plan;
 mod sweep;
 pub(super) mod terms;
 pub(super) mod view;
@@ -75,19 +77,21 @@ pub(super) fn refusal(rights: &Rights, item: &Prepared<'_>) -> Option<String> {
             MANAGE_WALLETS,
         );
     }
+    // The remainder account of sold credit only pays back what it received.
+    let incurred = options.incurred & !options.takes_rest;
     // What such a leg moves reveals the account's funds.
     let partial = transaction
         .legs
         .iter()
         .enumerate()
-        .filter(|(number, _)| (options.up_to >> number) & 1 == 1);
+        .filter(|(number, _)| ((options.up_to | incurred) >> number) & 1 == 1);
     if transaction.declined.is_none()
         && partial
             .map(|(_, leg)| leg.transfer)
             .any(|leg| !rights.may_with(Verb::Read, leg.ledger, leg.debit_account_id.0))
     {
         return Some(
-            "fallback accounts, collect and debt need `read` for the accounts that may fall short"
+            "fallback accounts, collect, debt and incurred need `read` for the accounts that may fall short"
                 .to_owned(),
         );
     }
@@ -95,7 +99,8 @@ pub(super) fn refusal(rights: &Rights, item: &Prepared<'_>) -> Option<String> {
     let may_owe = |debit: &Transfer| {
         let mut legs = transaction.legs.iter().enumerate();
         legs.any(|(number, leg)| {
-            (options.debt >> number) & 1 == 1
+            ((options.debt | incurred) >> number) & 1 == 1
+                && leg.transfer.debit_account_id == debit.debit_account_id
                 && leg.refund_of.unwrap_or(leg.transfer.pending_id) == debit.pending_id
         })
     };

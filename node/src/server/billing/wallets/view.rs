@@ -1,12 +1,14 @@
 //! The messages that show wallets.
 
-use farthing_ledger::billing::wallet::{Draw, Grant, Limit, NEVER};
+use farthing_ledger::AccountId;
+use farthing_ledger::billing::wallet::{Exceeded, Grant, Limit, NEVER, spender_of};
 use farthing_proto::convert::amount::format_difference;
 use farthing_proto::convert::id::format_id;
 use farthing_proto::v1;
 
 use super::super::{Failure, Views};
 use super::terms::spender;
+use crate::storage::Error;
 
 const PAGE_SPENDERS: usize = 200;
 
@@ -27,11 +29,7 @@ fn or_zero(time: u64) -> u64 {
     if time == NEVER { 0 } else { time }
 }
 
-pub(in crate::server::billing) fn limit(
-    spender: &str,
-    limit: &Limit,
-    scale: u8,
-) -> v1::SpendingLimit {
+fn limit(spender: &str, limit: &Limit, scale: u8) -> v1::SpendingLimit {
     v1::SpendingLimit {
         spender: spender.to_owned(),
         period: limit.period.name().to_owned(),
@@ -42,24 +40,24 @@ pub(in crate::server::billing) fn limit(
     }
 }
 
-pub(in crate::server::billing) fn draw(draw: &Draw, scale: u8) -> Option<v1::Draw> {
-    let amounts = [
-        draw.credit(),
-        draw.shortfall.unwrap_or(0),
-        draw.debt.unwrap_or(0),
-    ];
-    (amounts != [0; 3]).then(|| {
-        let [credit_amount, shortfall, debt] = amounts.map(|amount| fixed(amount, scale));
-        v1::Draw {
-            credit_amount,
-            shortfall,
-            debt,
-        }
-    })
+/// The limit that declined a debit of this account, if the caller may see it.
+pub(in crate::server::billing) fn exceeded(
+    views: &mut Views<'_>,
+    ledger: u32,
+    account: AccountId,
+    exceeded: Option<&Exceeded>,
+) -> Result<Option<v1::SpendingLimit>, Error> {
+    let scale = views.scale(ledger)?;
+    let is_visible = |exceeded: &&Exceeded| {
+        views.sees(ledger, account) || spender_of(&views.call.principal) == Some(&exceeded.spender)
+    };
+    Ok(exceeded
+        .filter(is_visible)
+        .map(|exceeded| limit(&exceeded.spender, &exceeded.limit, scale)))
 }
 
-fn grant(grant: &Grant, scale: u8) -> v1::CreditGrant {
-    v1::CreditGrant {
+fn grant(views: &Views<'_>, grant: &Grant, scale: u8) -> Result<v1::CreditGrant, Error> {
+    Ok(v1::CreditGrant {
         id: format_id(grant.id),
         amount: fixed(grant.amount, scale),
         remaining: fixed(grant.remaining, scale),
@@ -67,7 +65,12 @@ fn grant(grant: &Grant, scale: u8) -> v1::CreditGrant {
         expires_at: or_zero(grant.expires_at),
         priority: grant.priority.into(),
         payee_id: grant.payee.map(format_id).unwrap_or_default(),
-    }
+        remainder_to_id: views
+            .reader
+            .remainder_account(grant.id)?
+            .map(|id| format_id(id.0))
+            .unwrap_or_default(),
+    })
 }
 
 pub(super) fn get(
@@ -86,8 +89,8 @@ pub(super) fn get(
             applied_index,
         });
     };
-    let (wallet, scale, now) = (
-        reader.wallet(&account)?,
+    let ((wallet, extension), scale, now) = (
+        reader.whole_wallet(&account)?,
         views.scale(account.ledger)?,
         views.now(),
     );
@@ -111,8 +114,8 @@ pub(super) fn get(
             .grants
             .iter()
             .filter(|each| now < each.expires_at)
-            .map(|each| grant(each, scale))
-            .collect(),
+            .map(|each| grant(views, each, scale))
+            .collect::<Result<_, _>>()?,
         limits: own
             .into_iter()
             .chain(others)
@@ -130,6 +133,7 @@ pub(super) fn get(
             below: fixed(alert.threshold, scale),
             rearm_at: fixed(alert.rearm_at, scale),
             is_low: alert.is_low,
+            ignore_holds: extension.alert_ignores_holds,
         }),
     };
     Ok(v1::GetWalletReply {

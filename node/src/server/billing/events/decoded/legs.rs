@@ -8,8 +8,9 @@ use farthing_proto::decoded::Kind;
 
 use super::super::closed::closes;
 use super::decoder::{Decoder, Described, non_empty};
-use super::model::{Balance, Leg, LegKind, Object, State, Transaction, UserData};
+use super::model::{Balance, GrantPart, Leg, LegKind, Object, State, Transaction, UserData};
 use super::scalars::{Decimal, Id, Metadata, Time};
+use crate::server::billing::wallets::details::WalletDetails;
 use crate::storage::Error;
 
 impl Decoder<'_, '_> {
@@ -193,9 +194,17 @@ impl Decoder<'_, '_> {
                 });
             }
         }
-        let draw = self.views.draw(transfer)?;
+        let refund_of = matches!(kind, LegKind::Refund).then_some(original);
+        let wallet = WalletDetails::of(self.views, transfer, refund_of)?;
+        let draw = &wallet.draw;
+        let grants = wallet.grants().iter().map(|part| GrantPart {
+            grant_id: Id(part.grant),
+            amount: Decimal::new(part.amount, scale),
+        });
         let unless_zero = |units| (units > 0).then(|| Decimal::new(units, scale));
         let leg = Leg {
+            grants: grants.collect(),
+            spender: wallet.spender,
             credit_amount: unless_zero(draw.credit()),
             shortfall: draw.shortfall.and_then(unless_zero),
             debt: draw.debt.and_then(unless_zero),

@@ -116,8 +116,18 @@ pub(super) struct Leg {
     pub(super) shortfall: Option<Decimal>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) debt: Option<Decimal>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) grants: Vec<GrantPart>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) spender: Option<String>,
     #[serde(flatten)]
     pub(super) user_data: UserData,
+}
+
+#[derive(Serialize)]
+pub(super) struct GrantPart {
+    pub(super) grant_id: Id,
+    pub(super) amount: Decimal,
 }
 
 #[derive(Serialize)]

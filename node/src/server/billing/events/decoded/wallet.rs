@@ -27,6 +27,8 @@ enum Detail {
         id: Id,
         amount: Decimal,
         expires_at: Option<Time>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        remainder_to_id: Option<Id>,
     },
     Limit {
         spender: Option<String>,
@@ -40,6 +42,8 @@ enum Detail {
         rearm_at: Decimal,
         #[serde(skip_serializing_if = "Option::is_none")]
         funds: Option<Decimal>,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        ignore_holds: bool,
     },
 }
 
@@ -58,10 +62,16 @@ impl Decoder<'_, '_> {
         let scale = self.views.scale(ledger)?;
         let amount = |units| Decimal::new(units, scale);
         let time = |time| (time != NEVER).then_some(Time(time));
-        let grant = |part: Part| Detail::Grant {
-            id: Id(part.grant),
-            amount: amount(part.amount),
-            expires_at: time(part.expires_at),
+        let grant = |part: Part| {
+            self.views
+                .reader
+                .remainder_account(part.grant)
+                .map(|remainder| Detail::Grant {
+                    id: Id(part.grant),
+                    amount: amount(part.amount),
+                    expires_at: time(part.expires_at),
+                    remainder_to_id: remainder.map(|id| Id(id.0)),
+                })
         };
         let limit = |spender, limit: Limit| Detail::Limit {
             spender: non_empty(spender),
@@ -70,18 +80,22 @@ impl Decoder<'_, '_> {
             remaining: amount(limit.remaining()),
             resets_at: time(limit.resets_at),
         };
+        let ignore_holds = matches!(notice, Notice::PostedAlertSet(_));
         let alert = |alert: Alert, funds| Detail::Alert {
             below: amount(alert.threshold),
             rearm_at: amount(alert.rearm_at),
             funds,
+            ignore_holds,
         };
         let (kind, detail) = match notice {
-            Notice::Granted(new) => (Kind::CreditGranted, grant(new.part(new.amount))),
-            Notice::Expired(part) => (Kind::CreditExpired, grant(part)),
-            Notice::Revoked(part) => (Kind::CreditRevoked, grant(part)),
+            Notice::Granted(new) => (Kind::CreditGranted, grant(new.part(new.amount))?),
+            Notice::Expired(part) => (Kind::CreditExpired, grant(part)?),
+            Notice::Revoked(part) => (Kind::CreditRevoked, grant(part)?),
             Notice::LimitSet(spender, set) => (Kind::LimitSet, limit(spender, set)),
             Notice::LimitRemoved(spender, removed) => (Kind::LimitRemoved, limit(spender, removed)),
-            Notice::AlertSet(set) => (Kind::WalletAlertSet, alert(set, None)),
+            Notice::AlertSet(set) | Notice::PostedAlertSet(set) => {
+                (Kind::WalletAlertSet, alert(set, None))
+            }
             Notice::LowBalance(crossed, funds) => {
                 (Kind::WalletLowBalance, alert(crossed, Some(amount(funds))))
             }

@@ -1,0 +1,181 @@
+//! Resolves grants and revocations.
+
+use farthing_ledger::billing::BillingStatus;
+use farthing_ledger::billing::wallet::{
+    DrawKind, GRANT_CODE, NewGrant, RETURN_CODE, SUSPENSE_CODE, remainder_account,
+};
+use farthing_ledger::{CreateTransferStatus, NS_PER_S, Transfer};
+use farthing_proto::v1;
+
+use super::super::terms::other_account;
+use super::{Booking, Draft};
+use crate::server::billing::input::{self, invalid};
+use crate::server::billing::{Failure, Views};
+
+const PRIORITY_DEFAULT: u32 = 50;
+const PRIORITY_MAX: u32 = 100;
+
+/// The transfer that takes a grant's credit back. The state machine sets the amount.
+pub(in crate::server::billing) fn reverse(grant: &Transfer) -> Transfer {
+    Transfer {
+        debit_account_id: grant.credit_account_id,
+        credit_account_id: remainder_account(grant).unwrap_or(grant.debit_account_id),
+        user_data_128: grant.id.0,
+        ledger: grant.ledger,
+        code: RETURN_CODE,
+        ..Transfer::default()
+    }
+}
+
+impl Draft {
+    pub(super) fn grant(
+        &mut self,
+        views: &mut Views<'_>,
+        sent: &v1::NewCreditGrant,
+    ) -> Result<Booking, Failure> {
+        let from_account = match (sent.from_account.as_str(), sent.paid_from.as_str()) {
+            (account, "") | ("", account) => account,
+            _ => return Err(invalid("paid_from", "cannot be combined with from_account")),
+        };
+        // The funding account gives the ledger, because the wallet may be missing or on another.
+        let source = match sent.suspense_account.as_str() {
+            "" => None,
+            _ => views.find_account("from_account", from_account)?,
+        };
+        if let Some(source) = source {
+            self.scale = Some(views.scale(source.ledger)?);
+        }
+        let amount = input::amount("amount", &sent.amount, self.scale)?;
+        if amount == 0 {
+            return Err(invalid("amount", "must be above zero"));
+        }
+        let priority = sent.priority.unwrap_or(PRIORITY_DEFAULT);
+        if priority > PRIORITY_MAX {
+            return Err(invalid("priority", format!("expected 0 to {PRIORITY_MAX}")));
+        }
+        let (expiry, is_relative) = match (sent.expires_at, sent.expires_in_s) {
+            (Some(_), Some(_)) => {
+                return Err(invalid(
+                    "expires_in_s",
+                    "cannot be combined with expires_at",
+                ));
+            }
+            (_, Some(0)) => return Err(invalid("expires_in_s", "must be above zero")),
+            (_, Some(seconds)) => (u64::from(seconds) * NS_PER_S, true),
+            (time, None) => (time.unwrap_or(u64::MAX), false),
+        };
+        self.content
+            .text(Some("grant"))
+            .reference(from_account)
+            .reference(&sent.payee)
+            .amount(Some(&sent.amount));
+        self.content
+            .number(expiry)
+            .number(is_relative)
+            .number(priority);
+        if !sent.remainder_to.is_empty() || !sent.suspense_account.is_empty() {
+            self.content
+                .reference(&sent.remainder_to)
+                .reference(&sent.suspense_account);
+        }
+        if let Some(source) = source
+            && let Some(suspense) = other_account(
+                views,
+                "suspense_account",
+                &sent.suspense_account,
+                source.ledger,
+            )?
+        {
+            if suspense == source.id {
+                return Err(invalid("suspense_account", "must differ from from_account"));
+            }
+            let diverted = Transfer {
+                debit_account_id: source.id,
+                credit_account_id: suspense,
+                amount,
+                ledger: source.ledger,
+                code: SUSPENSE_CODE,
+                ..Transfer::default()
+            };
+            diverted.write_to(&mut self.needs);
+            if self
+                .wallet
+                .is_none_or(|wallet| wallet.ledger != source.ledger)
+            {
+                return Ok(Ok(diverted));
+            }
+            self.options.suspense.push((0, suspense.0));
+        }
+        let funder = views.find_id("from_account", from_account)?;
+        let Some(wallet) = self.wallet else {
+            return Ok(Err(BillingStatus::AccountNotFound.code()));
+        };
+        let Some(debit_account_id) = funder else {
+            return Ok(Err(CreateTransferStatus::DebitAccountNotFound.code()));
+        };
+        let payee = match sent.payee.as_str() {
+            "" => None,
+            payee => {
+                let found = views
+                    .find_with_ledger("payee", payee)?
+                    .filter(|payee| payee.ledger == wallet.ledger);
+                Some(
+                    found
+                        .ok_or_else(|| invalid("payee", "no such account on the wallet's ledger"))?
+                        .id
+                        .0,
+                )
+            }
+        };
+        self.options.grant = Some(Box::new(NewGrant {
+            expiry,
+            is_relative,
+            priority: priority as u8,
+            payee,
+        }));
+        let remainder = other_account(views, "remainder_to", &sent.remainder_to, wallet.ledger)?;
+        if remainder.is_some_and(|id| id == wallet.id || id == debit_account_id) {
+            return Err(invalid(
+                "remainder_to",
+                "must differ from the wallet and from_account",
+            ));
+        }
+        let grant = Transfer {
+            debit_account_id,
+            credit_account_id: wallet.id,
+            amount,
+            user_data_128: remainder.map_or(0, |id| id.0),
+            ledger: wallet.ledger,
+            code: GRANT_CODE,
+            ..Transfer::default()
+        };
+        for credit_account_id in std::iter::once(wallet.id).chain(remainder) {
+            Transfer {
+                credit_account_id,
+                ..grant
+            }
+            .write_to(&mut self.needs);
+        }
+        Ok(Ok(grant))
+    }
+
+    pub(super) fn revoke(
+        &mut self,
+        views: &mut Views<'_>,
+        id: &str,
+        names_wallet: bool,
+    ) -> Result<Booking, Failure> {
+        self.content.text(Some("revoke")).reference(id);
+        if let Some(grant) = views.find_transfer("revoke", id)?.map(|row| row.transfer)
+            && views.draw(&grant)?.kind == DrawKind::Granted
+            && (!names_wallet
+                || self
+                    .wallet
+                    .is_some_and(|wallet| wallet.id == grant.credit_account_id))
+        {
+            self.options.revoke = Some(Box::new(grant.id.0));
+            return Ok(Ok(reverse(&grant)));
+        }
+        Ok(Err(BillingStatus::GrantNotFound.code()))
+    }
+}

@@ -1,0 +1,92 @@
+//! Which grants paid for a transfer, and who spent it. Only those who may read the wallet see either.
+
+use farthing_ledger::billing::wallet::{Draw, DrawKind, Part};
+use farthing_ledger::{Transfer, TransferId};
+use farthing_proto::convert::id::format_id;
+use farthing_proto::v1;
+
+use super::super::Views;
+use super::view::fixed;
+use crate::storage::Error;
+
+#[derive(Default)]
+pub(in crate::server::billing) struct WalletDetails {
+    pub(in crate::server::billing) draw: Draw,
+    pub(in crate::server::billing) spender: Option<String>,
+    shows_grants: bool,
+}
+
+impl WalletDetails {
+    pub(in crate::server::billing) fn of(
+        views: &mut Views<'_>,
+        transfer: &Transfer,
+        refund_of: Option<u128>,
+    ) -> Result<Self, Error> {
+        if !views.has_draws()? {
+            return Ok(Self::default());
+        }
+        let draw = views.draw(transfer)?;
+        let mut spender = None;
+        if let Some(original) = refund_of
+            && let Some(charge) = views.reader.applied_transfer(original)?
+        {
+            spender = Self::of(views, &charge, None)?.spender;
+        }
+        let wallet = match draw.kind {
+            DrawKind::Granted | DrawKind::Restored => transfer.credit_account_id,
+            _ => transfer.debit_account_id,
+        };
+        Ok(Self {
+            spender: spender.or(own_spender(views, transfer, &draw)?),
+            shows_grants: !draw.parts.is_empty() && views.sees(transfer.ledger, wallet),
+            draw,
+        })
+    }
+
+    pub(in crate::server::billing) fn grants(&self) -> &[Part] {
+        if self.shows_grants {
+            &self.draw.parts
+        } else {
+            &[]
+        }
+    }
+
+    /// `None` if the transfer moved only cash, and in full.
+    pub(in crate::server::billing) fn to_wire(&self, scale: u8) -> Option<v1::Draw> {
+        let draw = &self.draw;
+        let amounts = [
+            draw.credit(),
+            draw.shortfall.unwrap_or(0),
+            draw.debt.unwrap_or(0),
+        ];
+        (amounts != [0; 3]).then(|| {
+            let [credit_amount, shortfall, debt] = amounts.map(|amount| fixed(amount, scale));
+            let grants = self.grants().iter().map(|part| v1::GrantPart {
+                grant_id: format_id(part.grant),
+                amount: fixed(part.amount, scale),
+            });
+            v1::Draw {
+                credit_amount,
+                shortfall,
+                debt,
+                grants: grants.collect(),
+            }
+        })
+    }
+}
+
+fn own_spender(
+    views: &Views<'_>,
+    transfer: &Transfer,
+    draw: &Draw,
+) -> Result<Option<String>, Error> {
+    let mut label = draw.spenders.first().cloned();
+    // A void has no row, and neither has a capture from an account that is no wallet.
+    if *draw == Draw::default() && transfer.pending_id != TransferId::ZERO {
+        label = views
+            .reader
+            .draw(transfer.pending_id)?
+            .and_then(|hold| hold.spenders.into_iter().next());
+    }
+    Ok(label.filter(|_| views.sees(transfer.ledger, transfer.debit_account_id)))
+}
