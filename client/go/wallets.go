@@ -170,10 +170,15 @@ func (w WalletChange) toWire() (change *wire.WalletChange, actions int) {
 	change = &wire.WalletChange{Key: w.Key, Account: w.Account, Description: w.Description, Metadata: w.Metadata}
 	if g := w.Grant; g != nil {
 		actions++
-		change.Action = &wire.WalletChange_Grant{Grant: &wire.NewCreditGrant{
+		grant := &wire.NewCreditGrant{
 			FromAccount: g.From, Amount: g.Amount.String(), ExpiresAt: g.ExpiresAt, ExpiresInS: g.ExpiresInSeconds,
 			Priority: g.Priority, Payee: g.Payee, RemainderTo: w.RemainderTo, SuspenseAccount: w.SuspenseAccount,
-		}}
+		}
+		if w.RemainderTo != "" {
+			// A node that would ignore RemainderTo refuses this form.
+			grant.FromAccount, grant.PaidFrom = "", g.From
+		}
+		change.Action = &wire.WalletChange_Grant{Grant: grant}
 	}
 	if w.Revoke != (ID{}) {
 		actions++

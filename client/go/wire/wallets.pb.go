@@ -221,6 +221,7 @@ type NewCreditGrant struct {
 	Payee           string                 `protobuf:"bytes,6,opt,name=payee,proto3" json:"payee,omitempty"`
 	RemainderTo     string                 `protobuf:"bytes,7,opt,name=remainder_to,json=remainderTo,proto3" json:"remainder_to,omitempty"`
 	SuspenseAccount string                 `protobuf:"bytes,8,opt,name=suspense_account,json=suspenseAccount,proto3" json:"suspense_account,omitempty"`
+	PaidFrom        string                 `protobuf:"bytes,9,opt,name=paid_from,json=paidFrom,proto3" json:"paid_from,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -307,6 +308,13 @@ func (x *NewCreditGrant) GetRemainderTo() string {
 func (x *NewCreditGrant) GetSuspenseAccount() string {
 	if x != nil {
 		return x.SuspenseAccount
+	}
+	return ""
+}
+
+func (x *NewCreditGrant) GetPaidFrom() string {
+	if x != nil {
+		return x.PaidFrom
 	}
 	return ""
 }
@@ -794,7 +802,7 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\b\n" +
-	"\x06action\"\xc8\x02\n" +
+	"\x06action\"\xe5\x02\n" +
 	"\x0eNewCreditGrant\x12!\n" +
 	"\ffrom_account\x18\x01 \x01(\tR\vfromAccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\"\n" +
@@ -805,7 +813,8 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\bpriority\x18\x05 \x01(\rH\x02R\bpriority\x88\x01\x01\x12\x14\n" +
 	"\x05payee\x18\x06 \x01(\tR\x05payee\x12!\n" +
 	"\fremainder_to\x18\a \x01(\tR\vremainderTo\x12)\n" +
-	"\x10suspense_account\x18\b \x01(\tR\x0fsuspenseAccountB\r\n" +
+	"\x10suspense_account\x18\b \x01(\tR\x0fsuspenseAccount\x12\x1b\n" +
+	"\tpaid_from\x18\t \x01(\tR\bpaidFromB\r\n" +
 	"\v_expires_atB\x0f\n" +
 	"\r_expires_in_sB\v\n" +
 	"\t_priority\"\xd1\x01\n" +

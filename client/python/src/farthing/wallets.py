@@ -201,6 +201,9 @@ def _change_to(change: WalletChange) -> pb.WalletChange:
                 remainder_to=_optional_account(change.remainder_to, "remainder_to"),
                 suspense_account=_optional_account(change.suspense_account, "suspense_account"),
             )
+            if grant.remainder_to:
+                # A node that would ignore remainder_to refuses this form.
+                grant.from_account, grant.paid_from = "", grant.from_account
             message = pb.WalletChange(grant=grant, description=change.description, metadata=change.metadata)
         case RevokeCredit():
             grant_id = wire.reference(change.grant_id)

@@ -26,7 +26,7 @@ from farthing._proto import billing_pb2 as farthing_dot_v1_dot_billing__pb2
 from farthing._proto import common_pb2 as farthing_dot_v1_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x66\x61rthing/v1/wallets.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\x1a\x18\x66\x61rthing/v1/common.proto\"B\n\x14\x43hangeWalletsRequest\x12*\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x19.farthing.v1.WalletChange\"\xd9\x02\n\x0cWalletChange\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x0f\n\x07\x61\x63\x63ount\x18\x02 \x01(\t\x12,\n\x05grant\x18\x03 \x01(\x0b\x32\x1b.farthing.v1.NewCreditGrantH\x00\x12\x10\n\x06revoke\x18\x04 \x01(\tH\x00\x12\x31\n\x05limit\x18\x05 \x01(\x0b\x32 .farthing.v1.SpendingLimitChangeH\x00\x12-\n\x05\x61lert\x18\x06 \x01(\x0b\x32\x1c.farthing.v1.LowBalanceAlertH\x00\x12\x13\n\x0b\x64\x65scription\x18\x07 \x01(\t\x12\x39\n\x08metadata\x18\x08 \x03(\x0b\x32\'.farthing.v1.WalletChange.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x08\n\x06\x61\x63tion\"\xed\x01\n\x0eNewCreditGrant\x12\x14\n\x0c\x66rom_account\x18\x01 \x01(\t\x12\x0e\n\x06\x61mount\x18\x02 \x01(\t\x12\x17\n\nexpires_at\x18\x03 \x01(\x04H\x00\x88\x01\x01\x12\x19\n\x0c\x65xpires_in_s\x18\x04 \x01(\rH\x01\x88\x01\x01\x12\x15\n\x08priority\x18\x05 \x01(\rH\x02\x88\x01\x01\x12\r\n\x05payee\x18\x06 \x01(\t\x12\x14\n\x0cremainder_to\x18\x07 \x01(\t\x12\x18\n\x10suspense_account\x18\x08 \x01(\tB\r\n\x0b_expires_atB\x0f\n\r_expires_in_sB\x0b\n\t_priority\"\x9e\x01\n\x13SpendingLimitChange\x12\x0e\n\x06period\x18\x01 \x01(\t\x12\x0f\n\x07spender\x18\x02 \x01(\t\x12\x13\n\x06\x61mount\x18\x03 \x01(\tH\x00\x88\x01\x01\x12\x0e\n\x06\x61nchor\x18\x04 \x01(\x04\x12\x1f\n\x12utc_offset_minutes\x18\x05 \x01(\x11H\x01\x88\x01\x01\x42\t\n\x07_amountB\x15\n\x13_utc_offset_minutes\"X\n\x0fLowBalanceAlert\x12\r\n\x05\x62\x65low\x18\x01 \x01(\t\x12\x10\n\x08rearm_at\x18\x02 \x01(\t\x12\x0e\n\x06is_low\x18\x03 \x01(\x08\x12\x14\n\x0cignore_holds\x18\x04 \x01(\x08\"h\n\x10GetWalletRequest\x12\x0f\n\x07\x61\x63\x63ount\x18\x01 \x01(\t\x12\x14\n\x0c\x66rom_spender\x18\x02 \x01(\t\x12-\n\x0b\x63onsistency\x18\x03 \x01(\x0b\x32\x18.farthing.v1.Consistency\"P\n\x0eGetWalletReply\x12\'\n\x06wallet\x18\x01 \x01(\x0b\x32\x17.farthing.v1.WalletView\x12\x15\n\rapplied_index\x18\x02 \x01(\x04\"\xf7\x01\n\nWalletView\x12\x12\n\naccount_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x10\n\x08\x63urrency\x18\x03 \x01(\t\x12\x0c\n\x04\x63\x61sh\x18\x04 \x01(\t\x12\x0e\n\x06\x63redit\x18\x05 \x01(\t\x12(\n\x06grants\x18\x06 \x03(\x0b\x32\x18.farthing.v1.CreditGrant\x12*\n\x06limits\x18\x07 \x03(\x0b\x32\x1a.farthing.v1.SpendingLimit\x12\x14\n\x0cnext_spender\x18\x08 \x01(\t\x12+\n\x05\x61lert\x18\t \x01(\x0b\x32\x1c.farthing.v1.LowBalanceAlert\"\x9b\x01\n\x0b\x43reditGrant\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0e\n\x06\x61mount\x18\x02 \x01(\t\x12\x11\n\tremaining\x18\x03 \x01(\t\x12\x0c\n\x04held\x18\x04 \x01(\t\x12\x12\n\nexpires_at\x18\x05 \x01(\x04\x12\x10\n\x08priority\x18\x06 \x01(\r\x12\x10\n\x08payee_id\x18\x07 \x01(\t\x12\x17\n\x0fremainder_to_id\x18\x08 \x01(\t2\xa7\x01\n\x07Wallets\x12S\n\rChangeWallets\x12!.farthing.v1.ChangeWalletsRequest\x1a\x1f.farthing.v1.TransactionResults\x12G\n\tGetWallet\x12\x1d.farthing.v1.GetWalletRequest\x1a\x1b.farthing.v1.GetWalletReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x66\x61rthing/v1/wallets.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\x1a\x18\x66\x61rthing/v1/common.proto\"B\n\x14\x43hangeWalletsRequest\x12*\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x19.farthing.v1.WalletChange\"\xd9\x02\n\x0cWalletChange\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x0f\n\x07\x61\x63\x63ount\x18\x02 \x01(\t\x12,\n\x05grant\x18\x03 \x01(\x0b\x32\x1b.farthing.v1.NewCreditGrantH\x00\x12\x10\n\x06revoke\x18\x04 \x01(\tH\x00\x12\x31\n\x05limit\x18\x05 \x01(\x0b\x32 .farthing.v1.SpendingLimitChangeH\x00\x12-\n\x05\x61lert\x18\x06 \x01(\x0b\x32\x1c.farthing.v1.LowBalanceAlertH\x00\x12\x13\n\x0b\x64\x65scription\x18\x07 \x01(\t\x12\x39\n\x08metadata\x18\x08 \x03(\x0b\x32\'.farthing.v1.WalletChange.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x08\n\x06\x61\x63tion\"\x80\x02\n\x0eNewCreditGrant\x12\x14\n\x0c\x66rom_account\x18\x01 \x01(\t\x12\x0e\n\x06\x61mount\x18\x02 \x01(\t\x12\x17\n\nexpires_at\x18\x03 \x01(\x04H\x00\x88\x01\x01\x12\x19\n\x0c\x65xpires_in_s\x18\x04 \x01(\rH\x01\x88\x01\x01\x12\x15\n\x08priority\x18\x05 \x01(\rH\x02\x88\x01\x01\x12\r\n\x05payee\x18\x06 \x01(\t\x12\x14\n\x0cremainder_to\x18\x07 \x01(\t\x12\x18\n\x10suspense_account\x18\x08 \x01(\t\x12\x11\n\tpaid_from\x18\t \x01(\tB\r\n\x0b_expires_atB\x0f\n\r_expires_in_sB\x0b\n\t_priority\"\x9e\x01\n\x13SpendingLimitChange\x12\x0e\n\x06period\x18\x01 \x01(\t\x12\x0f\n\x07spender\x18\x02 \x01(\t\x12\x13\n\x06\x61mount\x18\x03 \x01(\tH\x00\x88\x01\x01\x12\x0e\n\x06\x61nchor\x18\x04 \x01(\x04\x12\x1f\n\x12utc_offset_minutes\x18\x05 \x01(\x11H\x01\x88\x01\x01\x42\t\n\x07_amountB\x15\n\x13_utc_offset_minutes\"X\n\x0fLowBalanceAlert\x12\r\n\x05\x62\x65low\x18\x01 \x01(\t\x12\x10\n\x08rearm_at\x18\x02 \x01(\t\x12\x0e\n\x06is_low\x18\x03 \x01(\x08\x12\x14\n\x0cignore_holds\x18\x04 \x01(\x08\"h\n\x10GetWalletRequest\x12\x0f\n\x07\x61\x63\x63ount\x18\x01 \x01(\t\x12\x14\n\x0c\x66rom_spender\x18\x02 \x01(\t\x12-\n\x0b\x63onsistency\x18\x03 \x01(\x0b\x32\x18.farthing.v1.Consistency\"P\n\x0eGetWalletReply\x12\'\n\x06wallet\x18\x01 \x01(\x0b\x32\x17.farthing.v1.WalletView\x12\x15\n\rapplied_index\x18\x02 \x01(\x04\"\xf7\x01\n\nWalletView\x12\x12\n\naccount_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x10\n\x08\x63urrency\x18\x03 \x01(\t\x12\x0c\n\x04\x63\x61sh\x18\x04 \x01(\t\x12\x0e\n\x06\x63redit\x18\x05 \x01(\t\x12(\n\x06grants\x18\x06 \x03(\x0b\x32\x18.farthing.v1.CreditGrant\x12*\n\x06limits\x18\x07 \x03(\x0b\x32\x1a.farthing.v1.SpendingLimit\x12\x14\n\x0cnext_spender\x18\x08 \x01(\t\x12+\n\x05\x61lert\x18\t \x01(\x0b\x32\x1c.farthing.v1.LowBalanceAlert\"\x9b\x01\n\x0b\x43reditGrant\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0e\n\x06\x61mount\x18\x02 \x01(\t\x12\x11\n\tremaining\x18\x03 \x01(\t\x12\x0c\n\x04held\x18\x04 \x01(\t\x12\x12\n\nexpires_at\x18\x05 \x01(\x04\x12\x10\n\x08priority\x18\x06 \x01(\r\x12\x10\n\x08payee_id\x18\x07 \x01(\t\x12\x17\n\x0fremainder_to_id\x18\x08 \x01(\t2\xa7\x01\n\x07Wallets\x12S\n\rChangeWallets\x12!.farthing.v1.ChangeWalletsRequest\x1a\x1f.farthing.v1.TransactionResults\x12G\n\tGetWallet\x12\x1d.farthing.v1.GetWalletRequest\x1a\x1b.farthing.v1.GetWalletReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -42,19 +42,19 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_WALLETCHANGE_METADATAENTRY']._serialized_start=452
   _globals['_WALLETCHANGE_METADATAENTRY']._serialized_end=499
   _globals['_NEWCREDITGRANT']._serialized_start=512
-  _globals['_NEWCREDITGRANT']._serialized_end=749
-  _globals['_SPENDINGLIMITCHANGE']._serialized_start=752
-  _globals['_SPENDINGLIMITCHANGE']._serialized_end=910
-  _globals['_LOWBALANCEALERT']._serialized_start=912
-  _globals['_LOWBALANCEALERT']._serialized_end=1000
-  _globals['_GETWALLETREQUEST']._serialized_start=1002
-  _globals['_GETWALLETREQUEST']._serialized_end=1106
-  _globals['_GETWALLETREPLY']._serialized_start=1108
-  _globals['_GETWALLETREPLY']._serialized_end=1188
-  _globals['_WALLETVIEW']._serialized_start=1191
-  _globals['_WALLETVIEW']._serialized_end=1438
-  _globals['_CREDITGRANT']._serialized_start=1441
-  _globals['_CREDITGRANT']._serialized_end=1596
-  _globals['_WALLETS']._serialized_start=1599
-  _globals['_WALLETS']._serialized_end=1766
+  _globals['_NEWCREDITGRANT']._serialized_end=768
+  _globals['_SPENDINGLIMITCHANGE']._serialized_start=771
+  _globals['_SPENDINGLIMITCHANGE']._serialized_end=929
+  _globals['_LOWBALANCEALERT']._serialized_start=931
+  _globals['_LOWBALANCEALERT']._serialized_end=1019
+  _globals['_GETWALLETREQUEST']._serialized_start=1021
+  _globals['_GETWALLETREQUEST']._serialized_end=1125
+  _globals['_GETWALLETREPLY']._serialized_start=1127
+  _globals['_GETWALLETREPLY']._serialized_end=1207
+  _globals['_WALLETVIEW']._serialized_start=1210
+  _globals['_WALLETVIEW']._serialized_end=1457
+  _globals['_CREDITGRANT']._serialized_start=1460
+  _globals['_CREDITGRANT']._serialized_end=1615
+  _globals['_WALLETS']._serialized_start=1618
+  _globals['_WALLETS']._serialized_end=1785
 # @@protoc_insertion_point(module_scope)

@@ -42,7 +42,7 @@ class WalletChange(_message.Message):
     def __init__(self, key: _Optional[str] = ..., account: _Optional[str] = ..., grant: _Optional[_Union[NewCreditGrant, _Mapping]] = ..., revoke: _Optional[str] = ..., limit: _Optional[_Union[SpendingLimitChange, _Mapping]] = ..., alert: _Optional[_Union[LowBalanceAlert, _Mapping]] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class NewCreditGrant(_message.Message):
-    __slots__ = ("from_account", "amount", "expires_at", "expires_in_s", "priority", "payee", "remainder_to", "suspense_account")
+    __slots__ = ("from_account", "amount", "expires_at", "expires_in_s", "priority", "payee", "remainder_to", "suspense_account", "paid_from")
     FROM_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
@@ -51,6 +51,7 @@ class NewCreditGrant(_message.Message):
     PAYEE_FIELD_NUMBER: _ClassVar[int]
     REMAINDER_TO_FIELD_NUMBER: _ClassVar[int]
     SUSPENSE_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    PAID_FROM_FIELD_NUMBER: _ClassVar[int]
     from_account: str
     amount: str
     expires_at: int
@@ -59,7 +60,8 @@ class NewCreditGrant(_message.Message):
     payee: str
     remainder_to: str
     suspense_account: str
-    def __init__(self, from_account: _Optional[str] = ..., amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., expires_in_s: _Optional[int] = ..., priority: _Optional[int] = ..., payee: _Optional[str] = ..., remainder_to: _Optional[str] = ..., suspense_account: _Optional[str] = ...) -> None: ...
+    paid_from: str
+    def __init__(self, from_account: _Optional[str] = ..., amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., expires_in_s: _Optional[int] = ..., priority: _Optional[int] = ..., payee: _Optional[str] = ..., remainder_to: _Optional[str] = ..., suspense_account: _Optional[str] = ..., paid_from: _Optional[str] = ...) -> None: ...
 
 class SpendingLimitChange(_message.Message):
     __slots__ = ("period", "spender", "amount", "anchor", "utc_offset_minutes")

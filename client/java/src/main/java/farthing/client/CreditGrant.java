@@ -48,7 +48,12 @@ public final class CreditGrant {
    * account, receives what expires or is revoked.
    */
   public CreditGrant withRemainderTo(String account) {
-    return new CreditGrant(wire.toBuilder().setRemainderTo(Check.account(account)));
+    var sold = wire.toBuilder().setRemainderTo(Check.account(account));
+    // A node that would ignore the remainder account refuses this form.
+    if (wire.getPaidFrom().isEmpty()) {
+      sold.setPaidFrom(wire.getFromAccount()).clearFromAccount();
+    }
+    return new CreditGrant(sold);
   }
 
   /** Sets the account that receives the amount, as cash, if the wallet cannot take the grant. */
