@@ -121,6 +121,11 @@ impl Caller {
             .await
             .is_none()
         {}
+        while self
+            .submit(&|builder| builder.settings(&[farthing_testkit::wallets::LEVEL]))
+            .await
+            .is_none()
+        {}
         let batch = self.shared.billing.borrow_mut().batch();
         while self
             .submit(&|builder| batch.add_to(builder))

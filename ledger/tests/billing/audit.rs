@@ -62,7 +62,10 @@ fn a_row_that_is_missing_or_has_the_value_of_another_is_found() {
                 Some(invariant),
                 "{key:?}"
             );
-            if tag != b'f' {
+            // A refund total of zero means the same as none.
+            if tag != b'f'
+                && record.value != (farthing_ledger::billing::Refunds { total: Some(0) }).to_bytes()
+            {
                 assert_eq!(violated(&state, key, None), Some(invariant), "{key:?}");
             }
         }

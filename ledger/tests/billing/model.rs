@@ -156,6 +156,7 @@ fn billing_results_and_rows_equal_those_of_the_naive_model() {
             &BillingStatus::TooManyGrants,
             &BillingStatus::ExpiryInPast,
             &BillingStatus::LimitNotFound,
+            &BillingStatus::AccountHasStreams,
         ]
     );
     assert!(statuses.contains(&CreateTransferStatus::ExceedsCredits.code()));

@@ -1,36 +1,45 @@
-//! `--wallets`: in each round, 64 callers drain a new wallet while one of its grants expires.
+//! `--wallets`: in each round, 64 callers drain a new wallet while a sold grant expires and the wallet is briefly frozen.
+//! That grant is then charged back.
 
+mod caller;
 mod check;
 
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use farthing_client::Ledger;
 use farthing_client::billing::{
-    Billing, CreditGrant, Decision, Leg, Money, Period, SpendingLimit, Transaction, WalletChange,
-    wire,
+    Billing, CreditGrant, Leg, Money, Period, SpendingLimit, Transaction, WalletChange, wire,
 };
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use tokio::task::{JoinHandle, JoinSet};
 
-use self::check::{Action, Call, Model};
+use self::caller::Caller;
+use self::check::{Call, Grant, Model};
 use crate::hosts::{client, until};
 use crate::nemesis::Field;
 
 pub(crate) const LEDGER: u32 = 352;
-pub(crate) const REQUIRED: [&str; 5] = [
+pub(crate) const REQUIRED: [&str; 11] = [
     "wallets.split",
     "wallets.limited",
     "wallets.drained",
     "wallets.expired",
     "wallets.credit_refunded",
+    "wallets.held_credit_spent",
+    "wallets.incurred_above_limit",
+    "wallets.debt",
+    "wallets.settled_while_frozen",
+    "wallets.charged_back_while_frozen",
+    "wallets.suspended",
 ];
 const CALLERS: u64 = 64;
-const CALLS: usize = 12;
+const SUSPENSE: &str = "wallets:suspense";
+const INCOME: &str = "wallets:income";
 const HOUSE: &str = "wallets:house";
 const SPENDER: &str = "agent";
 
@@ -53,7 +62,7 @@ impl Wallets {
             Duration::from_secs(5),
         )?;
         until("cannot raise the feature level", || {
-            client.raise_feature_level(3)
+            client.raise_feature_level(4)
         })
         .await?;
         let ledgers = [Ledger::new(LEDGER, "ISK", 0)];
@@ -62,7 +71,9 @@ impl Wallets {
         })
         .await?;
         let (billing, field) = (client.billing(), Arc::clone(field));
-        open(&billing, HOUSE, None).await?;
+        for name in [HOUSE, SUSPENSE, INCOME] {
+            open(&billing, name, None).await?;
+        }
         let task = tokio::spawn(async move {
             let (mut random, mut rounds) = (StdRng::seed_from_u64(seed), Vec::new());
             while !field.over.load(Ordering::Relaxed) {
@@ -81,18 +92,17 @@ impl Wallets {
     }
 
     /// Saves the history to `path` and checks it.
-    pub(crate) async fn finish(self, field: &Field, path: &Path) -> anyhow::Result<()> {
-        let rounds = self.task.await??;
+    pub(crate) async fn finish(mut self, field: &Field, path: &Path) -> anyhow::Result<()> {
+        let rounds = (&mut self.task).await??;
         std::fs::write(path, format!("{rounds:#?}"))?;
+        let deadline = Instant::now() + Duration::from_secs(60);
         for Round {
             wallet,
             opening: mut model,
             calls,
         } in rounds
         {
-            let view = until("cannot read a wallet", || self.billing.wallet(&wallet))
-                .await?
-                .context("a wallet is missing")?;
+            let sold = model.grants[0].free;
             let replayed = calls.iter().try_for_each(|call| {
                 model
                     .apply(call)
@@ -100,19 +110,38 @@ impl Wallets {
             });
             if let Err(finding) = replayed {
                 field.violation(format!("{wallet}: {finding}"));
-            } else if view.cash != model.cash.to_string() {
-                field.violation(format!(
-                    "{wallet} has {} in cash, expected {}",
-                    view.cash, model.cash
-                ));
+            } else {
+                // The chargeback costs the customer what the grant has paid for.
+                let expected = model.cash - (sold - model.grants[0].free);
+                let cash = self.final_cash(&wallet, expected, deadline).await?;
+                if cash != expected {
+                    field.violation(format!("{wallet} has {cash} in cash, expected {expected}"));
+                }
             }
             model.reached.iter().for_each(|point| field.reached(point));
         }
         Ok(())
     }
+
+    /// The last sweep may still be ahead.
+    async fn final_cash(
+        &self,
+        wallet: &str,
+        expected: i64,
+        deadline: Instant,
+    ) -> anyhow::Result<i64> {
+        loop {
+            let view = until("cannot read a wallet", || self.billing.wallet(wallet)).await?;
+            let cash = view.context("a wallet is missing")?.cash.parse()?;
+            if cash == expected || Instant::now() > deadline {
+                return Ok(cash);
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
 }
 
-fn money(units: u64) -> anyhow::Result<Money> {
+fn money(units: i64) -> anyhow::Result<Money> {
     Ok(units.to_string().parse()?)
 }
 
@@ -137,7 +166,10 @@ async fn open(
 async fn round(billing: &Billing, wallet: String, random: &mut StdRng) -> anyhow::Result<Round> {
     let mut opening = Model {
         cash: 300,
-        credit: [if random.random() { 300 } else { 9_000 }, 100],
+        grants: [if random.random() { 300 } else { 9_000 }, 100].map(|free| Grant {
+            free,
+            ..Grant::default()
+        }),
         room: [random.random_range(2_000..9_000), 150],
         ..Model::default()
     };
@@ -148,6 +180,7 @@ async fn round(billing: &Billing, wallet: String, random: &mut StdRng) -> anyhow
         |name| format!("{wallet}:{name}"),
         SpendingLimit::per(Period::Lifetime),
     );
+    let mut grant_ids = Vec::new();
     for change in [
         WalletChange::set_limit(key("own"), &wallet, money(opening.room[0])?, limit.clone()),
         WalletChange::set_limit(
@@ -159,29 +192,36 @@ async fn round(billing: &Billing, wallet: String, random: &mut StdRng) -> anyhow
         WalletChange::grant(
             key("lasting"),
             &wallet,
-            CreditGrant::new(HOUSE, money(opening.credit[1])?),
+            CreditGrant::new(HOUSE, money(opening.grants[1].free)?),
         ),
         WalletChange::grant(
             key("expiring"),
             &wallet,
-            CreditGrant::new(HOUSE, money(opening.credit[0])?).expires_in_s(1),
+            CreditGrant::new(HOUSE, money(opening.grants[0].free)?)
+                .expires_in_s(1)
+                .remainder_to(INCOME),
         ),
     ] {
-        opening.expires_at = until("cannot change a wallet", || {
+        let result = until("cannot change a wallet", || {
             billing.change_wallet(change.clone())
         })
         .await?
-        .timestamp
-            + 1_000_000_000;
+        .result;
+        opening.expires_at = result.timestamp + 1_000_000_000;
+        grant_ids.extend(result.transfer_ids);
     }
+    grant_ids.reverse();
     let callers: JoinSet<_> = (0..CALLERS)
         .map(|number| {
-            caller(
-                billing.clone(),
-                wallet.clone(),
+            Caller {
+                billing: billing.clone(),
+                wallet: wallet.clone(),
+                grant_ids: grant_ids.clone(),
                 number,
-                StdRng::from_rng(random),
-            )
+                random: StdRng::from_rng(random),
+                calls: Vec::new(),
+            }
+            .run()
         })
         .collect();
     let mut calls = Vec::new();
@@ -189,71 +229,15 @@ async fn round(billing: &Billing, wallet: String, random: &mut StdRng) -> anyhow
         calls.extend(own?);
     }
     calls.sort_by_key(|call| call.time);
+    let chargeback =
+        Transaction::new(key("chargeback")).leg(Leg::refund_by_key(key("expiring")).incurred());
+    until("cannot charge back", || {
+        billing.transact(chargeback.clone())
+    })
+    .await?;
     Ok(Round {
         wallet,
         opening,
         calls,
     })
-}
-
-/// Resends each request until it has a result.
-async fn caller(
-    billing: Billing,
-    wallet: String,
-    number: u64,
-    mut random: StdRng,
-) -> anyhow::Result<Vec<Call>> {
-    let (mut calls, mut paid) = (Vec::new(), Vec::<(u64, String)>::new());
-    for step in 0..CALLS {
-        tokio::time::sleep(Duration::from_millis(random.random_range(0..250))).await;
-        let transaction = Transaction::new(format!("{wallet}:{number}:{step}")).include_balances();
-        let (amount, by_spender, cash_only) = (
-            random.random_range(1..=20),
-            random.random_ratio(1, 4),
-            random.random_ratio(1, 8),
-        );
-        let (action, transaction) = match paid.pop_if(|_| random.random_ratio(1, 5)) {
-            Some((time, id)) => (
-                Action::Refund { of: time },
-                transaction.leg(Leg::refund(id)),
-            ),
-            None => {
-                let leg = Leg::transfer(&wallet, HOUSE, money(amount)?);
-                let transaction = transaction
-                    .spender(if by_spender { SPENDER } else { "" })
-                    .leg(if cash_only { leg.cash_only() } else { leg });
-                (
-                    Action::Charge {
-                        amount,
-                        by_spender,
-                        cash_only,
-                    },
-                    transaction,
-                )
-            }
-        };
-        let result = match until("a charge got no result", || {
-            billing.decide(transaction.clone())
-        })
-        .await?
-        {
-            Decision::Applied(applied) => applied.result,
-            Decision::Declined(result) => result,
-        };
-        if let (Action::Charge { .. }, [id]) = (action, &result.transfer_ids[..]) {
-            paid.push((result.timestamp, id.clone()));
-        }
-        let draw = result
-            .movements
-            .first()
-            .and_then(|movement| movement.draw.as_ref());
-        let credit = draw.map_or(Ok(0), |draw| draw.credit_amount.parse())?;
-        calls.push(Call {
-            action,
-            time: result.timestamp,
-            status: result.status,
-            credit,
-        });
-    }
-    Ok(calls)
 }

@@ -1,7 +1,7 @@
 //! Billing commands with any of their options.
 
 use farthing_ledger::billing::wallet::{
-    Alert, Lapse, LimitChange, NEVER, NewGrant, Period, Schedule, Sweep, Wallet,
+    Alert, GRANT_CODE, Lapse, LimitChange, NEVER, NewGrant, Period, Schedule, Sweep, Wallet,
 };
 use farthing_ledger::billing::{
     Command, LEGS_MAX, Leg, Name, Notes, OpenAccount, Options, Row, StreamAction as Action,
@@ -89,6 +89,17 @@ impl History<'_> {
                 *mask ^= self.choices.mask();
             }
         }
+        if self.has_rules() {
+            options.incurred ^= self.choices.mask();
+            if self.choices.one_in(8) {
+                options
+                    .suspense
+                    .push((self.choices.pick(&[0, 1]), self.payee().0));
+            }
+            if self.choices.one_in(16) {
+                options.closure_planned_at = self.past();
+            }
+        }
         let id = self.id();
         for (number, leg) in (0..).zip(&legs) {
             self.sent.push(Transfer {
@@ -120,6 +131,22 @@ impl History<'_> {
                         legs.push(leg(overrun));
                         options.settles |= bit << 1;
                     }
+                }
+                3 if self.has_rules()
+                    && let Some(grant) = self.choices.recent(
+                        self.sent
+                            .iter()
+                            .copied()
+                            .filter(|sent| sent.code == GRANT_CODE),
+                    ) =>
+                {
+                    for payer in [grant.credit_account_id, AccountId(grant.user_data_128)] {
+                        legs.push(Leg {
+                            transfer: self.payment(payer, grant.debit_account_id),
+                            refund_of: Some(grant.id),
+                        });
+                    }
+                    options.takes_rest |= bit << 1;
                 }
                 6 => legs.push(self.refund()),
                 7 => {
@@ -174,7 +201,15 @@ impl History<'_> {
                     priority: self.choices.pick(&[0, 1]),
                     payee: self.choices.one_in(4).then_some(BANK.0),
                 }));
-                self.payment(funder, wallet)
+                Transfer {
+                    code: GRANT_CODE,
+                    user_data_128: if self.has_rules() {
+                        self.choices.pick(&[0, 2, 3])
+                    } else {
+                        0
+                    },
+                    ..self.payment(funder, wallet)
+                }
             }
             3 => {
                 let row = self
@@ -219,6 +254,7 @@ impl History<'_> {
                 }));
             }
             3 => {
+                options.alert_ignores_holds = self.has_rules() && self.choices.one_in(2);
                 options.alert = Some(Box::new(Alert {
                     threshold: amount,
                     rearm_at: self.choices.amount(),

@@ -103,6 +103,7 @@ impl History<'_> {
                     request.pulse()
                 }
                 16 if self.choices.one_in(4) => request.settings(&[self.level()]),
+                17 if self.has_rules() => self.adjustment(request),
                 _ if self.choices.has(Feature::Payouts) && !self.choices.has(Feature::Billing) => {
                     self.payout_step(request)
                 }
@@ -110,6 +111,11 @@ impl History<'_> {
             });
         }
         entry.finish()
+    }
+
+    /// Whether commands may use the options of feature level 4.
+    fn has_rules(&self) -> bool {
+        self.state.setting(SETTING_FEATURE_LEVEL) >= Some(crate::wallets::LEVEL.value)
     }
 
     fn level(&mut self) -> Setting {

@@ -1,7 +1,10 @@
 //! Accounts, transfers, ledgers and records, in chains and payout steps.
 
 use farthing_ledger::billing::{CLOSE_CODE, CLOSURE_ACCOUNT_CODE, FREEZE_CODE, STREAM_CODE};
-use farthing_ledger::custody::{RAIL_CODE, TRANSIT_CODE, owner, payout_key};
+use farthing_ledger::custody::{
+    ADJUSTMENT_CODE, CASH_BOOK_NAMESPACES, INCURRED_ADJUSTMENT_CODE, RAIL_CODE, TRANSIT_CODE,
+    owner, payout_key,
+};
 use farthing_ledger::{
     AMOUNT_MAX, Account, AccountFlags, AccountId, Ledger, PendingStatus, RecordFlags, RecordItem,
     RequestBuilder, Transfer, TransferFlags as Flags, TransferId, VERSION_ANY, View as _,
@@ -273,6 +276,27 @@ impl History<'_> {
             };
         }
         request
+    }
+
+    /// A chain that writes the cash book, and then pays a rail.
+    pub(super) fn adjustment(&mut self, request: RequestBuilder) -> RequestBuilder {
+        let request = request.records(&[RecordItem {
+            operation_id: self.id(),
+            expected_version: VERSION_ANY,
+            namespace: CASH_BOOK_NAMESPACES.start,
+            flags: RecordFlags::LINKED,
+            reserved: 0,
+            key: b"item",
+            value: b"{}",
+        }]);
+        let transfer = Transfer {
+            credit_account_id: RAIL,
+            code: self
+                .choices
+                .pick(&[ADJUSTMENT_CODE, INCURRED_ADJUSTMENT_CODE]),
+            ..self.transfer()
+        };
+        self.send(request, transfer, false)
     }
 
     /// A chain that writes a payout's record, and then moves its funds and others in any order.

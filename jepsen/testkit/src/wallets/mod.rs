@@ -3,12 +3,22 @@
 mod checker;
 mod model;
 mod order;
+mod replay;
 mod workload;
+
+use farthing_ledger::billing::wallet::RULES_FEATURE_LEVEL;
+use farthing_ledger::{SETTING_FEATURE_LEVEL, Setting};
 
 pub use checker::Checker;
 pub use order::{Order, Shortfall, payment};
 pub(crate) use workload::Workload;
 
+/// The setting that the [`Checker`] needs before the workload starts.
+pub const LEVEL: Setting = Setting {
+    setting: SETTING_FEATURE_LEVEL,
+    reserved: 0,
+    value: RULES_FEATURE_LEVEL as u64,
+};
 /// The ledger of the accounts below.
 pub const LEDGER: u32 = 78;
 /// Pays top-ups and receives withdrawals.

@@ -16,15 +16,22 @@ pub(super) enum Coin {
     Credit(u128),
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Default, Debug)]
 pub(super) struct Credit {
     pub(super) id: u128,
     pub(super) wallet: u128,
     pub(super) left: usize,
+    pub(super) refundable: usize,
     pub(super) priority: u8,
-    /// ns. Zero once it was revoked or displaced.
+    /// ns. Zero once it was revoked or swept.
     pub(super) ends_at: u64,
     pub(super) payee: Option<u128>,
+    /// Coins that holds list, but that charges have exchanged for cash.
+    pub(super) exchanged: usize,
+    /// What its remainder account has.
+    pub(super) forfeited: usize,
+    /// Cash that its refunds took.
+    pub(super) paid_back: usize,
 }
 
 #[derive(Clone, Default, Debug)]
@@ -38,6 +45,8 @@ pub(super) struct Payment {
     /// In spending order, without those that were given back.
     pub(super) coins: Vec<Coin>,
     pub(super) is_held: bool,
+    /// While it is held, its payee is frozen.
+    pub(super) freezes: bool,
 }
 
 #[derive(Clone, Default, Debug)]
@@ -68,33 +77,40 @@ impl Model {
             .unwrap()
     }
 
-    pub(super) fn grant(&mut self, new: Credit, now: u64) {
-        let mut live = self
-            .credits
-            .iter()
-            .filter(|credit| credit.wallet == new.wallet && now < credit.ends_at);
-        let is_held = |id| {
-            self.payments
-                .values()
-                .any(|payment| payment.is_held && payment.coins.contains(&Coin::Credit(id)))
-        };
-        if live.clone().count() == 16
-            && let Some(spent) = live.find(|credit| credit.left == 0 && !is_held(credit.id))
-        {
-            self.credit(spent.id).ends_at = 0;
-        }
+    pub(super) fn is_frozen(&self, account: u128) -> bool {
+        self.payments
+            .values()
+            .any(|hold| hold.is_held && hold.freezes && hold.payee == account)
+    }
+
+    /// Takes ended credit out of its wallet, and returns how much of it the wallet does not keep as cash.
+    pub(super) fn forfeit(&mut self, id: u128, count: usize) -> usize {
+        let credit = self.credit(id);
+        let (wallet, kept) = (credit.wallet, count.min(credit.paid_back));
+        credit.left -= count;
+        credit.paid_back -= kept;
+        credit.forfeited += count - kept;
+        self.receive(wallet, vec![Coin::Cash; kept]);
+        count - kept
+    }
+
+    pub(super) fn grant(&mut self, new: Credit) {
         self.credits.push(new);
         self.credits
             .sort_by_key(|credit| (credit.priority, credit.ends_at));
     }
 
-    pub(super) fn usable_credit(&self, payment: &Payment) -> Vec<Coin> {
+    pub(super) fn usable_grants(&self, payment: &Payment) -> Vec<u128> {
         self.credits
             .iter()
             .filter(|credit| credit.wallet == payment.payer && payment.time < credit.ends_at)
             .filter(|credit| credit.payee.is_none_or(|payee| payee == payment.payee))
-            .flat_map(|credit| vec![Coin::Credit(credit.id); credit.left])
+            .map(|credit| credit.id)
             .collect()
+    }
+
+    pub(super) fn free_credit(&mut self, grants: &[u128]) -> usize {
+        grants.iter().map(|id| self.credit(*id).left).sum()
     }
 
     pub(super) fn usable_cash(&self, account: u128) -> usize {
@@ -127,14 +143,32 @@ impl Model {
         rooms.min().unwrap_or(PLENTY)
     }
 
-    pub(super) fn pay(&mut self, id: u128, payment: Payment) {
-        for coin in &payment.coins {
-            match coin {
-                Coin::Cash => *self.cash.entry(payment.payer).or_default() -= 1,
-                Coin::Credit(grant) => self.credit(*grant).left -= 1,
+    /// Adds coins to a payment, one by one, until it has `amount`.
+    pub(super) fn pay(&mut self, payment: &mut Payment, grants: &[u128], amount: usize) {
+        for id in grants {
+            let holds = self.payments.values().filter(|hold| hold.is_held);
+            let listed = holds
+                .flat_map(|hold| &hold.coins)
+                .filter(|coin| **coin == Coin::Credit(*id))
+                .count();
+            while payment.coins.len() < amount {
+                let needs_cash = self.free_credit(grants) < amount - payment.coins.len();
+                let has_cash = self.cash.get(&payment.payer) > Some(&0);
+                let credit = self.credit(*id);
+                if credit.left > 0 {
+                    credit.left -= 1;
+                } else if !payment.is_held && credit.exchanged < listed && (has_cash || needs_cash)
+                {
+                    credit.exchanged += 1;
+                    *self.cash.entry(payment.payer).or_default() -= 1;
+                } else {
+                    break;
+                }
+                payment.coins.push(Coin::Credit(*id));
             }
         }
-        self.payments.insert(id, payment);
+        *self.cash.entry(payment.payer).or_default() -= (amount - payment.coins.len()) as i128;
+        payment.coins.resize(amount, Coin::Cash);
     }
 
     pub(super) fn receive(&mut self, account: u128, coins: Vec<Coin>) {
@@ -153,18 +187,42 @@ impl Model {
             payment.payer,
             payment.coins.split_off(payment.coins.len() - count),
         );
-        self.receive(payer, coins);
+        for mut coin in coins {
+            if let Coin::Credit(grant) = coin
+                && self.credit(grant).paid_back > 0
+            {
+                self.credit(grant).paid_back -= 1;
+                coin = Coin::Cash;
+            }
+            self.receive(payer, vec![coin]);
+        }
     }
 
-    /// Ends a hold, and returns its capture.
-    pub(super) fn end_hold(&mut self, id: u128, captured: usize) -> Payment {
-        self.give_back(id, self.payments[&id].coins.len() - captured);
-        self.receive(self.payments[&id].payee, vec![Coin::Cash; captured]);
+    /// Ends a hold, and returns its capture: a new charge that may also use the held credit of ended grants.
+    pub(super) fn end_hold(&mut self, id: u128, captured: usize, now: u64) -> Payment {
         let hold = self.payments.get_mut(&id).unwrap();
         (hold.is_held, hold.counted) = (false, captured);
-        Payment {
+        let held = std::mem::take(&mut hold.coins);
+        let mut capture = Payment {
             counted: 0,
+            time: now,
             ..hold.clone()
+        };
+        for mut coin in held {
+            if let Coin::Credit(grant) = coin {
+                let credit = self.credit(grant);
+                if credit.exchanged > 0 {
+                    credit.exchanged -= 1;
+                    coin = Coin::Cash;
+                } else if credit.ends_at <= now && capture.coins.len() < captured {
+                    capture.coins.push(coin);
+                    continue;
+                }
+            }
+            self.receive(capture.payer, vec![coin]);
         }
+        let grants = self.usable_grants(&capture);
+        self.pay(&mut capture, &grants, captured);
+        capture
     }
 }

@@ -1,10 +1,11 @@
 //! Builds wallet commands as a node does.
 
 use farthing_ledger::billing::wallet::{
-    Alert, GRANT_CODE, Lapse, LimitChange, NewGrant, Period, RETURN_CODE, Sweep,
+    Alert, GRANT_CODE, Lapse, LimitChange, NewGrant, Period, RETURN_CODE, Sweep, remainder_account,
 };
 use farthing_ledger::billing::{
-    Command, LEGS_MAX, Leg, NAMESPACE, Name, OpenAccount, Options, Transaction, UpdateAccount,
+    Command, LEGS_MAX, Leg, NAMESPACE, Name, OpenAccount, Options, StreamAction, StreamChange,
+    Transaction, UpdateAccount,
 };
 use farthing_ledger::{
     Account, AccountFlags, AccountId, MemoryState, Seen, Transfer, TransferFlags, TransferId,
@@ -114,18 +115,66 @@ impl Order {
 
     /// Grants credit from [`PROMOTIONS`].
     pub fn grant(wallet: u128, amount: u128, terms: NewGrant) -> Self {
+        Self::granting(payment(PROMOTIONS, wallet, amount), terms)
+    }
+
+    /// Books this transfer as a grant. It is sold if its `user_data_128` names a remainder account.
+    pub fn granting(transfer: Transfer, terms: NewGrant) -> Self {
         Self::book(&[Transfer {
             code: GRANT_CODE,
-            ..payment(PROMOTIONS, wallet, amount)
+            ..transfer
         }])
         .with(|options| options.grant = Some(terms.into()))
     }
 
     fn returning(grant: &Transfer) -> Self {
+        let recipient = remainder_account(grant).unwrap_or(grant.debit_account_id);
         Self::book(&[Transfer {
             code: RETURN_CODE,
-            ..payment(grant.credit_account_id.0, grant.debit_account_id.0, 0)
+            ..payment(grant.credit_account_id.0, recipient.0, 0)
         }])
+    }
+
+    /// Refunds part of a sold grant.
+    pub fn reverse(grant: &Transfer, amount: u128) -> Self {
+        let legs = [grant.credit_account_id.0, grant.user_data_128].map(|payer| Leg {
+            transfer: payment(payer, grant.debit_account_id.0, amount),
+            refund_of: Some(grant.id),
+        });
+        Self::from(Command::Transaction(Transaction {
+            legs: legs.to_vec(),
+            ..Transaction::default()
+        }))
+        .with(|options| options.takes_rest = 0b10)
+    }
+
+    /// Changes a stream that pays [`REVENUE`] one unit a second.
+    pub fn stream(action: StreamAction, stream: u128, payer: u128, amount: u128) -> Self {
+        let rate = if action.has_rate() { 1_000_000_000 } else { 0 };
+        Command::Stream(StreamChange {
+            id: 0,
+            fingerprint: 0,
+            declined: None,
+            action,
+            stream,
+            payer,
+            payee: REVENUE,
+            ledger: LEDGER,
+            amount,
+            rate,
+        })
+        .into()
+    }
+
+    /// Marks all its legs as incurred.
+    pub fn incurred(mut self) -> Self {
+        self.options.incurred = (1 << (self.command.item_count() - 1)) - 1;
+        self
+    }
+
+    /// Sets the suspense account of its first leg.
+    pub fn or_suspense(self, account: u128) -> Self {
+        self.with(|options| options.suspense = vec![(0, account)])
     }
 
     /// Revokes the grant that this transfer made.

@@ -1,7 +1,7 @@
 //! Seeded wallet commands. Funds and limits stay close to the amounts, and grants and holds expire within seconds.
 
-use farthing_ledger::billing::LEGS_MAX;
 use farthing_ledger::billing::wallet::{NewGrant, Period};
+use farthing_ledger::billing::{LEGS_MAX, StreamAction};
 use farthing_ledger::{AMOUNT_MAX, NS_PER_S, Transfer, TransferFlags, TransferId};
 
 use super::{BANK, Order, PROMOTIONS, REVENUE, Shortfall, TEAM, WALLET, payment};
@@ -15,6 +15,8 @@ pub(crate) struct Workload {
     top_ups: Vec<Transfer>,
     charges: Vec<Transfer>,
     holds: Vec<Transfer>,
+    streams: Vec<Transfer>,
+    freeze: Option<Transfer>,
 }
 
 impl Workload {
@@ -26,6 +28,8 @@ impl Workload {
             top_ups: Vec::new(),
             charges: Vec::new(),
             holds: Vec::new(),
+            streams: Vec::new(),
+            freeze: None,
         }
     }
 
@@ -59,18 +63,30 @@ impl Workload {
             transfer
         };
         let charge = payment(wallet, REVENUE, amount);
-        let order = match random.below(32) {
+        let order = match random.below(42) {
+            // A long freeze would decline nearly everything.
+            _ if let Some(freeze) = self.freeze.take_if(|_| random.one_in(6)) => {
+                Order::book(&[Transfer {
+                    pending_id: freeze.id,
+                    flags: TransferFlags::VOID_PENDING_TRANSFER,
+                    timeout: 0,
+                    ..freeze
+                }])
+            }
             0 => return Some(random.pick(&self.sent)),
             1..4 => Order::book(&[remember(&mut self.top_ups, payment(BANK, wallet, amount))]),
             4..9 => {
-                remember(&mut self.grants, payment(PROMOTIONS, wallet, amount));
+                let grant = Transfer {
+                    user_data_128: random.pick(&[0, REVENUE]),
+                    ..payment(PROMOTIONS, wallet, amount)
+                };
                 let terms = NewGrant {
                     expiry: random.pick(&[4, NS_PER_S / 5, 2 * NS_PER_S, 60 * NS_PER_S]),
                     is_relative: true,
                     priority: random.pick(&[10, 50]),
                     payee: random.one_in(3).then_some(REVENUE),
                 };
-                Order::grant(wallet, amount, terms)
+                Order::granting(remember(&mut self.grants, grant), terms)
             }
             9 => Order::revoke(&recent(&self.grants)?),
             10..13 => {
@@ -123,6 +139,36 @@ impl Workload {
             27 => Order::refund(&recent(&self.top_ups)?, AMOUNT_MAX)
                 .on_shortfall(policy)
                 .with(|options| options.unlimited = random.below(2)),
+            28 => Order::book(&[remember(&mut self.charges, charge)])
+                .by(spender)
+                .incurred(),
+            29 => Order::settle(
+                &remember(&mut self.charges, recent(&self.holds)?),
+                amount / 2,
+            )
+            .incurred(),
+            30 => Order::refund(&recent(&self.top_ups)?, amount / 2).incurred(),
+            31 => Order::reverse(&recent(&self.grants)?, amount / 2).incurred(),
+            32..35 => Order::book(&[payment(BANK, wallet, amount)]).or_suspense(PROMOTIONS),
+            35 => Order::book(&[*self.freeze.insert(Transfer {
+                id: TransferId(id),
+                flags: TransferFlags::PENDING.with(TransferFlags::CLOSING_CREDIT),
+                timeout: 1,
+                ..payment(BANK, wallet, 0)
+            })]),
+            36 => {
+                remember(&mut self.streams, charge);
+                Order::stream(StreamAction::Open, id, wallet, 1 + amount / 4)
+            }
+            37 => {
+                let stream = self.streams.pop()?;
+                Order::stream(
+                    StreamAction::Close,
+                    stream.id.0,
+                    stream.debit_account_id.0,
+                    0,
+                )
+            }
             _ => Order::refund(
                 &recent(&self.charges)?,
                 random.pick(&[1 + amount / 4, AMOUNT_MAX]),

@@ -58,3 +58,41 @@ fn a_wallet_that_starts_low_or_has_no_alert_is_silent() {
     ]);
     assert!(alerts(&world).is_empty());
 }
+
+#[test]
+fn an_alert_that_ignores_holds_follows_only_posted_charges() {
+    for (ignores_holds, events) in [(false, 5), (true, 0)] {
+        let mut world = World::new(2_000);
+        world.all([
+            grant(1_000, 60),
+            Order::alert(WALLET, 1_000, 1_200)
+                .with(|options| options.alert_ignores_holds = ignores_holds),
+        ]);
+        for _ in 0..5 {
+            let holds = [300; 7].map(|amount| world.ok(hold(amount, 0)));
+            world.all(holds.map(|held| Order::settle(&held, 2)));
+        }
+        assert_eq!(
+            (alerts(&world).len(), world.balance(WALLET)),
+            (events, 2_930)
+        );
+        let held = world.ok(hold(2_500, 0));
+        world.ok(Order::settle(&held, 1_931));
+        assert_eq!(
+            alerts(&world)[events..],
+            [if ignores_holds { 999 } else { 430 }]
+        );
+    }
+}
+
+#[test]
+fn an_alert_that_is_set_at_sign_up_arms_at_its_threshold() {
+    for (level, events) in [(3, 0), (4, 1)] {
+        let mut world = World::at_level(level, 0);
+        world.ok(Order::alert(WALLET, 10, 12));
+        for _ in 0..2 {
+            world.all([Order::book(&[payment(BANK, WALLET, 11)]), charge(11)]);
+        }
+        assert_eq!(alerts(&world).len(), events);
+    }
+}

@@ -1,6 +1,6 @@
 //! Wallets with streams, payouts, edges, frozen accounts and imports.
 
-use farthing_ledger::billing::{Command, Notes, StreamAction, StreamChange, Transaction};
+use farthing_ledger::billing::{Command, Notes, StreamAction, Transaction};
 use farthing_ledger::custody::{TRANSIT_CODE, payout_key};
 use farthing_ledger::{Account, RecordFlags, RecordItem, VERSION_ANY};
 
@@ -9,25 +9,12 @@ use super::*;
 const ESCROW: u128 = 7;
 const TRANSIT: u128 = 8;
 
-fn stream(action: StreamAction, amount: u128) -> Order {
-    let rate = if action.has_rate() { 1_000_000_000 } else { 0 };
-    Command::Stream(StreamChange {
-        id: 0,
-        fingerprint: 0,
-        declined: None,
-        action,
-        stream: ESCROW,
-        payer: WALLET,
-        payee: REVENUE,
-        ledger: LEDGER,
-        amount,
-        rate,
-    })
-    .into()
+pub(super) fn stream(action: StreamAction, amount: u128) -> Order {
+    Order::stream(action, ESCROW, WALLET, amount)
 }
 
 /// A chain that first writes the record of payout 1.
-fn payout_step(world: &mut World, transfers: &[Transfer]) -> u32 {
+pub(super) fn payout_step(world: &mut World, transfers: &[Transfer]) -> u32 {
     let key = payout_key(1).unwrap();
     let record = RecordItem {
         operation_id: world.id(),
@@ -67,7 +54,7 @@ fn a_stream_is_funded_with_cash_within_the_limits() {
     assert_eq!(world.send(stream(StreamAction::TopUp, 6)), DECLINED);
     world.wait(5);
     world.ok(stream(StreamAction::Close, 0));
-    assert_eq!((world.cash_and_credit(), world.spent()), ((25, 100), 20));
+    assert_eq!((world.cash_and_credit(), world.spent()), ((25, 100), 5));
 }
 
 #[test]

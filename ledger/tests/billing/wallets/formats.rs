@@ -138,6 +138,10 @@ fn keys_are_frozen() {
         (Row::Draw(TransferId(1)), b'u', "0:15 1"),
         (Row::Lapse(SWEEP), b'x', "0:7 1 0:7 2 0:15 3"),
         (Row::Swept, b'y', ""),
+        (Row::Supplement(TransferId(1)), b'm', "0:15 1"),
+        (Row::Grant(1), b'c', "0:15 1"),
+        (Row::Counted(AccountId(1), 2), b'l', "0:15 1 0:15 2"),
+        (Row::LastStream(AccountId(1)), b'e', "0:15 1"),
         (Row::Notice(AccountId(1)), b'v', "0:15 1"),
     ] {
         assert_eq!(row.key().key(), bytes(&format!("{tag} {rest}")));
@@ -203,6 +207,8 @@ fn options_are_frozen_and_an_unknown_tag_is_an_unknown_command() {
         schedule: Some(SCHEDULE),
     }));
     options.alert = Some(ALERT.into());
+    (options.incurred, options.suspense) = (12, vec![(13, 14)]);
+    (options.alert_ignores_holds, options.closure_planned_at) = (true, 15);
     let mut items = Vec::new();
     Command::Setup(0).write_with(&options, &mut items);
     let (item, _) = RecordItem::split_from(&items).unwrap();
@@ -210,6 +216,7 @@ fn options_are_frozen_and_an_unknown_tag_is_an_unknown_command() {
         "0:16  16 1:2 97  17 1:8  18 2:8  19 3:8  20 4:8  21 5:8  22 6:8",
         "23 1 7:8 1 8 1 9:16  24 1 10:16  25 1 1:8 2:8 3:16",
         "26 1 2 1 11:16 1 1:8 -2:2  27 1 1:16 2:16 1",
+        "32 12:8  33 1:2 13 14:16  34 1  35 15:8",
     ]
     .join(" ");
     assert_eq!(item.value, bytes(&stored));
@@ -231,4 +238,37 @@ fn options_are_frozen_and_an_unknown_tag_is_an_unknown_command() {
             is_unknown
         );
     }
+}
+
+#[test]
+fn the_rows_of_level_4_are_frozen() {
+    let mut world = World::new(50);
+    let sold = world.ok(sales::sell(9));
+    let expiry = world.wallet().grants[0].expires_at;
+    world.all([
+        hold(5, 0),
+        charge(6),
+        Order::reverse(&sold, 4),
+        limit(Period::Day, 9),
+        Order::alert(WALLET, 1, 1).with(|options| options.alert_ignores_holds = true),
+    ]);
+    let extension = bytes(&format!("1:2 {}:16 {expiry}:8 5:16 1 0", sold.id.0));
+    assert_eq!(
+        world.row(Row::Wallet(AccountId(WALLET))),
+        [world.wallet().to_bytes(), extension].concat()
+    );
+    assert_eq!(
+        world.row(Row::Grant(sold.id.0)),
+        bytes("0 1 0:16 1:16 0:16 0:8 0:16")
+    );
+    let deposit = world.ok(Order::stream(
+        farthing_ledger::billing::StreamAction::Open,
+        7,
+        WALLET,
+        3,
+    ));
+    assert_eq!(
+        world.row(Row::Counted(AccountId(WALLET), 7)),
+        bytes(&format!("1:2 {}:8 3:16 0:2", deposit.timestamp))
+    );
 }

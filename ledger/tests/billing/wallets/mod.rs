@@ -4,11 +4,16 @@ mod alerts;
 mod audit;
 mod calendar;
 mod crosses;
+mod estimates;
 mod formats;
 mod grants;
+mod incurred;
 mod limits;
 mod random;
+mod returns;
+mod sales;
 mod shortfalls;
+mod stranded;
 mod world;
 
 use farthing_ledger::billing::wallet::{NEVER, NewGrant, Period};

@@ -3,7 +3,7 @@
 use farthing_ledger::billing::Command;
 use farthing_ledger::{Applier, EntryReader, MemoryState, invariants};
 use farthing_testkit::billing::{Batch, Workload};
-use farthing_testkit::wallets::Checker;
+use farthing_testkit::wallets::{Checker, LEVEL};
 use farthing_testkit::{Random, sized};
 
 use super::*;
@@ -12,11 +12,16 @@ use crate::support::step;
 
 #[test]
 fn the_workload_agrees_with_the_reference_checker() {
-    for seed in 0..sized(10, 100) {
+    for seed in 0..sized(30, 300) {
         let (mut workload, mut random) = (Workload::new(seed), Random::new(seed));
         let (mut state, mut applier, mut checker) =
             (MemoryState::new(), Applier::new(), Checker::default());
         let mut time = 1;
+        let level = RequestBuilder::new(b"")
+            .settings(&[LEVEL])
+            .finish()
+            .unwrap();
+        step(&mut state, &mut applier, &entry(time, &[level]));
         for _ in 0..80 {
             let longest_s = if random.one_in(20) { DAY_S } else { 1 };
             time += random.below(longest_s * NS_PER_S);
@@ -107,7 +112,7 @@ fn order(random: &mut Random, state: &MemoryState, held: &Transfer) -> Order {
 #[test]
 fn odd_options_break_no_invariant_and_read_only_prefetched_rows() {
     for seed in 0..sized(30, 500) {
-        let (mut world, random) = (World::new(100), &mut Random::new(seed));
+        let (mut world, random) = (World::at_level(3 + seed % 2, 100), &mut Random::new(seed));
         for _ in 0..150 {
             world.principal = random.pick(&["client/shop", "client/agent", "edge/one"]);
             let held = recent(
@@ -128,6 +133,7 @@ fn odd_options_break_no_invariant_and_read_only_prefetched_rows() {
                     &mut options.settles,
                     &mut options.cash_only,
                     &mut options.unlimited,
+                    &mut options.incurred,
                     &mut options.closed_debits,
                 ] {
                     if random.one_in(8) {

@@ -23,6 +23,10 @@ pub(super) struct World {
 impl World {
     /// Starts on 1 January 1970, with this much cash in [`WALLET`].
     pub(super) fn new(cash: u128) -> Self {
+        Self::at_level(4, cash)
+    }
+
+    pub(super) fn at_level(level: u64, cash: u128) -> Self {
         let mut world = Self {
             state: MemoryState::new(),
             principal: "client/shop",
@@ -33,7 +37,7 @@ impl World {
         };
         let level = Setting {
             setting: SETTING_FEATURE_LEVEL,
-            value: 3,
+            value: level,
             reserved: 0,
         };
         assert_eq!(world.submit(world.request().settings(&[level])), [0]);
@@ -46,6 +50,18 @@ impl World {
     pub(super) fn id(&mut self) -> u128 {
         self.last_id += 64;
         self.last_id
+    }
+
+    /// Opens an account without a limit.
+    pub(super) fn open(&mut self, code: u16) -> u128 {
+        let account = farthing_ledger::Account {
+            id: AccountId(self.id()),
+            ledger: LEDGER,
+            code,
+            ..Default::default()
+        };
+        assert_eq!(self.submit(self.request().accounts(&[account])), [0]);
+        account.id.0
     }
 
     pub(super) fn request(&self) -> RequestBuilder {
