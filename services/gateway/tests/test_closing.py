@@ -131,7 +131,7 @@ def test_streams_and_payouts_of_a_frozen_account(api: Api, books: Books) -> None
         assert change(api, account, "reopen", 409)["code"] == "account_closed"
     api.post("streams", new_stream, 409)
     api.post("payouts", new_payout, 409)
-    assert change(api, books.wallet, "close", 409, sweep_to=books.bank)["code"] == "account_has_streams"
+    assert change(api, books.wallet, "close", 409, sweep_to=books.bank)["code"] == "account_has_holds"
     api.post(f"payouts/{payout}/cancel", {}, 200)
     assert api.post(f"streams/{stream}/close", {}, 200)["stream"]["remaining"] == "30.00"
     change(api, books.wallet, "unfreeze")

@@ -214,15 +214,18 @@ impl Plan {
                 .reader
                 .has_unfinished_stream(account.id, views.call.until)?
         {
-            // Older nodes have no name for the exact status.
-            return declined(
-                if has_rules {
-                    BillingStatus::AccountHasStreams
-                } else {
-                    BillingStatus::AccountHasHolds
-                }
-                .code(),
-            );
+            // Holds and funds take precedence, and older nodes have no name for the last status.
+            let status = if account.debits_pending == 0
+                && recipient.is_none()
+                && account.credits_posted > account.debits_posted
+            {
+                BillingStatus::AccountNotEmpty
+            } else if account.debits_pending > 0 || !has_rules {
+                BillingStatus::AccountHasHolds
+            } else {
+                BillingStatus::AccountHasStreams
+            };
+            return declined(status.code());
         }
         if recipient == Some(None) {
             return declined(CreateTransferStatus::CreditAccountNotFound.code());
