@@ -20,7 +20,7 @@ fn cluster() -> Shared {
 }
 
 /// Every service of the clients' listener that reflection must list, with one method and its input.
-const SERVICES: [(&str, &str, &str); 11] = [
+const SERVICES: [(&str, &str, &str); 12] = [
     (
         "farthing.v1.Accounts",
         "CreateAccounts",
@@ -38,6 +38,10 @@ const SERVICES: [(&str, &str, &str); 11] = [
     ),
     (
         "farthing.v1.ImportChecks",
+        "CheckImport",
+        ".farthing.v1.CheckImportRequest",
+    ),
+    (
         "farthing.v1.Imports",
         "ImportTransfers",
         ".farthing.v1.ImportTransfersRequest",
