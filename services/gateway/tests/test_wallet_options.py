@@ -25,6 +25,7 @@ def test_http_names_originals_by_key(api: Api, books: Books) -> None:
     api.post(f"holds/{name}/void", {}, 422)
     leg = {"kind": "capture", "original_key": key, "original_index": 3}
     api.post("transactions", {"legs": [leg | {"original_id": holds[3]}]}, 422)
+    api.post("transactions", {"legs": [{"kind": "void"}]}, 400)
     ends = [
         api.post(f"holds/{name}/void", {"original_index": 0}, key=retry),
         api.post(f"holds/{name}/capture", {"original_index": 1, "amount": "4"}),

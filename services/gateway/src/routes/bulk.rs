@@ -64,11 +64,8 @@ pub(super) async fn create_transactions(
     }
     let mut transactions = Vec::with_capacity(new.transactions.len());
     for (index, Object(new)) in new.transactions.into_iter().enumerate() {
-        if !(1..=LEGS_MAX).contains(&new.legs.len()) {
-            return Err(Problem::malformed(format!(
-                "transactions[{index}].legs: expected 1 to {LEGS_MAX}"
-            )));
-        }
+        super::legs::check(&new.legs)
+            .map_err(|why| Problem::malformed(format!("transactions[{index}].{why}")))?;
         let legs = new.legs.into_iter().map(|leg| leg.0).collect();
         let transaction = transaction(new.key, legs, new.spender, new.description, new.metadata);
         transactions.push(Order::new(transaction, risk::context(new.risk_context)?)?);

@@ -1,9 +1,11 @@
 //! The legs of a transaction.
 
 use farthing_client::billing::{LegKind, wire};
+use farthing_ledger::billing::LEGS_MAX;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::json::Object;
 use crate::scalars::{AccountRef, Amount, Code, Id, Index, Key, Positive};
 
 /// If funds or limits do not cover the amount: decline (the default), collect what there is, or record debt (for a settlement or refund).
@@ -89,6 +91,43 @@ pub(super) enum Leg {
         /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
         incurred: Option<bool>,
     },
+}
+
+/// Checks what the schema requires of a transaction's legs, beyond their types.
+pub(super) fn check(legs: &[Object<Leg>]) -> Result<(), String> {
+    if !(1..=LEGS_MAX).contains(&legs.len()) {
+        return Err(format!("legs: expected 1 to {LEGS_MAX}"));
+    }
+    let lacks_original = |Object(leg): &Object<Leg>| match leg {
+        Leg::Transfer { .. } | Leg::Hold { .. } => false,
+        Leg::Capture {
+            original_id,
+            original_key,
+            ..
+        }
+        | Leg::Void {
+            original_id,
+            original_key,
+            ..
+        }
+        | Leg::Refund {
+            original_id,
+            original_key,
+            ..
+        }
+        | Leg::Settle {
+            original_id,
+            original_key,
+            ..
+        } => original_id.is_none() && original_key.is_none(),
+    };
+    legs.iter()
+        .position(lacks_original)
+        .map_or(Ok(()), |index| {
+            Err(format!(
+                "legs[{index}]: missing field `original_id` or `original_key`"
+            ))
+        })
 }
 
 fn policy(on_shortfall: Option<OnShortfall>) -> i32 {

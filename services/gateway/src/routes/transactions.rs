@@ -198,11 +198,7 @@ pub(super) async fn create_transaction(
     session: Arc<Session>,
     (key, Json(new)): (Key, Json<NewTransaction>),
 ) -> Outcome {
-    if !(1..=LEGS_MAX).contains(&new.legs.len()) {
-        return Err(Problem::malformed(format!(
-            "legs: expected 1 to {LEGS_MAX}"
-        )));
-    }
+    super::legs::check(&new.legs).map_err(Problem::malformed)?;
     let legs = new.legs.into_iter().map(|leg| leg.0).collect();
     apply(
         &session,
