@@ -149,10 +149,10 @@ macro_rules! layout {
         impl $kind {
             /// The stored form.
             pub fn to_bytes(&self) -> Vec<u8> {
-                self.to_bytes_with(&<$tail>::default())
+                self.encode_with(&<$tail>::default())
             }
 
-            pub(crate) fn to_bytes_with(&self, tail: &$tail) -> Vec<u8> {
+            pub(crate) fn encode_with(&self, tail: &$tail) -> Vec<u8> {
                 let mut out = Vec::with_capacity(384);
                 $crate::billing::encoding::Field::put(self, &mut out);
                 if *tail != <$tail>::default() {

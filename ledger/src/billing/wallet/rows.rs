@@ -77,7 +77,7 @@ pub struct Lapse {
 layout!(Lapse: account, part, is_done);
 
 /// The row of a grant that was sold, or that had to make room for another.
-#[derive(Clone, Copy, Default)]
+#[derive(Default)]
 pub(crate) struct GrantState {
     /// It is fully spent and not in its wallet's row, but has not ended. A refund puts it back.
     pub(crate) parked: Option<Grant>,

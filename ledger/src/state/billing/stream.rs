@@ -43,7 +43,7 @@ pub(super) fn apply<V: View>(
         _ => overlay.undo_chain(),
     }
     let exceeded = exceeded.filter(|_| overlay.has_level(RULES_FEATURE_LEVEL));
-    put(overlay, row, receipt.to_bytes_with(&exceeded), now);
+    put(overlay, row, receipt.encode_with(&exceeded), now);
     Ok(receipt.status)
 }
 

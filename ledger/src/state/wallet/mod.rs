@@ -116,7 +116,7 @@ fn store<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, wallet: &WalletRow,
     put(
         overlay,
         Row::Wallet(account.id),
-        wallet.to_bytes_with(&wallet.extension),
+        wallet.encode_with(&wallet.extension),
         now,
     );
 }
