@@ -46,6 +46,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         // Slices of the received message, so that items are never copied.
         .bytes(".")
         .btree_map(".")
+        // Released with these traits. prost leaves them out for a message that contains a list of messages.
+        .type_attribute(".farthing.v1.Draw", "#[derive(Eq, Hash)]")
+        .type_attribute(".farthing.v1.Movement", "#[derive(Eq, Hash)]")
         // Lists are counted before they are read.
         .codec_path("crate::codec::CountedCodec")
         .include_file("farthing_all.rs")
