@@ -4,6 +4,7 @@ mod access;
 mod answers;
 mod caller;
 mod named;
+mod pay;
 mod payments;
 mod risk;
 

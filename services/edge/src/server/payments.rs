@@ -2,10 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
 use farthing_client::edge::{ASSESSED_MAX, keyed_id, second_id};
 use farthing_client::{format_id, parse_id};
-use farthing_ledger::billing::KEY_BYTES_MAX;
 use farthing_ledger::{Transfer, TransferId};
 use farthing_proto::edge::v1 as wire;
 use farthing_proto::edge::v1::payments_server::Payments;
@@ -13,17 +11,8 @@ use farthing_proto::error::{FieldError, Reason, Refused};
 use tonic::{Request, Response, Status};
 
 use super::caller::{Action, Caller, denied};
-use super::{EdgeService, answers, invalid, named, risk, status};
-use crate::answer::{Answer, Refusal};
+use super::{EdgeService, invalid, named, risk, status};
 use crate::error::Error;
-use crate::store::Account;
-
-/// One response for both, so that a caller cannot probe for names.
-fn unknown_or_denied() -> Status {
-    denied(
-        "the payment is not permitted, or this edge cannot find its accounts; see --trust and `farthing edge narrow --payee`",
-    )
-}
 
 fn no_risk() -> Status {
     Refused::new(Reason::Unsupported, "this edge runs without --risk").into()
@@ -52,21 +41,6 @@ impl EdgeService {
             .risk_mut()
             .map(|_| ())
             .ok_or_else(no_risk)
-    }
-
-    async fn party(
-        &self,
-        caller: &Caller<'_>,
-        field: &str,
-        reference: &str,
-    ) -> Result<Account, Status> {
-        match self.handle.account(reference).await {
-            Ok(Some(account)) => Ok(account),
-            // The accounts of every key that this edge decided are on its disk.
-            Ok(None) | Err(Error::Ledger(_)) if !caller.sees_all() => Err(unknown_or_denied()),
-            Ok(None) => Err(invalid(field, "account not found")),
-            Err(error) => Err(status(error)),
-        }
     }
 
     /// The first of these transfers that exists, if the caller may report it. A capture or void stands for its hold.
@@ -108,56 +82,7 @@ impl Payments for EdgeService {
         &self,
         request: Request<wire::PayRequest>,
     ) -> Result<Response<wire::PayReply>, Status> {
-        let caller = self.caller(&request, &request.get_ref().right)?;
-        let wire::PayRequest { key, payment, .. } = request.into_inner();
-        if !(1..=KEY_BYTES_MAX).contains(&key.len()) {
-            return Err(invalid(
-                "key",
-                "an idempotency key must have 1 to 255 bytes",
-            ));
-        }
-        let mut payment = payment.ok_or_else(|| invalid("payment", "required"))?;
-        let context = payment.context.take().unwrap_or_default();
-        risk::check(0, &context)?;
-        let payer = self
-            .party(&caller, "debit_account", &payment.debit_account)
-            .await?;
-        let payee = self
-            .party(&caller, "credit_account", &payment.credit_account)
-            .await?;
-        // As in the ledger, any account may be credited by its id.
-        let knows_both = caller.permits(Action::Name, &payer)
-            && (parse_id(&payment.credit_account).is_ok() || caller.permits(Action::Name, &payee));
-        let transfer = match named::payable(&payment, &payer, &payee) {
-            Ok(transfer) => Transfer {
-                id: keyed_id(&caller.principal, payer.id, &key),
-                ..transfer
-            },
-            Err(error) if knows_both => return Err(Refused::invalid(vec![error]).into()),
-            Err(_) => return Err(unknown_or_denied()),
-        };
-        let is_permitted = knows_both && caller.permits(Action::Debit(&transfer), &payer);
-        let decided = self
-            .handle
-            .decide_key(transfer, context, is_permitted)
-            .await
-            .map_err(status)?;
-        let (answer, replayed) = (decided.answer, decided.replayed);
-        let (booked_at, fall_back) = match answer {
-            Answer::Accepted { .. } => (0, false),
-            Answer::Refused { why, .. } => match self.handle.booked_at(&transfer).await {
-                Some(time) => (time, false),
-                None if why == Refusal::NotPermitted => return Err(unknown_or_denied()),
-                None => (0, why.leaves_it_to_the_ledger()),
-            },
-        };
-        Ok(Response::new(wire::PayReply {
-            decision: Some(answers::decision(&answer)),
-            transfer: Bytes::copy_from_slice(&transfer.to_bytes()),
-            replayed,
-            fall_back,
-            booked_at,
-        }))
+        self.pay_keyed(request).await
     }
 
     async fn assess(
