@@ -40,6 +40,8 @@ pub mod billing;
 mod bytes;
 mod changes;
 pub mod custody;
+#[doc(hidden)]
+pub mod edge;
 pub mod entry;
 mod event;
 mod event_filter;

@@ -30,7 +30,8 @@ impl<'a> Transaction<'a> {
         };
         let is_valid = transfer.id.0 == self.id
             && TransferFlags::IMPORTED.contains(transfer.flags)
-            && self.key.is_empty()
+            // From feature level 4, a payment that an edge left to the ledger has its edge key.
+&& (self.key.is_empty() || (crate::edge::is_keyed(self.id) && transfer.flags.0 == 0 && self.key.len() <= super::KEY_BYTES_MAX))
             && self.declined.is_none()
             && self.notes.violation().is_none();
         is_valid.then_some(transfer)

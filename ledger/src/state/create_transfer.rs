@@ -49,7 +49,10 @@ impl Command for Transfer {
         if scope.writes_cash_book {
             policy = super::adjustment::policy(overlay, self, policy, now);
         }
-        let result = create_transfer(overlay, self, &policy, now)?;
+        let result = match &mut scope.settlement {
+            Some(settlement) => settlement.book(overlay, self, policy, now)?,
+            None => create_transfer(overlay, self, &policy, now)?,
+        };
         if result.carry.is_some() {
             scope.carry = result.carry;
         }
@@ -95,6 +98,7 @@ pub(super) fn create_transfer<V: View>(
     if result.is_booked() {
         result.timestamp = Some(timestamp);
     } else if Status::from_code(result.status).is_some_and(Status::is_transient)
+        && !policy.keeps_id
         && !planted("refused-id-forgotten")
     {
         overlay.refuse(item.id)?;

@@ -158,6 +158,7 @@ pub fn round_one(entry: &EntryReader<'_>, clock: &Clock) -> Keys {
         }
     }
     if !keys.transfers.is_empty()
+        || keys.namespaces.contains(&crate::edge::NAMESPACE)
         || keys
             .records
             .iter()

@@ -17,6 +17,7 @@ mod conservation;
 mod create_account;
 mod create_transfer;
 mod custody;
+mod edge;
 mod exists;
 mod keys;
 mod movement_rules;
@@ -206,6 +207,9 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
             self.answer(result);
             if result.status != 0 {
                 self.break_chain();
+                if let Some(void) = self.scope.take_void() {
+                    self.overlay.refuse(void)?;
+                }
                 if crate::planted("tick-shared") {
                     self.overlay.clock.timestamp -= 1;
                 }
@@ -217,6 +221,7 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
                 self.scope.step = None;
                 self.scope.writes_cash_book = false;
                 self.scope.carry = None;
+                self.scope.take_void();
                 wallet::finish(self.overlay)?;
             }
         }

@@ -19,6 +19,8 @@ pub(super) struct Policy<'a> {
     pub(super) debit_access: Access,
     pub(super) credit_access: Access,
     pub(super) funds: Funds,
+    /// A decline leaves its id unused.
+    pub(super) keeps_id: bool,
     /// The payout whose holds the leg may end.
     pub(super) payout: Option<u128>,
     /// The hold that the leg settles, even if it is due.

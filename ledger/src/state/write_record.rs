@@ -1,11 +1,13 @@
 //! Writing or deleting a record, with compare-and-set on its version.
 
+use crate::edge::Directive;
 use crate::event::EventBody;
 use crate::record::{
     NAMESPACE_BYTES_MAX, NAMESPACE_ROWS_MAX, NamespaceTotals, RECORD_VALUE_BYTES_MAX, Record,
     RecordFlags, RecordItem, RecordKey, VERSION_ABSENT, VERSION_ANY,
 };
 use crate::result::ItemResult;
+use crate::setting::POLICY_FEATURE_LEVEL;
 use crate::status::WriteRecordStatus as Status;
 
 use super::command::{Command, Scope};
@@ -27,6 +29,12 @@ impl Command for RecordItem<'_> {
         scope: &mut Scope<'_>,
         now: u64,
     ) -> Result<ItemResult, Broken> {
+        if let Some(directive) = Directive::read(self)
+            && overlay.has_level(POLICY_FEATURE_LEVEL)
+        {
+            scope.settlement.get_or_insert_default().add(directive);
+            return Ok(Status::Written.at(now));
+        }
         let key = match check(self) {
             Ok(key) => key,
             Err(status) => return Ok(status.at(now)),

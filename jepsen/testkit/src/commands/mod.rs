@@ -6,6 +6,7 @@
 mod announced;
 mod billing;
 mod choices;
+mod edge;
 mod plain;
 
 pub use announced::step;
@@ -104,6 +105,7 @@ impl History<'_> {
                 }
                 16 if self.choices.one_in(4) => request.settings(&[self.level()]),
                 17 if self.has_rules() => self.adjustment(request),
+                18 | 19 if self.has_rules() => self.settlement(request),
                 _ if self.choices.has(Feature::Payouts) && !self.choices.has(Feature::Billing) => {
                     self.payout_step(request)
                 }

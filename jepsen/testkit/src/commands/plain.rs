@@ -207,7 +207,7 @@ impl History<'_> {
         bound + self.choices.below(4) as u64
     }
 
-    fn send(
+    pub(super) fn send(
         &mut self,
         request: RequestBuilder,
         mut transfer: Transfer,

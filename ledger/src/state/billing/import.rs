@@ -6,7 +6,7 @@ use super::record;
 use crate::billing::{BillingStatus, Row, Transaction, TransactionDetails};
 use crate::event::EventBody;
 use crate::state::create_transfer::create_transfer;
-use crate::state::policy::{Policy, Time};
+use crate::state::policy::{Policy, Time, WalletTerms};
 use crate::state::{Broken, Overlay, View};
 use crate::transfer::TransferFlags;
 
@@ -27,11 +27,13 @@ pub(super) fn apply<V: View>(
     } else {
         now
     };
+    let is_charge = !transaction.key.is_empty();
     let details = TransactionDetails {
+        fingerprint: if is_charge { transaction.id } else { 0 },
         principal,
+        key: transaction.key,
         refunds: vec![None],
         notes: transaction.notes,
-        ..TransactionDetails::default()
     };
 
     overlay.begin_chain();
@@ -48,6 +50,10 @@ pub(super) fn apply<V: View>(
             Time::Backdated
         } else {
             Time::Clock
+        },
+        wallet: WalletTerms {
+            spends_credit: is_charge,
+            ..WalletTerms::default()
         },
         ..Policy::default()
     };

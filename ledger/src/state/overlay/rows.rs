@@ -86,4 +86,14 @@ impl<V: View> Overlay<'_, V> {
         });
         Ok(())
     }
+
+    /// Takes back the last change, which must be an event.
+    pub(in crate::state) fn remove_last_event(&mut self) {
+        let removed = self.events.pop();
+        debug_assert_eq!(
+            removed.map(|event| event.sequence),
+            Some(self.clock.sequence)
+        );
+        self.clock.sequence -= 1;
+    }
 }

@@ -10,6 +10,7 @@ pub(super) mod legs;
 mod limits;
 mod reads;
 mod returns;
+pub(super) mod room;
 pub(super) mod sales;
 pub(super) mod settings;
 pub(super) mod suspense;

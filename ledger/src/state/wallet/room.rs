@@ -1,0 +1,39 @@
+//! How much of an account an edge can reserve.
+
+use super::load;
+use crate::AccountFlags;
+use crate::state::{Overlay, View};
+
+pub(in crate::state) struct Room {
+    /// The cash that the account's own limits admit.
+    pub(in crate::state) available: u128,
+    /// The part of it that a hold can take without raising the alert.
+    pub(in crate::state) spare: u128,
+}
+
+pub(in crate::state) fn of<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, now: u64) -> Room {
+    let (account, wallet) = (*overlay.account(slot), load(overlay, slot));
+    let cash = if account
+        .flags
+        .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
+    {
+        account
+            .credits_posted
+            .saturating_sub(wallet.committed(&account))
+    } else {
+        u128::MAX
+    };
+    let available = wallet
+        .limits
+        .iter()
+        .map(|limit| limit.at(now).remaining())
+        .fold(cash, u128::min);
+    let above_alert = wallet
+        .alert
+        .filter(|_| !wallet.extension.alert_ignores_holds)
+        .and_then(|alert| wallet.funds(&account, now).checked_sub(alert.threshold));
+    Room {
+        available,
+        spare: available.min(above_alert.unwrap_or(u128::MAX)),
+    }
+}
