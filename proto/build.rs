@@ -15,7 +15,7 @@ const RESULTS: &str = "\
     v1.StatementPage v1.StatementSummary v1.StreamPage v1.StreamResult v1.StreamView v1.TotalsPage v1.TotalsRow \
     v1.TransactionResult v1.Transfer v1.TransferPage v1.TransferView v1.WalletView \
     v1.AccountFlag v1.HoldState v1.LegKind v1.TransferFlag \
-    edge.v1.Advice edge.v1.Answer edge.v1.Assessment edge.v1.ReportReply edge.v1.Score edge.v1.ScoreReason";
+    edge.v1.Advice edge.v1.Answer edge.v1.Assessment edge.v1.ReportReply edge.v1.Score edge.v1.ScoreReason edge.v1.UnpaidPayment";
 
 /// Their enum fields, which prost stores as numbers: the field, its function in `src/json.rs`, and its enum.
 const ENUM_FIELDS: [(&str, &str, &str); 6] = [
@@ -49,6 +49,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         // Released with these traits. prost leaves them out for a message that contains a list of messages.
         .type_attribute(".farthing.v1.Draw", "#[derive(Eq, Hash)]")
         .type_attribute(".farthing.v1.Movement", "#[derive(Eq, Hash)]")
+        .type_attribute(".farthing.edge.v1.PayRequest", "#[derive(Eq, Hash)]")
         // Lists are counted before they are read.
         .codec_path("crate::codec::CountedCodec")
         .include_file("farthing_all.rs")
@@ -66,6 +67,10 @@ fn with_serde(mut builder: Builder) -> Builder {
             format!(r#"#[serde(serialize_with = "crate::json::{function}::<{kind}, _>")]"#);
         builder = builder.field_attribute(format!(".farthing.{field}"), attribute);
     }
+    builder = builder.field_attribute(
+        ".farthing.v1.TransactionResult.is_edge_payment",
+        r#"#[serde(skip_serializing_if = "std::ops::Not::not")]"#,
+    );
     // Without a leading dot, the path selects the oneof but not its variants.
     builder.field_attribute("v1.Transfer.amount_choice", "#[serde(flatten)]")
 }

@@ -6,7 +6,7 @@ pub mod payout;
 
 use std::ops::RangeInclusive;
 
-use farthing_ledger::AccountId;
+use farthing_ledger::{AccountId, TransferId};
 use sha2::{Digest as _, Sha256};
 
 /// Account codes reserved for payouts: transit, fees, rail and owed.
@@ -32,6 +32,15 @@ pub fn account(kind: &str, name: Option<&str>, ledger: u32) -> AccountId {
     let id = u128::from_le_bytes(std::array::from_fn(|at| hash[at]));
     // 0 and the highest number are not valid ids.
     AccountId(id.clamp(1, u128::MAX - 1))
+}
+
+/// The id under which an edge books a payment whose own id is taken.
+#[must_use]
+pub fn second_id(id: TransferId) -> TransferId {
+    let hash = Sha256::new_with_prefix(b"farthing second id 1\0")
+        .chain_update(id.0.to_le_bytes())
+        .finalize();
+    TransferId(u128::from_le_bytes(std::array::from_fn(|at| hash[at])).clamp(1, u128::MAX - 1))
 }
 
 /// The decimals in which banks pay a currency: its minor unit in ISO 4217.

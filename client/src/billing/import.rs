@@ -1,9 +1,12 @@
 //! Transfers from another system. Except for the permission check, these calls need feature level 3.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use farthing_proto::v1::import_checks_client::ImportChecksClient;
 use farthing_proto::v1::imports_client::ImportsClient;
 
 use super::{Billing, check_limit, unreadable, wire};
+use crate::transport::failure::Failure;
 use crate::unary::Repeat;
 use crate::{CreateTransferStatus, Error, ITEMS_MAX, TransferId, format_id};
 
@@ -18,21 +21,7 @@ impl Billing {
         transfers: &[wire::ImportedTransfer],
     ) -> Result<Vec<CreateTransferStatus>, Error> {
         check_limit("transfers", transfers.len(), ITEMS_MAX / 2)?;
-        let call = |channel, request: tonic::Request<()>| {
-            let request = request.map(|()| wire::ImportTransfersRequest {
-                transfers: transfers.to_vec(),
-            });
-            async move { ImportsClient::new(channel).import_transfers(request).await }
-        };
-        let reply = match self.client.ask_leader(Repeat::Always, (), call).await {
-            Err(Error::NotReachable { message: cause } | Error::Deadline { cause }) => {
-                return Err(Error::UnknownOutcome {
-                    ids: Vec::new(),
-                    cause,
-                });
-            }
-            other => other?,
-        };
+        let (reply, _) = self.send_import(transfers, "").await?;
         let statuses: Option<Vec<_>> = reply
             .statuses
             .into_iter()
@@ -41,6 +30,51 @@ impl Billing {
         statuses
             .filter(|statuses| statuses.len() == transfers.len())
             .ok_or_else(|| unreadable("a transfer's status is missing or unknown"))
+    }
+
+    /// Also returns whether the response to an earlier attempt was lost.
+    pub(crate) async fn send_import(
+        &self,
+        transfers: &[wire::ImportedTransfer],
+        edge_key: &str,
+    ) -> Result<(wire::ImportTransfersReply, bool), Error> {
+        let unanswered = &AtomicUsize::new(0);
+        let call = |channel, request: tonic::Request<()>| {
+            let request = request.map(|()| wire::ImportTransfersRequest {
+                transfers: transfers.to_vec(),
+                edge_key: edge_key.to_owned(),
+            });
+            async move {
+                unanswered.fetch_add(1, Ordering::Relaxed);
+                let reply = ImportsClient::new(channel).import_transfers(request).await;
+                if reply
+                    .as_ref()
+                    .err()
+                    .is_none_or(|status| Failure::from_status("", status).nothing_happened())
+                {
+                    unanswered.fetch_sub(1, Ordering::Relaxed);
+                }
+                reply
+            }
+        };
+        let reply = self.client.ask_leader(Repeat::Always, (), call).await;
+        let was_lost = unanswered.load(Ordering::Relaxed) > 0;
+        let unknown = |cause| {
+            Err(Error::UnknownOutcome {
+                ids: Vec::new(),
+                cause,
+            })
+        };
+        match reply {
+            Ok(reply) => Ok((reply, was_lost)),
+            Err(Error::NotReachable { message: cause } | Error::Deadline { cause })
+                if edge_key.is_empty() =>
+            {
+                unknown(cause)
+            }
+            Err(error) if was_lost && !edge_key.is_empty() => unknown(error.to_string()),
+            Err(error) => Err(error),
+        }
     }
 
     /// Checks that the caller may make the changes of an import, without making them.

@@ -35,7 +35,13 @@ impl Billing {
     /// # Errors
     /// See [`Error`].
     pub async fn transaction(&self, key: &str) -> Result<Option<TransactionResult>, Error> {
-        Ok(self.transactions(&[key]).await?.pop().flatten())
+        match self.transactions(&[key]).await?.pop().flatten() {
+            Some(TransactionResult {
+                refusal: Some(refusal),
+                ..
+            }) => Err(farthing_proto::error::Refused::from(refusal).into()),
+            found => Ok(found),
+        }
     }
 
     /// Up to 1,000 accounts by id or name, in order.

@@ -1,8 +1,8 @@
 //! Risk scores by account name, and feedback on booked payments.
 
 use farthing_proto::edge::v1::{
-    AssessRequest, Assessment, BookedPayment, NamedPayment, ObserveRequest, ReportReply,
-    ReportRequest,
+    AssessRequest, Assessment, BookedPayment, NamedPayment, ObserveRequest, PurchaseDetails,
+    ReportReply, ReportRequest,
 };
 use tokio::time::timeout_at;
 
@@ -55,10 +55,23 @@ impl EdgeClient {
     /// # Errors
     /// As [`EdgeClient::observe`].
     pub async fn observe_counted(&self, payments: &[BookedPayment]) -> Result<u64, Error> {
-        let mut learned = 0;
+        self.observe_purchases(payments, &[]).await
+    }
+
+    /// Like [`EdgeClient::observe_counted`], with details for each payment or for none.
+    ///
+    /// # Errors
+    /// As [`EdgeClient::observe`].
+    pub async fn observe_purchases(
+        &self,
+        payments: &[BookedPayment],
+        details: &[PurchaseDetails],
+    ) -> Result<u64, Error> {
+        let (mut learned, mut details) = (0, details.chunks(ASSESSED_MAX));
         for chunk in payments.chunks(ASSESSED_MAX) {
             let request = ObserveRequest {
                 payments: chunk.to_vec(),
+                details: details.next().unwrap_or_default().to_vec(),
             };
             let cause = match timeout_at(
                 self.client.ends_at(),

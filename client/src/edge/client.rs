@@ -52,7 +52,7 @@ pub struct Decision {
 pub struct EdgeClient {
     pub(super) client: Client,
     pub(super) address: String,
-    channel: Channel,
+    pub(super) channel: Channel,
     pub(super) right: Bytes,
     /// Until when nobody tries to connect, after the machine did not answer.
     away: Arc<Mutex<Option<Instant>>>,

@@ -1,17 +1,17 @@
 //! Payments by account name and idempotency key.
 
+use std::collections::BTreeMap;
+
+use farthing_ledger::edge::KEYED_MARK;
 use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferId, amount};
 use farthing_proto::edge::v1::{Answer, NamedPayment, PayReply, PayRequest, PaymentContext};
 use sha2::{Digest as _, Sha256};
 
 use super::pay::settled;
 use super::{Decision, EdgeClient, Paid};
-use crate::billing::Money;
+use crate::billing::{Money, wire};
 use crate::transfer_builder::Attempts;
-use crate::{Error, Outcome, parse_id};
-
-/// The highest 32 bits of every id that is derived from a key.
-const KEYED_MARK: u128 = 0xed6e_4b59;
+use crate::{Error, Outcome, Reason, parse_id};
 
 /// The transfer id of a keyed edge payment. `principal` is the caller, such as `client/shop`, and empty without TLS.
 #[must_use]
@@ -34,7 +34,7 @@ pub fn is_keyed_id(id: TransferId) -> bool {
 /// A payment between accounts that are given by name or id.
 #[derive(Debug, Clone, PartialEq)]
 #[must_use]
-pub struct Payment(NamedPayment);
+pub struct Payment(NamedPayment, BTreeMap<String, String>);
 
 impl Payment {
     /// Moves an amount from `debit` to `credit`.
@@ -43,17 +43,26 @@ impl Payment {
         credit: impl Into<String>,
         amount: impl Into<Money>,
     ) -> Self {
-        Self(NamedPayment {
-            debit_account: debit.into(),
-            credit_account: credit.into(),
-            amount: amount.into().to_string(),
-            ..Default::default()
-        })
+        Self(
+            NamedPayment {
+                debit_account: debit.into(),
+                credit_account: credit.into(),
+                amount: amount.into().to_string(),
+                ..Default::default()
+            },
+            BTreeMap::new(),
+        )
     }
 
     /// Sets the code. Default: 1.
     pub fn code(mut self, code: u16) -> Self {
         self.0.code = code.into();
+        self
+    }
+
+    /// Adds a searchable pair, with the limits of a transaction's metadata. A retry must have the same.
+    pub fn metadata(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
+        self.1.insert(key.into(), value.into());
         self
     }
 
@@ -124,12 +133,13 @@ impl EdgeClient {
             key: key.to_owned(),
             payment: Some(payment.0.clone()),
             right: self.right.clone(),
+            metadata: payment.1.clone(),
         };
         let reply = self.again(request, |_, request| async move {
             self.payment_calls().pay(request).await
         });
         match reply.await {
-            Ok(reply) => self.conclude(reply).await,
+            Ok(reply) => self.conclude(key, payment, reply).await,
             Err(failure) if failure.is_retryable() || !failure.nothing_happened() => self
                 .find_booked(key, &payment.0)
                 .await
@@ -141,7 +151,73 @@ impl EdgeClient {
         }
     }
 
-    async fn conclude(&self, reply: PayReply) -> Result<Receipt, Error> {
+    /// Sends a payment that the edge left to the ledger, with its key and metadata.
+    async fn book(
+        &self,
+        key: &str,
+        payment: &Payment,
+        transfer: Transfer,
+    ) -> Result<Outcome<CreateTransferStatus>, Error> {
+        let item = wire::ImportedTransfer {
+            transfer: transfer.to_bytes().to_vec().into(),
+            description: String::new(),
+            metadata: payment.1.clone(),
+        };
+        let (reply, was_lost) = match self.client.billing().send_import(&[item], key).await {
+            Err(error) if error.reason() == Some(Reason::Unsupported) => {
+                return self.fall_back(transfer, &mut Attempts::default()).await;
+            }
+            Err(Error::UnknownOutcome { cause, .. }) => {
+                return Err(Error::UnknownOutcome {
+                    ids: vec![transfer.id.0],
+                    cause,
+                });
+            }
+            sent => sent?,
+        };
+        let status = reply
+            .statuses
+            .first()
+            .copied()
+            .and_then(CreateTransferStatus::from_code)
+            .ok_or(Error::Closed)?;
+        let by_earlier_attempt = was_lost && status == CreateTransferStatus::Exists;
+        let outcome = Outcome {
+            status: if by_earlier_attempt {
+                CreateTransferStatus::Created
+            } else {
+                status
+            },
+            timestamp: reply.timestamp,
+            log_index: reply.log_index,
+            by_earlier_attempt,
+        };
+        Ok(match status {
+            CreateTransferStatus::ExistsWithDifferentFlags
+            | CreateTransferStatus::IdAlreadyFailed => {
+                settled(&self.client, &transfer, reply.log_index)
+                    .await?
+                    .unwrap_or(outcome)
+            }
+            // Nodes before version 0.4.0 do not report the time.
+            _ if reply.timestamp == 0 => Outcome {
+                timestamp: settled(&self.client, &transfer, 0)
+                    .await
+                    .ok()
+                    .flatten()
+                    .map_or(0, |found| found.timestamp),
+                ..outcome
+            },
+            _ => outcome,
+        })
+    }
+
+    async fn conclude(
+        &self,
+        key: &str,
+        payment: &Payment,
+        reply: PayReply,
+    ) -> Result<Receipt, Error> {
         let transfer = reply.transfer[..].try_into().ok().map(Transfer::from_bytes);
         let (transfer, decision) =
             transfer
@@ -165,7 +241,7 @@ impl EdgeClient {
                 by_earlier_attempt: false,
             })
         } else if reply.fall_back {
-            match self.fall_back(transfer, &mut Attempts::default()).await {
+            match Box::pin(self.book(key, payment, transfer)).await {
                 // The fallback of an earlier call may have been applied.
                 Err(error) if reply.replayed && !error.is_unknown_outcome() => {
                     return Err(Error::UnknownOutcome {

@@ -27,7 +27,9 @@ mod pay;
 mod records;
 mod right;
 mod score;
+pub mod scoring;
 mod terms;
+mod unpaid;
 
 pub use assess::{ASSESSED_MAX, CONTEXT_FIELD_BYTES_MAX};
 pub use client::{Decision, EdgeClient, IN_DOUBT_HEADER};
@@ -43,5 +45,6 @@ pub use terms::{AllowanceId, Cap, Terms, TermsError, reserve_account, second_id}
 
 pub use farthing_proto::edge::v1::{
     Advice, Allowance, Answer, Assessment, BookedPayment, LabelReply, NamedPayment, Outstanding,
-    PaymentContext, ReportReply, Score, ScoreReason, SettleReply, StatusReply,
+    PaymentContext, ReportReply, Score, ScoreReason, SettleReply, StatusReply, UnpaidPage,
+    UnpaidPayment,
 };

@@ -241,9 +241,7 @@ impl TryFrom<wire::Terms> for Terms {
 /// there was nothing left but what was reserved for the edge.
 #[must_use]
 pub fn second_id(id: TransferId) -> TransferId {
-    let mut hash = Sha256::new_with_prefix(b"farthing second id 1\0");
-    hash.update(id.0.to_le_bytes());
-    TransferId(id_of(hash))
+    farthing_proto::services::second_id(id)
 }
 
 fn id_of(hash: Sha256) -> u128 {

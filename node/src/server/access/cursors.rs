@@ -11,6 +11,9 @@ use super::super::own_records;
 use super::contents::{CURSORS, written};
 use super::{Access, Who};
 
+/// A cursor, and the destination and checkpoint that a sink keeps under the same name.
+const OWNED_PREFIXES: [&str; 3] = ["cursor/", "target/", "resume/"];
+
 fn cursor_keys(sections: &[(SectionKind, usize, &[u8])]) -> Vec<RecordKey> {
     let items = written(sections).filter(|it| it.namespace == CURSORS);
     items
@@ -34,7 +37,10 @@ impl Access {
                 self.require_govern("changing the owners of a cursor needs `govern`")
                     .await?;
                 self.note_allowed("it changed the owners of a cursor");
-            } else if let Some(name) = key.strip_prefix(b"cursor/") {
+            } else if let Some(name) = OWNED_PREFIXES
+                .iter()
+                .find_map(|prefix| key.strip_prefix(prefix.as_bytes()))
+            {
                 // Boxed because claiming a cursor submits a request itself.
                 Box::pin(self.check_cursor(key, name, until)).await?;
             }

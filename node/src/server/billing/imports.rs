@@ -1,7 +1,8 @@
 //! `farthing.v1.Imports`.
 
+use farthing_ledger::billing::wallet::RULES_FEATURE_LEVEL;
 use farthing_ledger::billing::{Command, OPTIONS_FEATURE_LEVEL, Options, Transaction};
-use farthing_ledger::{SectionKind, Transfer, TransferFlags, TransferId};
+use farthing_ledger::{SETTING_FEATURE_LEVEL, SectionKind, Transfer, TransferFlags, TransferId};
 use farthing_proto::convert::id::parse_id;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::v1;
@@ -25,7 +26,7 @@ impl Imports for Service {
             return Ok(reply);
         }
         let (call, request) = self.call(request).await?;
-        call.reply(import(&call, &request.transfers).await)
+        call.reply(import(&call, &request).await)
     }
 
     async fn find_declined(
@@ -39,8 +40,9 @@ impl Imports for Service {
 
 async fn import(
     call: &Call,
-    transfers: &[v1::ImportedTransfer],
+    request: &v1::ImportTransfersRequest,
 ) -> Result<v1::ImportTransfersReply, Failure> {
+    let transfers = &request.transfers;
     check_count("transfers and their details", 2 * transfers.len())?;
     call.require_feature_level(OPTIONS_FEATURE_LEVEL).await?;
 
@@ -59,12 +61,23 @@ async fn import(
 
     // The setup row precedes every other billing command.
     call.secret().await?;
+    let key = edge_key(call, request)?;
+    let mut timestamp = 0;
     let (statuses, log_index) = call
         .commit(
             transfers,
-            |_, item| prepare(item),
-            |_, done| match done {
-                Ok((_, [first, ..])) => Ok(first.status),
+            |_, item| prepare(item, key),
+            |views, done| match done {
+                Ok((Command::Transaction(sent), [first, leg])) => {
+                    if !request.edge_key.is_empty() {
+                        let stored = views
+                            .reader
+                            .transfer(TransferId(sent.id))?
+                            .and_then(|lead| lead.row());
+                        timestamp = stored.map_or(leg.timestamp, |row| row.transfer.timestamp);
+                    }
+                    Ok(first.status)
+                }
                 _ => Err(Refused::new(
                     Reason::Internal,
                     "permissions changed during the call, and some transfers may be applied",
@@ -76,7 +89,39 @@ async fn import(
     Ok(v1::ImportTransfersReply {
         statuses,
         log_index,
+        timestamp,
     })
+}
+
+/// The key to store. Below feature level 4 there is none.
+fn edge_key<'a>(call: &Call, request: &'a v1::ImportTransfersRequest) -> Result<&'a str, Failure> {
+    let key = request.edge_key.as_str();
+    match &request.transfers[..] {
+        _ if key.is_empty() => Ok(key),
+        [item]
+            if (Transaction {
+                key,
+                ..transaction(item)?
+            })
+            .imported_transfer()
+            .is_some() =>
+        {
+            let level = call
+                .context
+                .storage()
+                .reader()?
+                .setting(SETTING_FEATURE_LEVEL)?;
+            Ok(if level >= Some(RULES_FEATURE_LEVEL.into()) {
+                key
+            } else {
+                ""
+            })
+        }
+        _ => Err(invalid(
+            "edge_key",
+            "expected at most 255 bytes, and only the transfer that the edge returned",
+        )),
+    }
 }
 
 fn transaction(item: &v1::ImportedTransfer) -> Result<Transaction<'_>, Failure> {
@@ -90,11 +135,14 @@ fn transaction(item: &v1::ImportedTransfer) -> Result<Transaction<'_>, Failure> 
     Ok(Transaction::importing(transfer, notes))
 }
 
-fn prepare(item: &v1::ImportedTransfer) -> Result<Prepared<'_>, Failure> {
+fn prepare<'a>(item: &'a v1::ImportedTransfer, key: &'a str) -> Result<Prepared<'a>, Failure> {
     let mut options = Options::default();
     options.imported = true;
     Ok(Prepared {
-        command: Command::Transaction(transaction(item)?),
+        command: Command::Transaction(Transaction {
+            key,
+            ..transaction(item)?
+        }),
         options,
         needs: (SectionKind::Transfers, item.transfer.to_vec()),
     })

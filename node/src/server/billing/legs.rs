@@ -204,9 +204,7 @@ fn follow_up(
     base: Transfer,
 ) -> Result<Found, Failure> {
     let is_refund = kind == LegKind::Refund;
-    let Some(original) = views
-        .find_transfer("original_id", &leg.original_id)?
-        .map(|it| it.transfer)
+    let Some(original) = super::edges::original(views, &leg.original_id)?.map(|it| it.transfer)
     else {
         return Ok(Err(match is_refund {
             true => BillingStatus::OriginalNotFound.code(),

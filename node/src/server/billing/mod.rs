@@ -6,6 +6,7 @@
 mod accounts;
 mod authorise;
 mod commit;
+mod edges;
 mod events;
 mod hashes;
 mod import_checks;

@@ -32,6 +32,9 @@ pub(super) fn by_key(
     let id = secret.transaction_id(&views.call.principal, key);
     let Some(lead) = views.reader.transfer(TransferId(id))? else {
         views.has_missed = true;
+        if let Some(row) = super::edges::by_key(views, "original_key", key)? {
+            return Ok((row.transfer.id.0, Some(row)));
+        }
         return Err(invalid(
             "original_key",
             "this client has no transaction with that key; wait for its result, then send this request again",

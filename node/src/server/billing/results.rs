@@ -7,7 +7,7 @@ use farthing_proto::convert::{self, id::format_id};
 use farthing_proto::v1;
 
 use super::super::transfers::check_count;
-use super::commit::{Done, REFUSED};
+use super::commit::{Done, REFUSED, of_item};
 use super::hashes::Secret;
 use super::wallets::details::WalletDetails;
 use super::wallets::view;
@@ -90,7 +90,10 @@ pub(super) fn get(
     for key in &request.references {
         let id = secret.map(|secret| secret.transaction_id(&call.principal, key));
         let found = id.map(|id| stored(views, id, parts)).transpose()?.flatten();
-        let result = found.map_or_else(|| status("key_not_found"), |(_, result)| result);
+        let result = match found {
+            Some((_, result)) => result,
+            None => of_edge_key(views, key, parts)?,
+        };
         items += 1 + result.transfers.len();
         check_count("transactions and legs", items)?;
         results.push(result);
@@ -99,6 +102,30 @@ pub(super) fn get(
         results,
         log_index: views.reader.applied_index(),
     })
+}
+
+fn of_edge_key(
+    views: &mut Views<'_>,
+    key: &str,
+    parts: Parts,
+) -> Result<v1::TransactionResult, Failure> {
+    let found = match of_item(super::edges::by_key(views, "references", key))? {
+        Ok(Some(row)) => stored(views, row.transfer.id.0, parts)?,
+        Ok(None) => None,
+        Err(refusal) => {
+            return Ok(v1::TransactionResult {
+                refusal: Some(refusal),
+                ..status(REFUSED)
+            });
+        }
+    };
+    Ok(found.map_or_else(
+        || status("key_not_found"),
+        |(_, result)| v1::TransactionResult {
+            is_edge_payment: true,
+            ..result
+        },
+    ))
 }
 
 /// The fingerprint and result of a used key.

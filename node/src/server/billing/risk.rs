@@ -21,9 +21,11 @@ pub(super) fn split<'a>(
         return Ok((Cow::Borrowed(leg), None));
     };
     let wrong = |why: &str| invalid("risk_decline", why);
-    if leg.amount.is_some() || !matches!(leg.kind(), LegKind::Transfer | LegKind::Hold) {
+    if leg.amount.is_some()
+        || !(leg.settle || matches!(leg.kind(), LegKind::Transfer | LegKind::Hold))
+    {
         return Err(wrong(
-            "is only for a transfer or hold, and replaces its amount",
+            "is only for a transfer, hold or settlement, and replaces its amount",
         ));
     }
     let status = [RiskDenied, RiskReview, RiskNotScored]

@@ -151,7 +151,7 @@ impl<'a> Views<'a> {
         id: &str,
     ) -> Result<Option<TransferRow>, Failure> {
         let id = TransferId(parse_id(id).map_err(|error| invalid(field, error))?);
-        Ok(self.noted(self.reader.transfer(id)?.and_then(|it| it.row())))
+        Ok(self.noted(self.reader.transfer_of_receipt(id)?))
     }
 
     pub(super) fn ledger(&mut self, number: u32) -> Result<Option<Ledger>, Error> {

@@ -15,6 +15,7 @@ mod balances;
 mod controls;
 mod details;
 mod each_account;
+mod edges;
 mod events;
 mod fetch;
 mod filter;

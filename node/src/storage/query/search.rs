@@ -26,7 +26,7 @@ fn has_all(notes: &Notes<'_>, wanted: &Metadata) -> bool {
 
 impl Reader {
     /// A page of the rows, each with its sequence, that `expand` makes of the events with all of `terms`.
-    fn search<T>(
+    pub(super) fn search<T>(
         &self,
         terms: &[Term<'_>],
         accounts: Option<Source<'_>>,

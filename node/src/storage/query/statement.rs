@@ -27,7 +27,7 @@ impl Reader {
         Ok(self.point(end)?.sequence)
     }
 
-    /// The statement from the filter's start to sequence `end`.
+    /// The statement from the filter's start to sequence `end`, without the reservations of edges.
     pub(crate) fn statement(
         &self,
         account: AccountId,
@@ -61,12 +61,25 @@ impl Reader {
             .min(start + 1);
         let span = Span { low, high: end }.behind(paging);
         let walk = Walk::open(self, &[ListKey::History(account.0)], paging.order, span)?;
+        let mut failure = Ok(());
+        let page = self.walk_changes(walk, paging, |change| {
+            let row = balance_row(account, change).filter(matches);
+            match row
+                .as_ref()
+                .map_or(Ok(false), |row| self.is_reservation(&row.transfer))
+            {
+                Ok(is_hidden) => ControlFlow::Continue(row.filter(|_| !is_hidden)),
+                Err(error) => {
+                    failure = Err(error);
+                    ControlFlow::Break(())
+                }
+            }
+        })?;
+        failure?;
         Ok(Statement {
             opening: self.balances_before(account, start + 1, 0)?,
             closing: self.balances_before(account, end + 1, 0)?,
-            page: self.walk_changes(walk, paging, |change| {
-                ControlFlow::Continue(balance_row(account, change).filter(matches))
-            })?,
+            page,
         })
     }
 }

@@ -1,7 +1,8 @@
 //! The indexes behind billing queries. All are derived from other rows, and none is part of the digest.
 
 use farthing_ledger::billing::{BillingEvent, Setup, TransactionDetails};
-use farthing_ledger::{AccountId, Event, Pending, Record, packed};
+use farthing_ledger::{AccountId, Event, Pending, Record, TransferId, edge, packed};
+use farthing_proto::services::second_id;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::current::TAG_OPEN_HOLD;
@@ -14,6 +15,8 @@ pub(crate) enum Term<'a> {
     AccountPair(&'a str, &'a str),
     TransactionPair(&'a str, &'a str),
     RefundOf(u128),
+    /// The principal and key of an edge payment. Its id also depends on the payer, which a lookup does not know.
+    EdgeKey(&'a str, &'a str),
 }
 
 impl Term<'_> {
@@ -25,6 +28,7 @@ impl Term<'_> {
         let hash = match self {
             Self::AccountPair(key, value) => pair(1, key, value),
             Self::TransactionPair(key, value) => pair(2, key, value),
+            Self::EdgeKey(principal, key) => pair(4, principal, key),
             Self::RefundOf(id) => xxh3_64_with_seed(&id.to_le_bytes(), 3),
         };
         hash.max(1).into()
@@ -41,25 +45,35 @@ pub(crate) fn terms(event: &Event) -> Vec<u128> {
                 .iter()
                 .map(|(key, value)| Term::AccountPair(key, value)),
         ),
-        Some(BillingEvent::Transaction(_, details)) => transaction_terms(&details),
+        Some(BillingEvent::Transaction(id, details)) => transaction_terms(id, &details),
         _ => Vec::new(),
     }
 }
 
 /// The same for an event in a block.
 pub(crate) fn terms_in_block(details: Details<'_>) -> Vec<u128> {
+    let id = TransferId(super::transfers::packed_id(details.leg));
     TransactionDetails::from_bytes(details.value)
-        .map_or_else(Vec::new, |details| transaction_terms(&details))
+        .map_or_else(Vec::new, |details| transaction_terms(id, &details))
 }
 
-fn transaction_terms(details: &TransactionDetails<'_>) -> Vec<u128> {
+/// Whether these are the details of a keyed edge payment with this id, and not of a transaction or a suspense hold.
+pub(crate) fn is_edge_payment(id: TransferId, details: &TransactionDetails<'_>) -> bool {
+    let receipt = TransferId(details.fingerprint);
+    edge::is_keyed(receipt.0)
+        && !details.key.is_empty()
+        && (id == receipt || id == second_id(receipt))
+}
+
+fn transaction_terms(id: TransferId, details: &TransactionDetails<'_>) -> Vec<u128> {
+    let key = is_edge_payment(id, details).then_some(Term::EdgeKey(details.principal, details.key));
     let pairs = details
         .notes
         .metadata
         .iter()
         .map(|(key, value)| Term::TransactionPair(key, value));
     distinct(
-        pairs.chain(
+        pairs.chain(key).chain(
             details
                 .refunds
                 .iter()

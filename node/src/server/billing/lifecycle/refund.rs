@@ -10,7 +10,7 @@ use super::super::input::{self, invalid};
 use super::super::results::{Parts, finish};
 use super::super::transactions::prepare;
 use super::super::{Call, Failure, Views};
-use super::super::{originals, payments};
+use super::super::{edges, originals, payments};
 use super::{replay, response};
 
 pub(super) async fn create(
@@ -81,7 +81,7 @@ fn plan(
     original_id: &str,
     is_by_key: bool,
 ) -> Result<Result<Vec<String>, BillingStatus>, Failure> {
-    let Some(named) = views.find_transfer("original_id", original_id)? else {
+    let Some(named) = edges::original(views, original_id)? else {
         return Ok(Err(BillingStatus::OriginalNotFound));
     };
     let why = "this transfer is not part of a keyed transaction; refund it as a single transfer";

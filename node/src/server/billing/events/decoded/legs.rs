@@ -147,7 +147,7 @@ impl Decoder<'_, '_> {
         Ok(())
     }
 
-    /// Adds a leg if the caller may see one of its accounts, and the balances of those that it may see.
+    /// Adds a leg if the caller may see one of its accounts, and the balances of those that it may see. An edge's reservation is left out.
     fn add_leg(
         &mut self,
         kind: LegKind,
@@ -161,6 +161,9 @@ impl Decoder<'_, '_> {
             credit_account_id,
             ..
         } = *transfer;
+        if self.views.reader.is_reservation(transfer)? {
+            return Ok(());
+        }
         let debit = self.party(ledger, debit_account_id)?;
         let credit = self.party(ledger, credit_account_id)?;
         if !debit.is_visible && !credit.is_visible {
