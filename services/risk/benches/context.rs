@@ -8,7 +8,9 @@ use std::hint::black_box;
 use std::time::Instant;
 
 use farthing_ledger::AccountId;
-use farthing_risk::{Baselines, ContextText, Costs, MILLION, Model, Payment, Policy, Verdict};
+use farthing_risk::{
+    Baselines, Context, ContextText, Costs, MILLION, Model, Payment, Policy, Verdict,
+};
 use farthing_testkit::mix;
 
 const PAYERS: u64 = 1_000_000;
@@ -58,20 +60,20 @@ impl Side {
             network,
         } in requests
         {
-            black_box(if self.has_context {
+            let context = if self.has_context {
                 let text = ContextText {
                     device,
                     network,
                     country: "DE",
                     channel: "app",
                 };
-                let context = self.baselines.context(black_box(&text));
-                let features = self.baselines.follow_with_context(payment, &context);
-                Verdict::with_context(&self.model, policy, &features, payment.amount)
+                self.baselines.context(black_box(&text))
             } else {
-                let features = self.baselines.follow(payment);
-                Verdict::new(&self.model, policy, &features, payment.amount)
-            });
+                Context::default()
+            };
+            let inputs = self.baselines.inputs(&self.model, payment, &context);
+            black_box(Verdict::of(&self.model, policy, &inputs));
+            self.baselines.learn(payment, &context);
         }
         begin.elapsed().as_nanos() as f64 / requests.len() as f64
     }
@@ -85,10 +87,11 @@ fn main() {
             None => include_bytes!("../tests/golden/lightgbm.onnx").to_vec(),
         };
         let mut baselines = Baselines::new(PAYERS as u32, PAYERS as u32, 1);
+        baselines.upgrade();
         baselines.set_label_delay_s(7 * 86_400);
         Side {
             baselines,
-            model: Model::from_onnx(&bytes).unwrap(),
+            model: Model::load(&bytes).unwrap(),
             has_context,
         }
     });

@@ -12,7 +12,9 @@ use std::fs;
 use std::time::Instant;
 
 use farthing_ledger::AccountId;
-use farthing_risk::{Baselines, Costs, Decision, MILLION, Model, Payment, Policy, Verdict};
+use farthing_risk::{
+    Baselines, Context, Costs, Decision, MILLION, Model, Payment, Policy, Verdict,
+};
 use farthing_testkit::mix;
 use hdrhistogram::Histogram;
 
@@ -55,7 +57,7 @@ fn main() {
     let path = path.unwrap_or_else(|| {
         concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/lightgbm.onnx").to_owned()
     });
-    let model = Model::from_onnx(&fs::read(&path).unwrap()).unwrap();
+    let model = Model::load(&fs::read(&path).unwrap()).unwrap();
     let costs = Costs {
         fraud_share: MILLION,
         denial_share: 50_000,
@@ -66,6 +68,8 @@ fn main() {
 
     let before = resident_kib();
     let mut baselines = Baselines::new(PROFILES, PROFILES, 1);
+    baselines.upgrade();
+    let context = Context::default();
     for payer in 0..u64::from(PROFILES) {
         baselines.follow(&payment(payer, payer));
     }
@@ -80,11 +84,11 @@ fn main() {
     for number in u64::from(PROFILES)..u64::from(PROFILES) + MEASURED {
         let payment = payment(number, mix(number ^ 0xabcd) % u64::from(PROFILES));
         let begin = Instant::now();
-        let features = baselines.features(&payment);
+        let features = baselines.inputs(&model, &payment, &context);
         let looked = begin.elapsed();
-        let verdict = Verdict::new(&model, &policy, &features, payment.amount);
+        let verdict = Verdict::of(&model, &policy, &features);
         let scored = begin.elapsed();
-        baselines.observe(&payment, &features);
+        baselines.learn(&payment, &context);
         let done = begin.elapsed();
         hindered += u64::from(verdict.advice != Decision::Allow);
         looks.record(looked.as_nanos() as u64).unwrap();
@@ -103,9 +107,9 @@ fn main() {
     let mut updates = new();
     for number in 0..100_000 {
         let payment = payment(number, mix(number) % u64::from(PROFILES));
-        let features = baselines.features(&payment);
+
         let begin = Instant::now();
-        baselines.observe(&payment, &features);
+        baselines.learn(&payment, &context);
         let took = begin.elapsed().as_nanos() as u64;
         updates.record(took).unwrap();
     }

@@ -14,9 +14,10 @@ use crate::prior::Prior;
 use crate::sparse::Sparse;
 use crate::table::{Row, Table};
 use crate::unreported::Unreported;
+use crate::v2;
 
 /// Segments that are told apart.
-const SEGMENTS_MAX: u32 = 1_024;
+pub(crate) const SEGMENTS_MAX: u32 = 1_024;
 const TREES: usize = 16;
 const TREE_HEIGHT: u32 = 6;
 const TREE_WINDOW: u32 = 8_192;
@@ -52,6 +53,9 @@ pub struct Baselines {
     /// By payee slot.
     pub(crate) unreported: Sparse<Unreported>,
     pub(crate) label_delay_s: u32,
+    pub(crate) is_upgraded: bool,
+    /// Empty until the upgrade.
+    pub(crate) v2: v2::State,
 }
 
 impl Baselines {
@@ -66,6 +70,8 @@ impl Baselines {
             devices: Devices::new(payers_max),
             unreported: Sparse::default(),
             label_delay_s: 0,
+            is_upgraded: false,
+            v2: v2::State::new(payers_max, seed),
         }
     }
 
@@ -85,6 +91,11 @@ impl Baselines {
     /// The time of the latest payment whose label delay has passed at `now`.
     fn due_through_s(&self, now: u64) -> u32 {
         seconds(now).saturating_sub(self.label_delay_s)
+    }
+
+    /// The seed of the hashes.
+    pub fn seed(&self) -> u64 {
+        self.seed
     }
 
     /// Hashes a context with the seed of these baselines.
@@ -120,11 +131,15 @@ impl Baselines {
         let payer = self.devices.payer(slot);
         let mut values = features::widen(&self.profile_features(payment, &seen, slot));
         values[FEATURES.len()..].copy_from_slice(&payer.features(&bucket, &seen, context));
+        if self.is_unproven(payment.payer, context) {
+            // `device_new` and `device_days`.
+            values[FEATURES.len()..][..2].copy_from_slice(&[1.0, 0.0]);
+        }
         values
     }
 
     /// The payee at the time of a payment, including the payments that count as genuine by then.
-    fn payee_at(&self, id: AccountId, seen: &Seen) -> PayeeProfile {
+    pub(crate) fn payee_at(&self, id: AccountId, seen: &Seen) -> PayeeProfile {
         let Some(slot) = self.payees.find(id) else {
             return PayeeProfile::default();
         };
@@ -165,7 +180,7 @@ impl Baselines {
 
     /// Takes in a payment that was made, and what [`Baselines::features`] said of it.
     pub fn observe(&mut self, payment: &Payment, features: &Features) {
-        self.learn(payment, &Context::default(), features);
+        self.update(payment, &Context::default(), Some(features));
     }
 
     /// Like [`Baselines::observe`], and also learns the context.
@@ -175,15 +190,38 @@ impl Baselines {
         context: &Context,
         features: &AllFeatures,
     ) {
-        self.learn(payment, context, &features::narrow(features));
+        self.update(payment, context, Some(&features::narrow(features)));
     }
 
-    fn learn(&mut self, payment: &Payment, context: &Context, features: &Features) {
+    /// Learns from a payment that was made, like [`Baselines::follow_with_context`] but without computing its features.
+    pub fn learn(&mut self, payment: &Payment, context: &Context) {
+        self.update(payment, context, None);
+    }
+
+    /// Adds a context to the device history of version 1.
+    pub(crate) fn observe_context(&mut self, payment: &Payment, context: &Context) {
+        if context.is_empty() {
+            return;
+        }
         let seen = Seen::new(payment, self.seed);
-        self.trees.learn(&features::point(features));
+        let prior = self.prior(payment.segment, &seen);
+        let (slot, _) = self
+            .payers
+            .entry(payment.payer, || PayerProfile::new(&prior));
+        self.devices.observe(slot, &seen, context);
+    }
+
+    fn update(&mut self, payment: &Payment, context: &Context, features: Option<&Features>) {
+        if self.is_upgraded {
+            self.v2.learn(payment, context, self.seed);
+        }
+        let seen = Seen::new(payment, self.seed);
         let prior = self.prior(payment.segment, &seen);
         let stranger = || PayerProfile::new(&prior);
         let (slot, payer) = self.payers.entry(payment.payer, stranger);
+        let point =
+            features.map_or_else(|| features::point_of(&seen, payer, &prior), features::point);
+        self.trees.learn(&point);
         let gap = (payer.count > 0).then(|| seen.timestamp.saturating_sub(payer.last));
         payer.observe(&seen);
         if !context.is_empty() {
@@ -240,6 +278,6 @@ impl Baselines {
 }
 
 /// Segments are kept like accounts.
-fn segment_id(segment: u64) -> AccountId {
+pub(crate) fn segment_id(segment: u64) -> AccountId {
     AccountId(u128::from(segment))
 }

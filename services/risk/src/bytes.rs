@@ -30,6 +30,20 @@ impl Writer {
         self
     }
 
+    pub(crate) fn words(&mut self, fields: &[u32]) -> &mut Self {
+        for field in fields {
+            self.put(field.to_le_bytes());
+        }
+        self
+    }
+
+    pub(crate) fn doubles(&mut self, fields: &[f64]) -> &mut Self {
+        for field in fields {
+            self.put(field.to_le_bytes());
+        }
+        self
+    }
+
     pub(crate) fn finish(&self) -> [u8; PROFILE_BYTES] {
         self.bytes
     }
@@ -57,6 +71,19 @@ impl<'a> Reader<'a> {
     /// Nothing when one is no number that arithmetic on numbers gives.
     pub(crate) fn floats<const N: usize>(&mut self) -> Option<[f32; N]> {
         let fields = [(); N].map(|()| f32::from_le_bytes(self.take()));
+        fields
+            .iter()
+            .all(|field| field.is_finite())
+            .then_some(fields)
+    }
+
+    pub(crate) fn words<const N: usize>(&mut self) -> [u32; N] {
+        [(); N].map(|()| u32::from_le_bytes(self.take()))
+    }
+
+    /// `None` unless all are finite.
+    pub(crate) fn doubles<const N: usize>(&mut self) -> Option<[f64; N]> {
+        let fields = [(); N].map(|()| f64::from_le_bytes(self.take()));
         fields
             .iter()
             .all(|field| field.is_finite())

@@ -70,6 +70,15 @@ impl Device {
 #[repr(align(64))]
 pub(crate) struct Bucket([Device; 4]);
 
+impl Bucket {
+    /// The approximate number of payers on a device, including this one.
+    pub(crate) fn payers(&self, tag: u32, seen: &Seen) -> f32 {
+        let device = self.0.iter().find(|it| it.tag == tag);
+        let [low, high] = device.copied().unwrap_or_default().with(seen).payers;
+        (low.count_ones() + high.count_ones()) as f32
+    }
+}
+
 impl Words for Bucket {
     fn words(&mut self) -> impl Iterator<Item = &mut u32> {
         self.0.iter_mut().flat_map(|it| {
@@ -146,6 +155,17 @@ impl Devices {
 }
 
 impl PayerContext {
+    /// Contexts that together hold everything that this payer used, oldest first.
+    pub(crate) fn known(self, payer_bits: u64) -> impl Iterator<Item = Context> {
+        let contexts = (0..self.devices.len()).rev().map(move |at| Context {
+            device: u64::from(self.devices[at].tag),
+            network: self.networks.get(at).copied().unwrap_or(0),
+            country: self.countries.get(at).copied().unwrap_or(0),
+            channel: self.channels.get(at).copied().unwrap_or(0),
+        });
+        contexts.filter(move |context| self.owner == payer_bits as u32 && !context.is_empty())
+    }
+
     /// Clears a row that an evicted payer left behind.
     fn claim(&mut self, seen: &Seen) {
         let owner = seen.payer_bits as u32;
@@ -186,13 +206,12 @@ impl PayerContext {
         let others = self.devices.iter().filter(|it| {
             it.tag != 0 && it.tag != tag && now_s.saturating_sub(it.last_s) <= ACTIVE_S
         });
-        let device = bucket.0.iter().find(|it| it.tag == tag);
-        let [low, high] = device.copied().unwrap_or_default().with(seen).payers;
+
         [
             novelty(&self.devices.map(|it| it.tag), tag),
             used.map_or(0, |it| now_s.saturating_sub(it.first_s)) as f32 / DAY_S as f32,
             (others.count() + 1) as f32,
-            (low.count_ones() + high.count_ones()) as f32,
+            bucket.payers(tag, seen),
         ]
     }
 }
@@ -207,7 +226,7 @@ fn novelty(recent: &[u32], value: u32) -> f32 {
 }
 
 /// Moves the matching entry to the front. Without a match, `new` goes there and the last entry is dropped.
-fn promote<T: Copy>(recent: &mut [T], matches: impl Fn(&T) -> bool, new: T) -> &mut T {
+pub(crate) fn promote<T: Copy>(recent: &mut [T], matches: impl Fn(&T) -> bool, new: T) -> &mut T {
     let found = recent.iter().position(matches);
     if found != Some(0) {
         let entry = found.map_or(new, |at| recent[at]);

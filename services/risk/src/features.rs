@@ -84,7 +84,7 @@ pub(crate) fn narrow(values: &AllFeatures) -> Features {
 }
 
 /// Days, at most 1,000, which is also what "never" is.
-fn days(ns: Option<u64>) -> f32 {
+pub(crate) fn days(ns: Option<u64>) -> f32 {
     ns.map_or(1_000.0, |ns| (ns as f32 / 8.64e13).min(1_000.0))
 }
 
@@ -134,6 +134,15 @@ pub(crate) fn point(values: &Features) -> [f32; POINT] {
         (values[amount_segment_distance] / 3.0).clamp(0.0, 1.0),
         (values[unusual_week] / 4.0).clamp(0.0, 1.0),
     ]
+}
+
+/// The [`point`] of [`of`], without the other features.
+pub(crate) fn point_of(seen: &Seen, from: &PayerProfile, segment: &Prior) -> [f32; POINT] {
+    let mut values = [0.0; COUNT];
+    values[amount_ratio] = log2_ratio(seen.amount, from.usual);
+    values[amount_segment_distance] = segment.amount.distance(seen.amount_log2, 1.0);
+    values[unusual_week] = from.unusual(seen.timestamp);
+    point(&values)
 }
 
 pub(crate) fn set_novelty(values: &mut Features, score: f32) {

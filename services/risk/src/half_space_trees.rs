@@ -22,6 +22,7 @@ pub struct Split {
 struct Node {
     split: Split,
     reference: u32,
+    /// Kept in leaves only; [`HalfSpaceTrees::latest`] derives the rest.
     latest: u32,
 }
 
@@ -92,7 +93,8 @@ impl HalfSpaceTrees {
 
     /// Points in the window being filled, whether one was ever full, and the masses: what changes as points are learned.
     pub(crate) fn state(&self) -> (u32, bool, impl Iterator<Item = [u32; 2]>) {
-        let masses = self.nodes.iter().map(|node| [node.reference, node.latest]);
+        let nodes = self.nodes.iter().zip(self.latest());
+        let masses = nodes.map(|(node, latest)| [node.reference, latest]);
         (self.filled, self.ready, masses)
     }
 
@@ -104,13 +106,26 @@ impl HalfSpaceTrees {
         mut next: impl FnMut() -> Result<[u32; 2], E>,
     ) -> Result<bool, E> {
         let mut possible = filled < self.window;
-        for node in &mut self.nodes {
+        let per_tree = self.nodes_per_tree();
+        for (at, node) in self.nodes.iter_mut().enumerate() {
             let [reference, latest] = next()?;
             possible &= reference <= self.window && latest <= filled;
-            (node.reference, node.latest) = (reference, latest);
+            let is_leaf = at % per_tree >= per_tree / 2;
+            (node.reference, node.latest) = (reference, if is_leaf { latest } else { 0 });
         }
         (self.filled, self.ready) = (filled, ready);
         Ok(possible)
+    }
+
+    /// The mass of each node in the window being filled.
+    fn latest(&self) -> Vec<u32> {
+        let mut masses: Vec<u32> = self.nodes.iter().map(|node| node.latest).collect();
+        for tree in masses.chunks_exact_mut(self.nodes_per_tree()) {
+            for at in (0..tree.len() / 2).rev() {
+                tree[at] = tree[2 * at + 1] + tree[2 * at + 2];
+            }
+        }
+        masses
     }
 
     fn nodes_per_tree(&self) -> usize {
@@ -168,8 +183,8 @@ impl HalfSpaceTrees {
         }
         self.filled += 1;
         if self.filled == self.window {
-            for node in &mut self.nodes {
-                node.reference = std::mem::take(&mut node.latest);
+            for (latest, node) in self.latest().into_iter().zip(&mut self.nodes) {
+                (node.reference, node.latest) = (latest, 0);
             }
             self.filled = 0;
             self.ready = true;
@@ -181,16 +196,17 @@ impl HalfSpaceTrees {
 /// its places in registers.
 const LANES: usize = 4;
 
-/// Counts the point on its way through so many trees.
+/// Counts the point in its leaf of so many trees.
 fn count<const TREES: usize>(trees: &mut [Node], height: u32, point: &[f32]) {
     let per_tree = (2 << height) - 1;
     let mut at = [0; TREES];
-    for _ in 0..=height {
+    for _ in 0..height {
         for (tree, at) in at.iter_mut().enumerate() {
-            let node = &mut trees[tree * per_tree + *at];
-            node.latest += 1;
-            *at = child(node.split, *at, point);
+            *at = child(trees[tree * per_tree + *at].split, *at, point);
         }
+    }
+    for (tree, leaf) in at.into_iter().enumerate() {
+        trees[tree * per_tree + leaf].latest += 1;
     }
 }
 

@@ -1,7 +1,7 @@
 //! How accounts usually pay and are paid, how unlike that a payment is, and what to do about it: decisions in microseconds that
 //! can be explained and made again.
 //!
-//! [`Baselines`] learn from payments in their order and from labels that come later; [`Baselines::features`] gives the [`Features`] of a
+//! [`Baselines`] learn from payments in their order and from labels that come later; [`Baselines::inputs`] gives the [`Inputs`] of a
 //! payment. A [`Model`], compiled from an ONNX file, makes a probability of fraud out of them, a [`Policy`] chooses what costs least, and
 //! the [`Verdict`] is 32 bytes that say what was decided, by which model and why. Equal inputs give equal bytes on every machine: for
 //! that, logarithms are not the platform's, and sums are made in one order.
@@ -10,17 +10,18 @@
 //! written through [`std::io::Write`]. It takes the types of a transfer from the ledger and nothing else; the ledger never asks it.
 //! Floats end here: what leaves for the log is integers.
 //!
-//! Where to start reading: `features` for what a score is made of, `payer` and `payee` for the profiles, `verdict` for what comes out;
+//! Where to start reading: `v2` and `features` (version 1) for what a score is made of, `payer` and `payee` for the profiles, `verdict` for what comes out;
 //! `docs/services/risk.md` for users, with how well it tells fraud apart.
 //!
 //! ```
 //! use farthing_ledger::AccountId;
-//! use farthing_risk::{Baselines, Costs, Decision, MILLION, Model, Payment, Policy, Verdict};
+//! use farthing_risk::{Baselines, Context, Decision, Model, Payment, Policy, Verdict};
 //!
-//! let costs = Costs { fraud_share: MILLION, denial_share: 50_000, denial: 100, review: 300 };
-//! let policy = Policy::new(costs)?.promoted().promoted();
-//! let model = Model::without_labels();
+//! let model = Model::built_in();
+//! let policy = Policy::default_for(&model).promoted().promoted();
 //! let mut baselines = Baselines::new(1_000_000, 1_000_000, 7);
+//! baselines.upgrade();
+//! let context = Context::default();
 //!
 //! let mut payment = Payment {
 //!     payer: AccountId(1),
@@ -30,14 +31,13 @@
 //!     segment: 978,
 //! };
 //! for _ in 0..50 {
-//!     baselines.follow(&payment);
+//!     baselines.learn(&payment, &context);
 //!     payment.timestamp += 86_400_000_000_000;
 //! }
 //! payment.amount = 12_500;
-//! let verdict = Verdict::new(&model, &policy, &baselines.features(&payment), payment.amount);
+//! let verdict = Verdict::of(&model, &policy, &baselines.inputs(&model, &payment, &context));
 //! assert_ne!(verdict.effect, Decision::Allow);
 //! assert_eq!(verdict.reasons[0].map(|reason| reason.name()), Some("amount_ratio"));
-//! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
 mod baselines;
@@ -49,6 +49,7 @@ pub mod evaluation;
 mod features;
 mod filter;
 mod half_space_trees;
+mod inputs;
 mod math;
 mod model;
 mod moments;
@@ -63,6 +64,7 @@ mod sparse;
 mod store;
 mod table;
 mod unreported;
+mod v2;
 mod verdict;
 
 pub use baselines::Baselines;
@@ -70,6 +72,7 @@ pub use bytes::PROFILE_BYTES;
 pub use context::{Context, ContextText};
 pub use features::{AllFeatures, CONTEXT_FEATURES, FEATURES, Features, MEANINGS, feature_names};
 pub use half_space_trees::{HalfSpaceTrees, Split};
+pub use inputs::Inputs;
 pub use model::Model;
 pub use moments::Moments;
 pub use onnx::{FEATURES_KEY, MODEL_BYTES_MAX, ModelError};
@@ -79,4 +82,5 @@ pub use payment::{Label, Payment};
 pub use policy::{Costs, Decision, MILLION, Policy, PolicyError, Stage};
 pub use prior::Prior;
 pub use store::{Frozen, StoreError};
+pub use v2::features::{FEATURES_V2, FEATURES_V2_WITHOUT_CONTEXT};
 pub use verdict::{REASONS, Reason, VERDICT_BYTES, Verdict};

@@ -56,6 +56,11 @@ impl PayeeProfile {
         std::array::from_fn(|at| self.counts[at] * decay(ns, COUNT_HALF_LIVES_S[at]))
     }
 
+    /// The first of [`PayeeProfile::lately`] alone.
+    pub(crate) fn payments_day(&self, now: u64) -> f32 {
+        self.counts[0] * decay(now.saturating_sub(self.last), COUNT_HALF_LIVES_S[0])
+    }
+
     /// The share of labelled payments that were fraud the payee is to blame for; one genuine payment is assumed.
     pub(crate) fn risk(&self) -> [f32; 3] {
         std::array::from_fn(|at| self.blame[at] / (self.labelled[at] + 1.0))

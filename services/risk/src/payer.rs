@@ -88,6 +88,11 @@ impl PayerProfile {
         }
     }
 
+    /// [`Lately::unusual`] alone.
+    pub(crate) fn unusual(&self, now: u64) -> f32 {
+        self.unusual * decay(now.saturating_sub(self.last), COUNT_HALF_LIVES_S[2])
+    }
+
     /// How many times more often than by chance the account pays at this hour or one beside it.
     pub(crate) fn hour_share(&self, hour: usize) -> f32 {
         let near = [hour + 23, hour, hour + 1].map(|at| f32::from(self.hours[at % 24]));

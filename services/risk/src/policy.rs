@@ -1,5 +1,8 @@
 //! What is done about a probability of fraud: the cheapest thing.
 
+use crate::inputs::{Inputs, Version};
+use crate::model::Model;
+
 /// One in a million: the unit of scores and shares.
 pub const MILLION: u32 = 1_000_000;
 
@@ -45,7 +48,24 @@ pub struct Costs {
 pub struct Policy {
     stage: Stage,
     costs: Costs,
+    /// Whether the costs are in millionths of the payer's typical amount and apply to the burst.
+    is_relative: bool,
 }
+
+const DEFAULT_COSTS_V1: Costs = Costs {
+    fraud_share: MILLION,
+    denial_share: 50_000,
+    denial: 200,
+    review: 300,
+};
+const RELATIVE_COSTS: Costs = Costs {
+    fraud_share: MILLION,
+    denial_share: 250_000,
+    denial: 1_000_000,
+    review: 250_000,
+};
+/// A review holds up the whole burst. At a fixed cost, any long honest burst would be worth one.
+const RELATIVE_REVIEW_SHARE: u32 = 100_000;
 
 /// Why there is no such policy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
@@ -57,6 +77,10 @@ pub enum PolicyError {
 
 /// A share of an amount in millionths, rounded down, without overflow.
 fn share(amount: u128, millionths: u32) -> u128 {
+    // 128-bit division is slow, and nearly every amount fits this.
+    if amount < 1 << 44 {
+        return u128::from(amount as u64 * u64::from(millionths.min(MILLION)) / u64::from(MILLION));
+    }
     let (million, share) = (u128::from(MILLION), u128::from(millionths.min(MILLION)));
     amount / million * share + amount % million * share / million
 }
@@ -75,7 +99,35 @@ impl Policy {
         Ok(Self {
             stage: Stage::Draft,
             costs,
+            is_relative: false,
         })
+    }
+
+    /// The default draft for a model.
+    ///
+    /// For feature version 2 it weighs the spend of the payment's burst. The amounts of [`Policy::costs`] and
+    /// [`Policy::advice`] are then millionths of the payer's typical amount, and a review also costs a tenth of the spend.
+    pub fn default_for(model: &Model) -> Self {
+        let is_relative = model.version == Version::Two;
+        let costs = if is_relative {
+            RELATIVE_COSTS
+        } else {
+            DEFAULT_COSTS_V1
+        };
+        Self {
+            stage: Stage::Draft,
+            costs,
+            is_relative,
+        }
+    }
+
+    /// The amount that [`Policy::advice`] weighs.
+    pub(crate) fn stake(&self, inputs: &Inputs) -> u128 {
+        if self.is_relative {
+            u128::from((inputs.exposure() * MILLION as f32) as u64)
+        } else {
+            inputs.amount
+        }
     }
 
     /// How far it has come.
@@ -116,9 +168,13 @@ impl Policy {
         let allowed = share(share(amount, costs.fraud_share), score);
         let denial = share(amount, costs.denial_share).saturating_add(costs.denial);
         let denied = share(denial, MILLION - score);
-        if allowed <= costs.review && allowed <= denied {
+        let mut review = costs.review;
+        if self.is_relative {
+            review += share(amount, RELATIVE_REVIEW_SHARE);
+        }
+        if allowed <= review && allowed <= denied {
             Decision::Allow
-        } else if costs.review <= denied {
+        } else if review <= denied {
             Decision::Review
         } else {
             Decision::Deny
@@ -188,6 +244,9 @@ mod tests {
     fn shares_are_exact() {
         assert_eq!(share(u128::MAX, MILLION), u128::MAX);
         assert_eq!(share(3, 333_333), 0);
+        for amount in [(1 << 44) - 1, 1 << 44] {
+            assert_eq!(share(amount, 999_999), amount * 999_999 / 1_000_000);
+        }
         assert_eq!(share(3_000_001, 500_000), 1_500_000);
     }
 }

@@ -14,12 +14,11 @@ use crate::sparse::{Sparse, Words};
 use crate::table::{Row, Table};
 
 const MAGIC: [u8; 4] = *b"FRSK";
-const VERSION: u16 = 1;
+/// Version 2 appends the state of the version 2 features. Baselines that are not upgraded are written as version 1.
+const VERSION: u16 = 2;
 /// Header flag: the label delay and the sparse tables follow the masses.
 const EXTENDED: u8 = 1;
 const HEADER_BYTES: usize = 64;
-/// An account's id, then its profile.
-const ROW_BYTES: usize = 16 + PROFILE_BYTES;
 
 /// Why baselines could not be read.
 #[derive(Debug, thiserror::Error)]
@@ -28,7 +27,7 @@ pub enum StoreError {
     #[error("cannot read risk baselines: {0}")]
     Io(#[from] io::Error),
     /// Written by another version.
-    #[error("the baselines have format {0}, expected {VERSION}; rebuild them from events")]
+    #[error("the baselines have format {0}, expected 1 to {VERSION}; rebuild them from events")]
     OtherVersion(u16),
     /// Not baselines, or changed since they were written.
     #[error("not a baselines file, or corrupt; rebuild it from events")]
@@ -37,6 +36,9 @@ pub enum StoreError {
 
 /// A row that is kept as 128 bytes.
 pub(crate) trait Stored: Row {
+    /// How many of them are written. The rest are zero.
+    const BYTES: usize = PROFILE_BYTES;
+
     fn store(&self) -> [u8; PROFILE_BYTES];
     fn restore(bytes: &[u8; PROFILE_BYTES]) -> Option<Self>;
 }
@@ -79,10 +81,16 @@ impl<S: Write> Hashed<S> {
         Ok(())
     }
 
+    fn put_counted<R: Stored>(&mut self, table: &Table<R>) -> io::Result<()> {
+        self.put(&table.count().to_le_bytes())?;
+        self.put(&table.hand().to_le_bytes())?;
+        self.put_table(table)
+    }
+
     fn put_table<R: Stored>(&mut self, table: &Table<R>) -> io::Result<()> {
         for (id, row) in table.rows() {
             self.put(&id.0.to_le_bytes())?;
-            self.put(&row.store())?;
+            self.put(&row.store()[..R::BYTES])?;
         }
         Ok(())
     }
@@ -111,6 +119,11 @@ impl<S: Read> Hashed<S> {
         Ok(table)
     }
 
+    fn take_counted<R: Stored>(&mut self, table: &mut Table<R>) -> Result<(), StoreError> {
+        let shape = [self.take()?, self.take()?].map(u32::from_le_bytes);
+        self.take_table(table, shape)
+    }
+
     fn take_table<R: Stored>(
         &mut self,
         table: &mut Table<R>,
@@ -118,11 +131,10 @@ impl<S: Read> Hashed<S> {
     ) -> Result<(), StoreError> {
         let [count, hand] = shape;
         for _ in 0..count {
-            let row: [u8; ROW_BYTES] = self.take()?;
-            let mut id = [0; 16];
+            let id = self.take()?;
             let mut profile = [0; PROFILE_BYTES];
-            id.copy_from_slice(&row[..16]);
-            profile.copy_from_slice(&row[16..]);
+            self.stream.read_exact(&mut profile[..R::BYTES])?;
+            self.hash.update(&profile[..R::BYTES]);
             let profile = R::restore(&profile).ok_or(StoreError::Damaged)?;
             if !table.append(AccountId(u128::from_le_bytes(id)), profile) {
                 return Err(StoreError::Damaged);
@@ -162,6 +174,8 @@ impl Baselines {
             devices: self.devices.clone(),
             unreported: self.unreported.clone(),
             label_delay_s: self.label_delay_s,
+            is_upgraded: self.is_upgraded,
+            v2: self.v2.to_store(),
         })
     }
 
@@ -178,7 +192,8 @@ impl Baselines {
         let (filled, ready, masses) = self.trees.state();
         let mut header = [0; HEADER_BYTES];
         header[..4].copy_from_slice(&MAGIC);
-        header[4..6].copy_from_slice(&VERSION.to_le_bytes());
+        let version = if self.is_upgraded { VERSION } else { 1 };
+        header[4..6].copy_from_slice(&version.to_le_bytes());
         if self.label_delay_s > 0 || self.devices.payers.rows().next().is_some() {
             header[6] = EXTENDED;
         }
@@ -213,6 +228,12 @@ impl Baselines {
             out.put_sparse(&self.devices.payers)?;
             out.put_sparse(&self.devices.buckets)?;
         }
+        if self.is_upgraded {
+            out.put_counted(&self.v2.segments)?;
+            out.put_counted(&self.v2.payers)?;
+            out.put_counted(&self.v2.origins)?;
+            out.put_counted(&self.v2.devices)?;
+        }
         let hash = out.hash.digest128();
         out.stream.write_all(&hash.to_le_bytes())?;
         out.stream.flush()
@@ -238,7 +259,7 @@ impl Baselines {
             return Err(StoreError::Damaged);
         }
         let version = u16::from_le_bytes([header[4], header[5]]);
-        if version != VERSION {
+        if !(1..=VERSION).contains(&version) {
             return Err(StoreError::OtherVersion(version));
         }
         let mut numbers = [0_u32; 10];
@@ -273,6 +294,13 @@ impl Baselines {
             read.unreported = from.take_sparse(payees)?;
             read.devices.payers = from.take_sparse(payers)?;
             read.devices.buckets = from.take_sparse(read.devices.bucket_count)?;
+        }
+        if version == VERSION {
+            read.is_upgraded = true;
+            from.take_counted(&mut read.v2.segments)?;
+            from.take_counted(&mut read.v2.payers)?;
+            from.take_counted(&mut read.v2.origins)?;
+            from.take_counted(&mut read.v2.devices)?;
         }
         let hash = from.hash.digest128();
         if from.take()? != hash.to_le_bytes() {

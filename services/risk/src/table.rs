@@ -93,6 +93,10 @@ impl<R: Row> Table<R> {
         self.find(id).map(|slot| &self.rows.get(slot).1)
     }
 
+    pub(crate) fn get_mut(&mut self, id: AccountId) -> Option<&mut R> {
+        self.find(id).map(|slot| &mut self.rows.get_mut(slot).1)
+    }
+
     pub(crate) fn at(&self, slot: usize) -> &R {
         &self.rows.get(slot).1
     }

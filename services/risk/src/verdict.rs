@@ -3,8 +3,10 @@
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::features::{ALL_COUNT, AllFeatures, Features, feature_names, widen};
+use crate::inputs::{Inputs, Version};
 use crate::model::Model;
 use crate::policy::{Decision, MILLION, Policy};
+use crate::v2::features::FEATURES_V2;
 
 /// Reasons of a verdict.
 pub const REASONS: usize = 4;
@@ -14,11 +16,13 @@ pub const VERDICT_BYTES: usize = 32;
 const VERSION: u8 = 1;
 /// Stands for the feature of a reason that is not there.
 const NO_FEATURE: u8 = u8::MAX;
+/// The number of the first version 2 feature in a reason.
+const FIRST_V2: u8 = 64;
 
 /// How much a feature had to do with a score.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reason {
-    /// Its place in [`feature_names`].
+    /// Its place in [`feature_names`], or 64 plus its index in [`FEATURES_V2`].
     pub feature: u8,
     /// Percent of everything that moved the score, from -100 to 100: above zero it speaks for fraud. Never zero.
     pub share: i8,
@@ -27,14 +31,25 @@ pub struct Reason {
 impl Reason {
     /// The features that moved a score most, largest first.
     pub fn strongest(model: &Model, features: &AllFeatures) -> [Option<Self>; REASONS] {
-        reasons(&model.contributions_with_context(features))
+        Self::of(model, &Inputs::v1(features, 0))
+    }
+
+    /// Like [`Reason::strongest`], for a model of either feature version.
+    pub fn of(model: &Model, inputs: &Inputs) -> [Option<Self>; REASONS] {
+        let first = match model.version {
+            Version::One => 0,
+            Version::Two => FIRST_V2,
+        };
+        reasons(&model.explain(inputs), first)
     }
 
     /// The feature's name.
     pub fn name(&self) -> &'static str {
-        feature_names()
-            .nth(usize::from(self.feature))
-            .unwrap_or("unknown")
+        let name = match self.feature.checked_sub(FIRST_V2) {
+            Some(index) => FEATURES_V2.get(usize::from(index)).copied(),
+            None => feature_names().nth(usize::from(self.feature)),
+        };
+        name.unwrap_or("unknown")
     }
 }
 
@@ -68,12 +83,17 @@ impl Verdict {
         features: &AllFeatures,
         amount: u128,
     ) -> Self {
-        let score = (model.probability_with_context(features) * MILLION as f32).round() as u32;
-        let advice = policy.advice(score, amount);
+        Self::of(model, policy, &Inputs::v1(features, amount))
+    }
+
+    /// The verdict of a model of either feature version, on the result of [`crate::Baselines::inputs`].
+    pub fn of(model: &Model, policy: &Policy, inputs: &Inputs) -> Self {
+        let score = (model.score(inputs) * MILLION as f32).round() as u32;
+        let advice = policy.advice(score, policy.stake(inputs));
         let reasons = if advice == Decision::Allow {
             [None; REASONS]
         } else {
-            Reason::strongest(model, features)
+            Reason::of(model, inputs)
         };
         let mut hash = [0; 8];
         hash.copy_from_slice(&model.hash()[..8]);
@@ -82,7 +102,7 @@ impl Verdict {
             effect: policy.effect(advice),
             score,
             model: hash,
-            features: digest(&features[..model.feature_count()]),
+            features: digest(&inputs.values[..model.feature_count()]),
             reasons,
         }
     }
@@ -142,7 +162,7 @@ fn digest(features: &[f32]) -> u64 {
     xxh3_64(&bytes[..4 * features.len()])
 }
 
-fn reasons(contributions: &AllFeatures) -> [Option<Reason>; REASONS] {
+fn reasons(contributions: &AllFeatures, first: u8) -> [Option<Reason>; REASONS] {
     let all: f32 = contributions.iter().map(|part| part.abs()).sum();
     let mut left = contributions.map(|part| part / all * 100.0);
     let mut reasons = [None; REASONS];
@@ -158,7 +178,7 @@ fn reasons(contributions: &AllFeatures) -> [Option<Reason>; REASONS] {
             break;
         }
         *reason = Some(Reason {
-            feature: largest as u8,
+            feature: first + largest as u8,
             share,
         });
         left[largest] = 0.0;

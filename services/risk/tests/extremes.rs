@@ -5,7 +5,7 @@ use crate::common;
 
 use farthing_ledger::{AccountId, Transfer, TransferFlags};
 use farthing_risk::{
-    Baselines, FEATURES, Label, Model, PayeeProfile, PayerProfile, Payment, Verdict,
+    Baselines, ContextText, FEATURES, Label, Model, PayeeProfile, PayerProfile, Payment, Verdict,
 };
 
 #[test]
@@ -14,6 +14,7 @@ fn the_largest_amounts_and_times_give_numbers() {
     let times = [0, 1, u64::MAX, 1 << 62, 1 << 62, 5];
     let model = Model::without_labels();
     let mut baselines = Baselines::new(10, 10, 0);
+    baselines.upgrade();
     for round in 0..400 {
         let payment = Payment {
             payer: AccountId(round % 3),
@@ -22,6 +23,19 @@ fn the_largest_amounts_and_times_give_numbers() {
             timestamp: times[common::mix(round as u64 + 1_000) as usize % times.len()],
             segment: u64::MAX,
         };
+        let context = baselines.context(&ContextText {
+            device: &(round % 2).to_string(),
+            ..ContextText::default()
+        });
+        let inputs = baselines.inputs_v2(&payment, &context);
+        assert!(
+            inputs.values().iter().all(|value| value.is_finite()),
+            "{inputs:?}"
+        );
+        baselines.learn(&payment, &context);
+        let mut bytes = Vec::new();
+        baselines.save(0, &mut bytes).unwrap();
+        Baselines::load(&bytes[..]).unwrap();
         let features = baselines.follow(&payment);
         assert!(
             features.iter().all(|value| value.is_finite()),

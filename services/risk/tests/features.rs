@@ -1,7 +1,7 @@
 //! Names of features outlast a version: models are made for them, and verdicts name them by their places.
 #![allow(clippy::unwrap_used)]
 
-use farthing_risk::{CONTEXT_FEATURES, FEATURES, MEANINGS};
+use farthing_risk::{CONTEXT_FEATURES, FEATURES, FEATURES_V2, MEANINGS};
 
 #[test]
 fn the_training_scripts_have_the_same_names() {
@@ -11,15 +11,18 @@ fn the_training_scripts_have_the_same_names() {
 
 #[test]
 fn the_reference_page_explains_each() {
-    let page = include_str!("../../../docs/services/risk.md");
-    for (at, name) in (FEATURES.len()..).zip(CONTEXT_FEATURES) {
+    let page = include_str!("../../../docs/services/risk-features.md");
+    for (at, name) in (FEATURES.len()..)
+        .zip(CONTEXT_FEATURES)
+        .chain(FEATURES_V2.into_iter().enumerate())
+    {
         assert!(page.contains(&format!("| {at} | `{name}` |")), "{name}");
     }
     for (at, (name, meaning)) in FEATURES.iter().zip(MEANINGS).enumerate() {
         let row = format!("| {at} | `{name}` | {meaning} |");
         assert!(
             page.contains(&row),
-            "docs/services/risk.md lacks this row:\n{row}"
+            "docs/services/risk-features.md lacks this row:\n{row}"
         );
     }
 }

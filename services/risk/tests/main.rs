@@ -1,6 +1,8 @@
 //! The integration tests of this crate, in one binary so that they link once.
 #![allow(clippy::unwrap_used)] // a panic is how a test fails
 
+mod api_traffic;
+mod built_in;
 mod common;
 mod context;
 mod extremes;
@@ -13,3 +15,4 @@ mod labels;
 mod models;
 mod replay;
 mod training_input;
+mod upgrade;

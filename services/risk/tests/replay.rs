@@ -67,9 +67,9 @@ fn damaged_baselines_are_refused() {
             Err(StoreError::Io(_))
         ));
     }
-    stored[4] = 2;
+    stored[4] = 3;
     let error = Baselines::load(&stored[..]).err().unwrap();
-    assert!(matches!(error, StoreError::OtherVersion(2)));
+    assert!(matches!(error, StoreError::OtherVersion(3)));
 }
 
 #[test]

@@ -99,3 +99,34 @@ fn unclear_values_are_refused() {
         assert!(error.contains(expected), "{line}: {error}");
     }
 }
+
+#[test]
+fn served_features_are_used_as_they_are() {
+    let names: Vec<String> = evaluation::served_columns().collect();
+    let row = |day: u8, value: &str| {
+        format!(
+            "2026-03-0{day},a,b,5,0{}\n",
+            format!(",{value}").repeat(names.len())
+        )
+    };
+    let text = format!(
+        "{},{}\n{}{}",
+        HEADER.trim(),
+        names.join(","),
+        row(6, "0.1"),
+        row(4, "-1")
+    );
+    let dataset =
+        evaluation::read(text.as_bytes(), &Options::default(), &Schema::default()).unwrap();
+    let inputs = dataset.inputs(2, 7, evaluation::Reported::Frauds);
+    let values: Vec<_> = inputs.map(|inputs| inputs.values().to_vec()).collect();
+    assert_eq!(values, [-1.0, 0.1].map(|value| vec![value; names.len()]));
+    assert!(!dataset.has_context(0..1) && dataset.has_context(0..2));
+    for (from, to, message) in [
+        ("0.1", "NaN", "line 2"),
+        ("feature.exposure", "other", "feature.exposure"),
+    ] {
+        let error = read(&text.replace(from, to)).unwrap_err();
+        assert!(error.contains(message), "{error}");
+    }
+}

@@ -16,26 +16,26 @@ import onnxruntime
 
 from farthing_risk_train import PARAMETERS, TREES, export
 
-# What a model is not told, by the beginnings of names. The amount is always known.
+HABITS = (
+    "amount_distance", "amount_ratio", "amount_payee", "amount_share", "unusual", "payments_", "spent_", "gap_",
+    "hour_", "payee_known", "payer_", "novelty", "exposure", "burst_")
+# What a model is not told, by the beginnings of names. The amount relative to the segment is always known.
 ABLATIONS = {
     "forest": (),
     "forest without repute": ("payee_risk", "payee_streak", "payee_genuine"),
-    "forest without habits": (
-        "amount_distance", "amount_ratio", "amount_payee", "amount_segment", "unusual", "payments_", "spent_", "gap_",
-        "hour_", "payee_known", "payer_", "novelty"),
-    "forest of amounts only": (
-        "amount_", "unusual", "payments_", "spent_", "gap_", "hour_", "payee_", "payer_", "novelty"),
+    "forest without habits": HABITS,
+    "forest of amounts only": (*HABITS, "payee_"),
 }
 
 
-def train(rows, hidden):
+def train(rows, names, hidden):
     labels, features = rows[:, 0], rows[:, 1:].copy()
-    for at, name in enumerate(export.FEATURES):
+    for at, name in enumerate(names):
         if name.startswith(hidden) if hidden else False:
             # A column that never changes is never split by.
             features[:, at] = 0.0
     classifier = lightgbm.LGBMClassifier(n_estimators=TREES, **PARAMETERS).fit(features, labels)
-    model = export.from_lightgbm(classifier.booster_).SerializeToString()
+    model = export.from_lightgbm(classifier.booster_, names).SerializeToString()
     session = onnxruntime.InferenceSession(model, providers=["CPUExecutionProvider"])
     given = session.run(["probabilities"], {"features": features})[0][:, 1]
     difference = numpy.abs(given - classifier.predict_proba(features)[:, 1]).max()
@@ -52,12 +52,13 @@ def main():
     files = sorted(arguments.directory.glob("*.f32"))
     if not files:
         raise SystemExit(f"no .f32 files in {arguments.directory}: write them with the example `yardstick`")
+    names = (arguments.directory / "features.txt").read_text().split()
     for path in files:
-        rows = numpy.fromfile(path, dtype="<f4").reshape(-1, 1 + len(export.FEATURES))
+        rows = numpy.fromfile(path, dtype="<f4").reshape(-1, 1 + len(names))
         for name, hidden in ABLATIONS.items():
             if hidden and not arguments.ablation:
                 continue
-            model = train(rows, hidden)
+            model = train(rows, names, hidden)
             target = path.with_name(f"{path.stem}.{name}.onnx")
             target.write_bytes(model)
             print(f"{target}: {len(rows)} payments, {int(rows[:, 0].sum())} frauds, {len(model)} bytes")

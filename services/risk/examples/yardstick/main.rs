@@ -11,7 +11,13 @@
 //!
 //! Without `--early`, nothing is learned from a label before its payment is seven days old, neither by the baselines nor by the models: those are
 //! given the rows of their training week and no others.
+//!
+//! `simulate` needs no file. It measures the default model and policy on simulated API traffic.
 #![allow(clippy::print_stdout)]
+
+mod defaults;
+mod simulate;
+mod traffic;
 
 use std::fs::{self, File};
 use std::io::{BufWriter, Write};
@@ -19,8 +25,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use clap::{Parser, Subcommand};
-use farthing_risk::evaluation::{self, Quality, Reported, Row, Schema, Scored, Window, backtest};
-use farthing_risk::{Costs, FEATURES, MILLION, Model, Policy, Verdict};
+use farthing_risk::evaluation::{self, Dataset, Quality, Reported, Row, Schema, Scored, Window};
+use farthing_risk::{FEATURES, FEATURES_V2, FEATURES_V2_WITHOUT_CONTEXT, Model, Policy, Verdict};
 use farthing_table::TableFlags;
 
 const WEEK_DAYS: u32 = 7;
@@ -30,7 +36,10 @@ const WEEK_DAYS: u32 = 7;
 struct Arguments {
     /// CSV (plain or .zst) or xlsx: payment_id,time,customer_id,terminal_id,amount,fraud
     #[arg(long, env = "FARTHING_PAYMENTS")]
-    payments: PathBuf,
+    payments: Option<PathBuf>,
+    /// Version of the features to export and to score with
+    #[arg(long, default_value_t = 2, global = true, value_parser = clap::value_parser!(u8).range(1..=2))]
+    feature_version: u8,
     /// Test weeks, counted from the end of the file
     #[arg(long, default_value_t = 4, global = true)]
     weeks: u32,
@@ -48,6 +57,14 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Measure the default model and policy on simulated API traffic
+    Simulate(simulate::Simulate),
+    #[command(flatten)]
+    File(FileCommand),
+}
+
+#[derive(Subcommand)]
+enum FileCommand {
     /// Write the features and labels of each training week, as little-endian f32: the label, then the features
     Export {
         /// Where `DAY.f32` goes for the test week that begins on that day of the file
@@ -65,8 +82,20 @@ enum Command {
 
 fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    let rows = read(&arguments).with_context(|| arguments.payments.display().to_string())?;
-    let windows = windows(&rows, arguments.weeks)?;
+    let command = match &arguments.command {
+        Command::File(command) => command,
+        Command::Simulate(simulate) => {
+            simulate.run();
+            return Ok(());
+        }
+    };
+    let path = arguments
+        .payments
+        .as_ref()
+        .context("--payments is required")?;
+    let dataset = read(path, &arguments.table).with_context(|| path.display().to_string())?;
+    let windows = windows(&dataset.rows, arguments.weeks)?;
+    let version = arguments.feature_version;
     let reported = if arguments.label_all {
         Reported::All
     } else if arguments.early {
@@ -74,10 +103,13 @@ fn main() -> Result<()> {
     } else {
         Reported::Frauds
     };
-    match &arguments.command {
-        Command::Export { directory } => export(&rows, &windows, reported, directory),
-        Command::Score { directory, curves } => score(
-            &rows,
+    match command {
+        FileCommand::Export { directory } => {
+            export(&dataset, version, &windows, reported, directory)
+        }
+        FileCommand::Score { directory, curves } => score(
+            &dataset,
+            version,
             &windows,
             reported,
             directory.as_deref(),
@@ -86,18 +118,17 @@ fn main() -> Result<()> {
     }
 }
 
-fn read(arguments: &Arguments) -> Result<Vec<Row>> {
-    let path = &arguments.payments;
+fn read(path: &Path, table: &TableFlags) -> Result<Dataset> {
     let bytes = if path.extension().is_some_and(|it| it == "zst") {
         zstd::decode_all(File::open(path)?)?
     } else {
         fs::read(path)?
     };
-    let dataset = evaluation::read(&bytes, &arguments.table.options(), &Schema::default())?;
+    let dataset = evaluation::read(&bytes, &table.options(), &Schema::default())?;
     for skipped in &dataset.skipped {
         eprintln!("skipped {skipped}");
     }
-    Ok(dataset.rows)
+    Ok(dataset)
 }
 
 /// The last test weeks of the file, earliest first.
@@ -113,19 +144,30 @@ fn windows(rows: &[Row], weeks: u32) -> Result<Vec<Window>> {
     Ok(first_days.map(window).collect())
 }
 
-fn export(rows: &[Row], windows: &[Window], reported: Reported, directory: &Path) -> Result<()> {
+fn export(
+    dataset: &Dataset,
+    version: u8,
+    windows: &[Window],
+    reported: Reported,
+    directory: &Path,
+) -> Result<()> {
     fs::create_dir_all(directory)?;
+    let names = match version {
+        1 => &FEATURES[..],
+        _ => &FEATURES_V2[..FEATURES_V2_WITHOUT_CONTEXT],
+    };
+    fs::write(directory.join("features.txt"), names.join("\n"))?;
     let mut files = Vec::new();
     for window in windows {
         let path = directory.join(format!("{}.f32", window.test_day));
         let file = File::create(&path).with_context(|| path.display().to_string())?;
         files.push(BufWriter::new(file));
     }
-    for (at, features) in backtest(rows, WEEK_DAYS, reported).enumerate() {
+    for (at, features) in dataset.inputs(version, WEEK_DAYS, reported).enumerate() {
         for (window, file) in windows.iter().zip(&mut files) {
             if window.train.contains(&at) {
-                file.write_all(&f32::from(u8::from(rows[at].fraud)).to_le_bytes())?;
-                for value in &features[..FEATURES.len()] {
+                file.write_all(&f32::from(u8::from(dataset.rows[at].fraud)).to_le_bytes())?;
+                for value in &features.values()[..names.len()] {
                     file.write_all(&value.to_le_bytes())?;
                 }
             }
@@ -152,7 +194,7 @@ enum Scorer {
     Model(Box<Model>),
 }
 
-fn contenders(windows: &[Window], directory: Option<&Path>) -> Result<Vec<Contender>> {
+fn contenders(version: u8, windows: &[Window], directory: Option<&Path>) -> Result<Vec<Contender>> {
     let novelty = FEATURES.iter().position(|name| *name == "novelty");
     let novelty = novelty.context("there is such a feature")?;
     let mut found = Vec::new();
@@ -165,12 +207,20 @@ fn contenders(windows: &[Window], directory: Option<&Path>) -> Result<Vec<Conten
         });
     };
     for (at, window) in windows.iter().enumerate() {
-        add("no labels: half-space trees", at, Scorer::Feature(novelty));
-        add(
-            "no labels: fixed weights",
-            at,
-            Scorer::Model(Box::new(Model::without_labels())),
-        );
+        if version == 1 {
+            add("no labels: half-space trees", at, Scorer::Feature(novelty));
+            add(
+                "no labels: fixed weights",
+                at,
+                Scorer::Model(Box::new(Model::without_labels())),
+            );
+        } else {
+            add(
+                "no labels: fixed weights",
+                at,
+                Scorer::Model(Box::new(Model::built_in())),
+            );
+        }
         let Some(directory) = directory else { continue };
         let mut files: Vec<_> = fs::read_dir(directory)?.collect::<std::io::Result<_>>()?;
         files.sort_by_key(fs::DirEntry::file_name);
@@ -178,8 +228,12 @@ fn contenders(windows: &[Window], directory: Option<&Path>) -> Result<Vec<Conten
             let name = file.file_name().to_string_lossy().into_owned();
             let of_day = name.strip_prefix(&format!("{}.", window.test_day));
             if let Some(name) = of_day.and_then(|name| name.strip_suffix(".onnx")) {
-                let model = Model::from_onnx(&fs::read(file.path())?)
+                let model = Model::load(&fs::read(file.path())?)
                     .with_context(|| file.path().display().to_string())?;
+                ensure!(
+                    model.feature_version() == version,
+                    "{name} needs another --feature-version"
+                );
                 add(name, at, Scorer::Model(Box::new(model)));
             }
         }
@@ -188,31 +242,27 @@ fn contenders(windows: &[Window], directory: Option<&Path>) -> Result<Vec<Conten
 }
 
 fn score(
-    rows: &[Row],
+    dataset: &Dataset,
+    version: u8,
     windows: &[Window],
     reported: Reported,
     directory: Option<&Path>,
     curves: Option<&Path>,
 ) -> Result<()> {
-    let mut contenders = contenders(windows, directory)?;
-    let policy = Policy::new(Costs {
-        fraud_share: MILLION,
-        denial_share: 0,
-        denial: 0,
-        review: 0,
-    })?;
-    for (at, features) in backtest(rows, WEEK_DAYS, reported).enumerate() {
+    let mut contenders = contenders(version, windows, directory)?;
+
+    for (at, features) in dataset.inputs(version, WEEK_DAYS, reported).enumerate() {
         for contender in &mut contenders {
             if !windows[contender.window].test.contains(&at) {
                 continue;
             }
-            let row = &rows[at];
+            let row = &dataset.rows[at];
             // What is measured is what would be written down: the quantised score.
             let score = match &contender.scorer {
-                Scorer::Feature(feature) => f64::from(features[*feature]),
-                Scorer::Model(model) => f64::from(
-                    Verdict::with_context(model, &policy, &features, row.payment.amount).score,
-                ),
+                Scorer::Feature(feature) => f64::from(features.values()[*feature]),
+                Scorer::Model(model) => {
+                    f64::from(Verdict::of(model, &Policy::default_for(model), &features).score)
+                }
             };
             contender.scored.push(Scored {
                 score,

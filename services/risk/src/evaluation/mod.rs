@@ -6,13 +6,15 @@
 mod metrics;
 mod payments;
 mod protocol;
+mod served;
 
 pub use metrics::{Quality, Scored, curves};
 pub use payments::{Dataset, ReadError, Row, Schema, read};
 pub use protocol::Window;
+pub use served::served_columns;
 
 use crate::math::mix;
-use crate::{AllFeatures, Baselines, Label};
+use crate::{AllFeatures, Baselines, FEATURES_V2_WITHOUT_CONTEXT, Inputs, Label};
 
 const DAY_S: u32 = 86_400;
 const DAY_NS: u64 = 86_400_000_000_000;
@@ -35,6 +37,64 @@ pub fn backtest(
     delay_days: u32,
     reported: Reported,
 ) -> impl Iterator<Item = AllFeatures> {
+    replay(rows, delay_days, reported, |baselines, row| {
+        baselines.follow_with_context(&row.payment, &row.context)
+    })
+}
+
+impl Dataset {
+    /// The inputs of each row, for models of this [`crate::Model::feature_version`]. Version 2 uses the file's
+    /// [`served_columns`] if it has them. Otherwise this is a [`backtest`] on upgraded baselines.
+    pub fn inputs(
+        &self,
+        feature_version: u8,
+        delay_days: u32,
+        reported: Reported,
+    ) -> Box<dyn Iterator<Item = Inputs> + '_> {
+        if feature_version != 1 && self.has_served_features() {
+            return Box::new(self.served.iter().map(|(_, inputs)| *inputs));
+        }
+        Box::new(replay(
+            &self.rows,
+            delay_days,
+            reported,
+            move |baselines, row| {
+                baselines.upgrade();
+                let inputs = if feature_version == 1 {
+                    let values = baselines.features_with_context(&row.payment, &row.context);
+                    Inputs::v1(&values, row.payment.amount)
+                } else {
+                    baselines.inputs_v2(&row.payment, &row.context)
+                };
+                baselines.learn(&row.payment, &row.context);
+                inputs
+            },
+        ))
+    }
+
+    /// Whether the file has the [`served_columns`].
+    pub fn has_served_features(&self) -> bool {
+        !self.served.is_empty()
+    }
+
+    /// Whether any of these rows has a context.
+    pub fn has_context(&self, mut rows: std::ops::Range<usize>) -> bool {
+        rows.any(|at| match self.served.get(at) {
+            Some((_, inputs)) => inputs.values()[FEATURES_V2_WITHOUT_CONTEXT..]
+                .iter()
+                .any(|value| *value >= 0.0),
+            None => self.rows.get(at).is_some_and(|row| !row.context.is_empty()),
+        })
+    }
+}
+
+/// Calls `follow` for each row, after the labels that have arrived by then.
+fn replay<T>(
+    rows: &[Row],
+    delay_days: u32,
+    reported: Reported,
+    follow: impl Fn(&mut Baselines, &Row) -> T,
+) -> impl Iterator<Item = T> {
     let delay_days = delay_days.max(1);
     let delay_ns = u64::from(delay_days).saturating_mul(DAY_NS);
     let mut baselines = Baselines::new(1 << 20, 1 << 20, SEED);
@@ -56,11 +116,12 @@ pub fn backtest(
     rows.iter().map(move |row| {
         let now = row.payment.timestamp;
         while let Some((_, due)) = reports.next_if(|(arrival, _)| *arrival <= now) {
-            baselines.label(&Label {
+            let label = Label {
                 payment: due.payment,
                 fraud: due.fraud,
-            });
+            };
+            baselines.label_with_context(&label, &due.context);
         }
-        baselines.follow_with_context(&row.payment, &row.context)
+        follow(&mut baselines, row)
     })
 }

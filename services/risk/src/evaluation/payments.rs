@@ -7,8 +7,8 @@ use farthing_table::{
 };
 use xxhash_rust::xxh3::xxh3_128;
 
-use super::{DAY_NS, SEED};
-use crate::{Context, ContextText, Payment};
+use super::{DAY_NS, SEED, served};
+use crate::{Context, ContextText, Inputs, Payment};
 
 const CONTEXT_COLUMNS: [&str; 4] = ["device_id", "network", "country", "channel"];
 /// Payees are numbered like payers; these keep them apart.
@@ -57,12 +57,14 @@ pub struct Dataset {
     pub rows: Vec<Row>,
     /// Title and footer rows.
     pub skipped: Vec<SkippedRow>,
+    /// The time and the served features of each row, or empty.
+    pub(super) served: Vec<(u64, Inputs)>,
 }
 
 /// Why a file cannot be read. The message names the line and column.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct ReadError(String);
+pub struct ReadError(pub(super) String);
 
 impl From<Error> for ReadError {
     fn from(error: Error) -> Self {
@@ -110,6 +112,8 @@ pub fn read(bytes: &[u8], options: &Options, schema: &Schema<'_>) -> Result<Data
     let (device, network, country, channel) =
         (optional(0)?, optional(1)?, optional(2)?, optional(3)?);
     let mut rows: Vec<Row> = Vec::new();
+    let served_columns = served::find(table.header())?;
+    let mut served = Vec::new();
     let currency = table.header().find("currency")?;
     let (mut first_symbol, mut first_currency) = (None, None);
     while let Some(row) = table.next_row()? {
@@ -146,6 +150,9 @@ pub fn read(bytes: &[u8], options: &Options, schema: &Schema<'_>) -> Result<Data
             country: text(country.as_ref())?,
             channel: text(channel.as_ref())?,
         };
+        if let Some(columns) = &served_columns {
+            served.push((timestamp, served::read(row, columns, money.units)?));
+        }
         rows.push(Row {
             payment: Payment {
                 payer: account(&payer, 0)?,
@@ -160,6 +167,8 @@ pub fn read(bytes: &[u8], options: &Options, schema: &Schema<'_>) -> Result<Data
             day: (timestamp / DAY_NS) as u32,
         });
     }
+    // Both sorts are stable, so the two stay aligned.
+    served.sort_by_key(|(timestamp, _)| *timestamp);
     rows.sort_by_key(|row| row.payment.timestamp);
     let first_day = rows.first().map_or(0, |row| row.day);
     for row in &mut rows {
@@ -167,6 +176,7 @@ pub fn read(bytes: &[u8], options: &Options, schema: &Schema<'_>) -> Result<Data
     }
     Ok(Dataset {
         rows,
+        served,
         skipped: table.layout().skipped,
     })
 }

@@ -12,7 +12,9 @@ mod tests;
 mod trees;
 
 use crate::features::{ALL_COUNT, FEATURES, feature_names};
+use crate::inputs::Version;
 use crate::model::{Link, Scorer};
+use crate::v2::features::{FEATURES_V2, FEATURES_V2_WITHOUT_CONTEXT};
 use proto::decode;
 
 /// Largest file that is read, in bytes. A boosted forest has a tenth of it; reading takes at most forty times as much memory.
@@ -45,23 +47,32 @@ pub enum ModelError {
     Inconsistent(&'static str),
 }
 
-/// What a file computes, and from how many features.
-pub(crate) fn read(bytes: &[u8]) -> Result<(Link, Scorer, usize), ModelError> {
+/// What a file computes, and from how many features of which version.
+pub(crate) fn read(bytes: &[u8]) -> Result<(Link, Scorer, Version, usize), ModelError> {
     if bytes.len() > MODEL_BYTES_MAX {
         return Err(ModelError::TooLarge(bytes.len()));
     }
     let model: proto::Model = decode(bytes)?;
-    let width = feature_count(&model.metadata)?.ok_or(ModelError::OtherFeatures)?;
+    let (version, width) = features(&model.metadata)?.ok_or(ModelError::OtherFeatures)?;
     let (link, scorer) = graph::read(&model.graph.unwrap_or_default(), width)?;
-    Ok((link, scorer, width))
+    Ok((link, scorer, version, width))
 }
 
-fn feature_count(metadata: &[Vec<u8>]) -> Result<Option<usize>, ModelError> {
+fn features(metadata: &[Vec<u8>]) -> Result<Option<(Version, usize)>, ModelError> {
     for entry in metadata.iter().take(METADATA_MAX) {
         let entry: proto::Entry = decode(entry)?;
         if entry.key == FEATURES_KEY {
-            let matches = |width: &usize| entry.value.split(',').eq(feature_names().take(*width));
-            return Ok([FEATURES.len(), ALL_COUNT].into_iter().find(matches));
+            let layouts = [
+                (Version::One, FEATURES.len()),
+                (Version::One, ALL_COUNT),
+                (Version::Two, FEATURES_V2_WITHOUT_CONTEXT),
+                (Version::Two, FEATURES_V2.len()),
+            ];
+            let names = || entry.value.split(',');
+            return Ok(layouts.into_iter().find(|(version, width)| match version {
+                Version::One => names().eq(feature_names().take(*width)),
+                Version::Two => names().eq(FEATURES_V2.into_iter().take(*width)),
+            }));
         }
     }
     Ok(None)

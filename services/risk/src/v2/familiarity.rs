@@ -1,0 +1,153 @@
+//! The calls that change which devices are familiar, other than learning a payment.
+
+use farthing_ledger::AccountId;
+
+use super::device_id;
+use super::origins::{Device, Origins, Standing};
+use crate::baselines::Baselines;
+use crate::context::{Context, ContextText};
+use crate::math::{mix, seconds};
+use crate::payment::{Label, Payment};
+
+impl Baselines {
+    /// Starts to keep the state of the version 2 features. Devices, networks, countries and channels that are already
+    /// known become familiar. A second call does nothing.
+    ///
+    /// Version 1 changes in one way: a device stays new while it is reported or has spent almost nothing.
+    ///
+    /// A replay must upgrade at the same position in the stream. Versions without this method cannot load the result.
+    pub fn upgrade(&mut self) {
+        if std::mem::replace(&mut self.is_upgraded, true) {
+            return;
+        }
+        for (slot, (payer, profile)) in self.payers.rows().enumerate() {
+            let last_s = seconds(profile.last);
+            for context in self
+                .devices
+                .payer(Some(slot))
+                .known(mix(payer.0, self.seed))
+            {
+                let (_, origins) = self.v2.origins.entry(*payer, Origins::default);
+                origins.last_s = last_s;
+                origins.trust(&context);
+                let id = device_id(*payer, context.device as u32, self.seed);
+                self.v2.set_standing(id, Standing::Familiar, last_s);
+            }
+        }
+    }
+
+    /// Whether [`Baselines::upgrade`] was called.
+    pub fn is_upgraded(&self) -> bool {
+        self.is_upgraded
+    }
+
+    /// Whether version 1 treats this device as new even if it has paid.
+    pub(crate) fn is_unproven(&self, payer: AccountId, context: &Context) -> bool {
+        self.device(payer, context).is_some_and(Device::is_unproven)
+    }
+
+    fn device(&self, payer: AccountId, context: &Context) -> Option<&Device> {
+        self.v2
+            .devices
+            .get(device_id(payer, context.device as u32, self.seed)?)
+    }
+
+    /// Like [`Baselines::context`], for baselines that also learn from scorers with other seeds.
+    ///
+    /// Each field is hashed with the first seed under which the payer is known to use it, or else with the first seed. A
+    /// reported device takes precedence, then a familiar one.
+    pub fn context_among(
+        &self,
+        payer: AccountId,
+        text: &ContextText<'_>,
+        seeds: &[u64],
+    ) -> Context {
+        let mut chosen = Context::new(text, seeds.first().copied().unwrap_or(self.seed));
+        if seeds.len() < 2 || chosen.is_empty() {
+            return chosen;
+        }
+        let origins = self.v2.origins.get(payer).copied().unwrap_or_default();
+        let mut strongest = Standing::Unfamiliar;
+        for seed in seeds.iter().rev() {
+            let hashed = Context::new(text, *seed);
+            if let Some(device) = self.device(payer, &hashed)
+                && device.standing >= strongest
+            {
+                (chosen.device, strongest) = (hashed.device, device.standing);
+            }
+            for (field, known, value) in [
+                (&mut chosen.network, &origins.networks[..], hashed.network),
+                (&mut chosen.country, &origins.countries[..], hashed.country),
+                (&mut chosen.channel, &origins.channels[..], hashed.channel),
+            ] {
+                if known.contains(&value) {
+                    *field = value;
+                }
+            }
+        }
+        chosen
+    }
+
+    /// Learns only the context of a payment, not its amount or pace.
+    pub fn learn_context(&mut self, payment: &Payment, context: &Context) {
+        self.observe_context(payment, context);
+        if !self.is_upgraded || context.is_empty() || payment.amount == 0 {
+            return;
+        }
+        let payer = self.v2.payers.get(payment.payer);
+        let ratio = payer.map_or(1.0, |payer| payer.prices.price(payment.amount as f64).ratio);
+        let now_s = seconds(payment.timestamp);
+        let (_, origins) = self.v2.origins.entry(payment.payer, Origins::default);
+        origins.last_s = origins.last_s.max(now_s);
+        if let Some(id) = device_id(payment.payer, context.device as u32, self.seed) {
+            let (_, device) = self.v2.devices.entry(id, || origins.new_device());
+            device.learn(ratio, now_s);
+            if device.standing != Standing::Familiar {
+                return;
+            }
+        }
+        origins.trust(context);
+    }
+
+    /// Records that a review approved this payment. Its context becomes familiar, even after a report, and its pace and
+    /// amount become usual. The payment itself is not learned. It has no effect before [`Baselines::upgrade`].
+    pub fn approve(&mut self, payment: &Payment, context: &Context) {
+        if !self.is_upgraded {
+            return;
+        }
+        self.observe_context(payment, context);
+        let now_s = seconds(payment.timestamp);
+        let id = device_id(payment.payer, context.device as u32, self.seed);
+        let before = self.v2.set_standing(id, Standing::Familiar, now_s);
+        let mut unfamiliar = None;
+        if !context.is_empty() {
+            let (_, origins) = self.v2.origins.entry(payment.payer, Origins::default);
+            origins.last_s = origins.last_s.max(now_s);
+            origins.trust(context);
+            if before.is_some_and(|standing| standing != Standing::Familiar) {
+                unfamiliar = Some(std::mem::take(&mut origins.burst));
+            }
+        }
+        if let Some(payer) = self.v2.payers.get_mut(payment.payer) {
+            let burst = unfamiliar.unwrap_or_else(|| payer.burst.end());
+            payer.accept_pace(&burst);
+            payer.accept_amount(payment.amount as f64);
+        }
+    }
+
+    /// Like [`Baselines::label`]. After [`Baselines::upgrade`], a fraud also makes the payment's device unfamiliar
+    /// until [`Baselines::approve`].
+    pub fn label_with_context(&mut self, label: &Label, context: &Context) {
+        self.label(label);
+        if !(label.fraud && self.is_upgraded) {
+            return;
+        }
+        let payment = &label.payment;
+        let id = device_id(payment.payer, context.device as u32, self.seed);
+        self.v2
+            .set_standing(id, Standing::Reported, seconds(payment.timestamp));
+        if let Some(origins) = self.v2.origins.get_mut(payment.payer) {
+            origins.forget_network(context.network);
+        }
+    }
+}

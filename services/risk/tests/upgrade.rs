@@ -1,0 +1,144 @@
+//! Feature version 2 beside version 1: stored bytes, replay and scale.
+
+use std::ops::Range;
+
+use farthing_ledger::AccountId;
+use farthing_risk::{Baselines, ContextText, FEATURES, Model, Policy, Verdict};
+use farthing_testkit::golden;
+use xxhash_rust::xxh3::xxh3_128;
+
+use crate::built_in::Customer;
+use crate::common;
+
+fn upgraded() -> Baselines {
+    let mut baselines = Baselines::new(12, 1_000, 7);
+    baselines.upgrade();
+    baselines
+}
+
+fn saved(baselines: &Baselines) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    baselines.freeze().save(0, &mut bytes).unwrap();
+    bytes
+}
+
+/// The verdicts on daily bursts, with new devices, approvals and evictions.
+fn verdicts(baselines: &mut Baselines, numbers: Range<usize>, factor: u128) -> Vec<u8> {
+    let model = Model::built_in();
+    let verdicts = numbers.flat_map(|number| {
+        let mut payment = common::payment(number).payment;
+        let day = number as u64 / 1_000;
+        payment.payer = AccountId(payment.payer.0 % 8 + u128::from(day));
+        payment.amount *= factor;
+        payment.timestamp =
+            (20_000 + day) * 86_400_000_000_000 + number as u64 * (200_000_000 >> day);
+        let device = &(number % 5).to_string();
+        let context = baselines.context(&ContextText {
+            device,
+            network: &(number % 5 / 2).to_string(),
+            country: device,
+            channel: "api",
+        });
+        let inputs = baselines.inputs(&model, &payment, &context);
+        baselines.learn(&payment, &context);
+        if number % 701 == 0 {
+            baselines.approve(&payment, &context);
+        }
+        Verdict::of(&model, &Policy::default_for(&model), &inputs).to_bytes()
+    });
+    verdicts.collect()
+}
+
+#[test]
+fn verdicts_are_identical_at_every_scale() {
+    let [two, six, nine] =
+        [1, 10_000, 10_000_000].map(|factor| verdicts(&mut upgraded(), 0..8_000, factor));
+    assert!(two == six && two == nine);
+}
+
+/// A difference from the golden file means that stored verdicts no longer replay.
+#[test]
+fn verdicts_survive_a_restart_and_never_change() {
+    let mut running = upgraded();
+    let first = verdicts(&mut running, 0..6_500, 1);
+    let (mut restarted, _) = Baselines::load(&saved(&running)[..]).unwrap();
+    assert!(verdicts(&mut running, 6_500..9_000, 1) == verdicts(&mut restarted, 6_500..9_000, 1));
+    assert!(saved(&running) == saved(&restarted));
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/v2.txt");
+    let [verdicts, baselines] = [first, saved(&running)].map(|bytes| xxh3_128(&bytes));
+    golden::check(
+        path,
+        format!("verdicts {verdicts:032x}\nbaselines {baselines:032x}\n"),
+    );
+}
+
+#[test]
+fn the_new_calls_replay_version_1() {
+    let (model, policy) = (Model::without_labels(), common::policy());
+    let [mut old, mut new] = [(); 2].map(|()| Baselines::new(1_000, 1_000, 7));
+    let context = old.context(&ContextText::default());
+    for number in 0..10_000 {
+        if number == 5_000 {
+            assert!(saved(&old) == saved(&new));
+            new.upgrade();
+        }
+        let payment = common::payment(number).payment;
+        let expected = Verdict::new(&model, &policy, &old.follow(&payment), payment.amount);
+        assert_eq!(
+            Verdict::of(&model, &policy, &new.inputs(&model, &payment, &context)),
+            expected
+        );
+        new.learn(&payment, &context);
+    }
+}
+
+#[test]
+fn an_upgrade_keeps_known_devices() {
+    let mut customer = Customer::new();
+    customer.baselines = Baselines::new(100, 100, 7);
+    customer.pay("phone", 1_000, 0);
+    customer.pay("laptop", 1_000, 0);
+    customer.baselines.upgrade();
+    assert_eq!(
+        ["phone", "laptop", "thief"].map(|device| customer.is_familiar(device)),
+        [true, true, false]
+    );
+}
+
+#[test]
+fn version_1_models_see_approvals_probes_and_reports() {
+    let mut customer = Customer::new();
+    customer.approve("approved");
+    customer.pay("used", 2_000, 0);
+    customer.pay("probe", 1, 0);
+    customer.report("own");
+    let device_new = |device| {
+        customer
+            .baselines
+            .features_with_context(&customer.payment, &customer.context(device))[FEATURES.len()]
+    };
+    assert_eq!(
+        ["approved", "used", "probe", "own"].map(device_new),
+        [0.0, 0.0, 1.0, 1.0]
+    );
+}
+
+#[test]
+fn a_device_is_found_under_another_scorers_seed() {
+    let text = |device| ContextText {
+        device,
+        ..ContextText::default()
+    };
+    let (mut baselines, payment) = (upgraded(), common::payment(0).payment);
+    let theirs = Baselines::new(1, 1, 8).context(&text("phone"));
+    baselines.learn_context(&payment, &theirs);
+    let among = |device| baselines.context_among(payment.payer, &text(device), &[7, 8]);
+    assert_eq!(among("phone"), theirs);
+    assert_eq!(among("other"), baselines.context(&text("other")));
+}
+
+#[test]
+#[should_panic(expected = "wrong feature version")]
+fn features_of_the_other_version_are_not_scored() {
+    Model::built_in().probability(&[0.0; FEATURES.len()]);
+}
