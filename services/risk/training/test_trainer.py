@@ -31,6 +31,16 @@ def test_context_finds_more_takeovers(payments: Path, tmp_path: Path, capfd: pyt
     assert precision() > precision("--no-context") + 0.2
 
 
+def test_a_model_does_not_depend_on_the_scale(
+    payments: Path, tmp_path: Path, capfd: pytest.CaptureFixture[str]
+) -> None:
+    model = tmp_path / "model.onnx"
+    assert main(arguments(payments, model, "--scale=6", "--output=json")) == 0
+    evaluate = [os.environ["FARTHING_BIN"], "risk", "evaluate", str(payments), f"--model={model}", "--output=json"]
+    other = json.loads(subprocess.check_output([*evaluate, "--scale=9"]))["models"]
+    assert json.loads(capfd.readouterr().out)["models"] == [pytest.approx(row, abs=1e-4) for row in other]
+
+
 @pytest.mark.parametrize(
     ("flags", "message"),
     [

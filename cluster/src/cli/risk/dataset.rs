@@ -4,7 +4,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, value_parser};
-use farthing_risk::evaluation::{self, Row, Schema, Window};
+use farthing_risk::evaluation::{self, Schema, Window};
 use farthing_table::TableFlags;
 
 use crate::failure::{Code, Failure};
@@ -14,9 +14,9 @@ const FILE_BYTES_MAX: u64 = 1 << 30;
 
 #[derive(Debug, Args)]
 pub(super) struct Dataset {
-    /// Labelled payments of one currency: CSV (plain, gzip or zstd) or xlsx, up to 1 GiB uncompressed.
+    /// The output of `farthing risk export`, or labelled payments of one currency: CSV (plain, gzip or zstd) or xlsx, up to 1 GiB uncompressed.
     file: PathBuf,
-    /// Decimal places of the ledger that the model will score.
+    /// Most decimal places in an amount. For version 1 features, use the ledger's scale.
     #[arg(long, default_value_t = 2, value_parser = value_parser!(u8).range(0..=38), value_name = "DIGITS")]
     scale: u8,
     /// Days until a fraud is reported. Other payments then count as genuine.
@@ -57,7 +57,7 @@ pub(super) struct Dataset {
 }
 
 impl Dataset {
-    pub(super) fn read(&self, train_days: u32) -> Result<(Vec<Row>, Window), Failure> {
+    pub(super) fn read(&self, train_days: u32) -> Result<(evaluation::Dataset, Window), Failure> {
         let schema = Schema {
             columns: [
                 &self.time_column,
@@ -88,7 +88,7 @@ impl Dataset {
         let days = dataset.rows.last().map_or(0, |row| row.day + 1);
         let test_days = days.saturating_sub(self.test_days)..days;
         let window = Window::new(&dataset.rows, test_days, self.label_delay_days, train_days);
-        Ok((dataset.rows, window))
+        Ok((dataset, window))
     }
 }
 
@@ -122,4 +122,13 @@ pub(super) fn check_labels(period: &str, payments: usize, frauds: usize) -> Resu
     Err(Failure::new(Code::BadInput, what)
         .because(format!("it has {frauds} frauds in {payments} payments"))
         .advise("use a longer file, or change --test-days or --label-delay-days"))
+}
+
+/// An export holds version 2 features, and may lack the payments and devices that version 1 would be computed from.
+pub(super) fn warn_if_recomputed(dataset: &evaluation::Dataset, feature_version: u8) {
+    if feature_version == 1 && dataset.has_served_features() {
+        output::tell(
+            "warning: version 1 features are recomputed from this export's rows and may differ from serving; its amounts need --scale 0",
+        );
+    }
 }

@@ -1,13 +1,14 @@
 //! `farthing risk evaluate`: the accuracy of models on held-out days.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
-use farthing_risk::evaluation::{Quality, Reported, Scored, backtest};
-use farthing_risk::{FEATURES, MILLION, MODEL_BYTES_MAX, Model};
+use farthing_risk::evaluation::{Quality, Reported, Scored};
+use farthing_risk::{MILLION, MODEL_BYTES_MAX, Model};
 use serde::Serialize;
 
-use super::dataset::{Dataset, check_labels, read_at_most, unusable};
+use super::dataset::{Dataset, check_labels, read_at_most, unusable, warn_if_recomputed};
 use crate::failure::Failure;
 use crate::output::{self, Align, Printer, Report, Table, count};
 
@@ -22,38 +23,47 @@ pub(in crate::cli) struct Evaluate {
 
 impl Evaluate {
     pub(super) fn run(&self, printer: Printer) -> Result<(), Failure> {
-        let mut models = vec![("built-in".to_owned(), Model::without_labels())];
+        let mut models = vec![("built-in".to_owned(), Model::built_in())];
         for path in &self.models {
-            let model = Model::from_onnx(&read_at_most(path, MODEL_BYTES_MAX as u64)?);
+            let model = Model::load(&read_at_most(path, MODEL_BYTES_MAX as u64)?);
             let model = model.map_err(|error| unusable(path).because(error))?;
             models.push((path.display().to_string(), model));
         }
-        let (rows, window) = self.dataset.read(0)?;
+        let (dataset, window) = self.dataset.read(0)?;
+        let rows = &dataset.rows;
         check_labels("test", window.test.len(), window.frauds)?;
-        if models
-            .iter()
-            .any(|(_, model)| model.feature_count() > FEATURES.len())
-            && rows.iter().all(|row| row.context.is_empty())
+        if models[1..].iter().any(|(_, model)| model.uses_context())
+            && !dataset.has_context(0..rows.len())
         {
             output::tell(
                 "warning: a model uses context, but the file has none; see --device-column",
             );
         }
         let mut scores: Vec<Vec<Scored>> = vec![Vec::new(); models.len()];
-        let features = backtest(&rows, self.dataset.label_delay_days, Reported::Frauds);
-        for (at, values) in features
-            .enumerate()
-            .filter(|(at, _)| window.test.contains(at))
-        {
-            for ((_, model), scored) in models.iter().zip(&mut scores) {
-                // Rounded as in a verdict.
-                let score = (model.probability_with_context(&values) * MILLION as f32).round();
-                scored.push(Scored {
-                    score: f64::from(score),
-                    fraud: rows[at].fraud,
-                    card: rows[at].payment.payer.0,
-                    day: rows[at].day,
-                });
+        let versions: BTreeSet<u8> = models
+            .iter()
+            .map(|(_, model)| model.feature_version())
+            .collect();
+        for version in versions {
+            warn_if_recomputed(&dataset, version);
+            let features = dataset.inputs(version, self.dataset.label_delay_days, Reported::Frauds);
+            for (at, values) in features
+                .enumerate()
+                .filter(|(at, _)| window.test.contains(at))
+            {
+                for ((_, model), scored) in models.iter().zip(&mut scores) {
+                    if model.feature_version() != version {
+                        continue;
+                    }
+                    // Rounded as in a verdict.
+                    let score = (model.score(&values) * MILLION as f32).round();
+                    scored.push(Scored {
+                        score: f64::from(score),
+                        fraud: rows[at].fraud,
+                        card: rows[at].payment.payer.0,
+                        day: rows[at].day,
+                    });
+                }
             }
         }
         let models = models.into_iter().zip(scores).map(|((model, _), scored)| {

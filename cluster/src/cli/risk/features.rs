@@ -1,10 +1,10 @@
 //! `farthing risk features`: the input of a trainer.
 
 use clap::{Args, value_parser};
-use farthing_risk::evaluation::{Reported, backtest};
-use farthing_risk::{FEATURES, feature_names};
+use farthing_risk::evaluation::Reported;
+use farthing_risk::{FEATURES, FEATURES_V2, FEATURES_V2_WITHOUT_CONTEXT, feature_names};
 
-use super::dataset::{Dataset, check_labels};
+use super::dataset::{Dataset, check_labels, warn_if_recomputed};
 use crate::failure::Failure;
 use crate::output;
 
@@ -16,29 +16,38 @@ pub(in crate::cli) struct Features {
     /// Leave out the device, network, country and channel features.
     #[arg(long)]
     no_context: bool,
+    /// Version of the features. Use 2 for new models [default: 2 for the output of `farthing risk export`, otherwise 1].
+    #[arg(long, value_parser = value_parser!(u8).range(1..=2), value_name = "VERSION")]
+    feature_version: Option<u8>,
     #[command(flatten)]
     dataset: Dataset,
 }
 
 impl Features {
     pub(super) fn run(&self) -> Result<(), Failure> {
-        let (rows, window) = self.dataset.read(self.train_days.unwrap_or(u32::MAX))?;
-        let train = &rows[window.train.clone()];
+        let (dataset, window) = self.dataset.read(self.train_days.unwrap_or(u32::MAX))?;
+        let train = &dataset.rows[window.train.clone()];
         check_labels(
             "training",
             train.len(),
             train.iter().filter(|row| row.fraud).count(),
         )?;
-        let mut names: Vec<&str> = feature_names().collect();
-        if self.no_context || train.iter().all(|row| row.context.is_empty()) {
-            names.truncate(FEATURES.len());
+        let default_version = if dataset.has_served_features() { 2 } else { 1 };
+        let version = self.feature_version.unwrap_or(default_version);
+        warn_if_recomputed(&dataset, version);
+        let (mut names, without_context): (Vec<&str>, _) = match version {
+            1 => (feature_names().collect(), FEATURES.len()),
+            _ => (FEATURES_V2.to_vec(), FEATURES_V2_WITHOUT_CONTEXT),
+        };
+        if self.no_context || !dataset.has_context(window.train.clone()) {
+            names.truncate(without_context);
         }
-        let features = backtest(&rows, self.dataset.label_delay_days, Reported::Frauds);
+        let features = dataset.inputs(version, self.dataset.label_delay_days, Reported::Frauds);
         output::stream_stdout(|out| {
             writeln!(out, "fraud,{}", names.join(","))?;
             for (row, values) in train.iter().zip(features.skip(window.train.start)) {
                 write!(out, "{}", u8::from(row.fraud))?;
-                for value in &values[..names.len()] {
+                for value in &values.values()[..names.len()] {
                     write!(out, ",{value}")?;
                 }
                 writeln!(out)?;
