@@ -119,11 +119,12 @@ $(PYTHON_ENV)/installed: .ci/requirements.txt docs/example/requirements.txt clie
 
 python-env: $(PYTHON_ENV)/installed
 
-test-python: test-deps dev $(PYTHON_ENV)/installed ## test the Python SDK, deployment, packages, the console, the gateway and released data
+test-python: test-deps dev $(PYTHON_ENV)/installed ## test the Python SDK, deployment, packages, the console, the gateway, sinks and released data
 	PATH="$(PYTHON_ENV)/bin:$$PATH" client/python/generate.sh --check
 	$(PYTEST) --ignore deploy/otlp --ignore cluster/compat/test_upgrade.py \
 	  .ci/test_deps.py client/python/tests services/risk/training cluster/bench cluster/compat cluster/pgo deploy cluster/console/browser docs/example
 	$(PYTEST) services/gateway/tests
+	$(PYTEST) services/sinks/tests/python
 
 sdk-tools:
 	@.ci/sdk-tools $(SDKS) >/dev/null

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use farthing_backup::{Catalog, Told};
 use farthing_client::Client;
-use farthing_sinks::Progress;
+use farthing_sinks::{Cause, Progress};
 use farthing_support::metrics::registry;
 use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
@@ -16,10 +17,14 @@ use prometheus_client::registry::Registry;
 pub struct SinkMetrics {
     lag: Gauge,
     failing: Gauge,
+    stalled: Stalls,
     delivered: Counter,
     dead_letters: Counter,
     retries: Counter,
 }
+
+/// The wrapper keeps [`SinkMetrics`] unwind-safe, which the family's lock is not.
+type Stalls = std::panic::AssertUnwindSafe<Family<[(&'static str, &'static str); 1], Gauge>>;
 
 impl SinkMetrics {
     /// A registry that exports these metrics.
@@ -35,6 +40,12 @@ impl SinkMetrics {
             "1 while the last attempt has failed",
             self.failing.clone(),
         );
+        self.set_cause(None);
+        registry.register(
+            "sink_stalled",
+            "1 for the cause of the failure that the sink is retrying",
+            self.stalled.clone(),
+        );
         registry.register(
             "sink_delivered",
             "Events that the destination accepted",
@@ -49,8 +60,17 @@ impl SinkMetrics {
         registry
     }
 
+    fn set_cause(&self, current: Option<Cause>) {
+        for &cause in Cause::ALL {
+            self.stalled
+                .get_or_create(&[("cause", cause.as_str())])
+                .set((current == Some(cause)).into());
+        }
+    }
+
     /// Records the sink's latest progress.
     pub fn update(&self, progress: &Progress) {
+        self.set_cause(progress.cause);
         self.lag.set(progress.lag as i64);
         self.failing.set(progress.waiting_for.is_some().into());
         for (counter, total) in [

@@ -250,7 +250,12 @@ fn a_consumer_cannot_move_the_cursor_of_another() {
         ] {
             assert_eq!(save(client, name).await, expected, "{name}");
         }
-        for key in ["owners/orders", "cursor/orders"] {
+        for key in [
+            "owners/orders",
+            "cursor/orders",
+            "target/orders",
+            "resume/orders",
+        ] {
             let delete = RecordItem {
                 operation_id: 1,
                 expected_version: VERSION_ANY,

@@ -47,6 +47,13 @@ impl Origin {
         Origin(text.into())
     }
 
+    /// The format and filters, without the cluster id, which a restore changes.
+    pub(crate) fn selection(&self) -> &str {
+        self.0
+            .find(DECODED_PATH)
+            .map_or("", |start| &self.0[start..])
+    }
+
     /// Whether its sequences have gaps, as those of decoded events do.
     pub(crate) fn has_gaps(&self) -> bool {
         self.0.contains(DECODED_PATH)

@@ -5,8 +5,9 @@
 //! does the rest for all of them: it reads the stream behind what is there, gathers batches of bounded size, waits out what
 //! passes, asks the sink again how far it is after every failure, and ends when somebody else has taken over.
 //!
-//! Where the place can say what it holds, that is the truth, and nothing else is remembered: a sink that was killed at any
-//! point goes on right behind what arrived. Where it cannot, a cursor in the ledger remembers.
+//! A sink resumes only from a position that this destination has confirmed, with every event before it. The evidence is in
+//! the destination where possible, and otherwise in a ledger record that names the destination. Without evidence, the
+//! sink delivers events again or stops.
 //!
 //! What is delivered are CloudEvents 1.0 ([`CloudEvent`]) around the JSON of exported histories, or of [`Decoded`] events.
 //!
@@ -14,6 +15,7 @@
 //! reading at [`Sink`], then [`run`], then [`mod@file`] as the simplest sink. `docs/services/sinks.md` says what each promises.
 
 mod backoff;
+mod cause;
 mod cloud_event;
 mod decoded;
 mod delivery;
@@ -23,11 +25,13 @@ pub mod kafka;
 pub mod nats;
 mod place;
 mod progress;
+mod record;
 mod run;
 mod sink;
 mod source;
 pub mod webhook;
 
+pub use cause::Cause;
 pub use cloud_event::{CloudEvent, Origin};
 pub use decoded::{Decoded, Selection};
 pub use delivery::Delivery;

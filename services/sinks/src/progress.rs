@@ -5,6 +5,8 @@ use std::time::Instant;
 
 use serde::Serialize;
 
+use crate::cause::Cause;
+
 /// How far a sink is.
 #[derive(Debug, Clone, Serialize)]
 pub struct Progress {
@@ -27,6 +29,9 @@ pub struct Progress {
     /// Why the last attempt failed, while it is being made again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waiting_for: Option<String>,
+    /// The kind of that failure.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
     #[serde(skip)]
     reported: Instant,
     #[serde(skip)]
@@ -45,6 +50,7 @@ impl Progress {
             dead_letters: 0,
             rate_per_s: 0,
             waiting_for: None,
+            cause: None,
             reported: Instant::now(),
             reported_delivered: 0,
         }

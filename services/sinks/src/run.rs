@@ -8,6 +8,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use crate::backoff::Backoff;
+use crate::cause::{Cause, lost_after};
 use crate::delivery::Delivery;
 use crate::error::Error;
 use crate::progress::Progress;
@@ -18,6 +19,8 @@ use crate::source::Source;
 const GRACE: Duration = Duration::from_secs(5);
 /// How often a sink hears that there is nothing to deliver.
 const IDLE: Duration = Duration::from_millis(500);
+/// The shortest interval between reports of one failure.
+const REPEAT_AFTER: Duration = Duration::from_secs(1);
 
 /// How events are gathered, and how patiently.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -135,7 +138,13 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
     async fn resume(&mut self) -> Result<u64, End> {
         loop {
             match within(self.stop, self.sink.resume()).await? {
-                Ok(at) => return Ok(at),
+                Ok(at) => {
+                    if at < self.position {
+                        self.progress.last_sequence = at;
+                        self.announce(&lost_after(at).to_string());
+                    }
+                    return Ok(at);
+                }
                 Err(error) => self.wait(error).await?,
             }
         }
@@ -146,8 +155,12 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
         self.ended = false;
         self.position = at;
         self.progress.last_sequence = at;
-        if let Some(timestamp) = self.sink.resumed_timestamp() {
-            self.source.require(at, timestamp);
+        let resumed = self
+            .sink
+            .resumed_timestamp()
+            .map(|timestamp| (at, timestamp));
+        if let Some((sequence, timestamp)) = self.sink.newest_found().or(resumed) {
+            self.source.require(sequence, timestamp);
         }
         self.source.begin(at);
     }
@@ -259,6 +272,7 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
 
     fn recovered(&mut self) {
         self.progress.waiting_for = None;
+        self.progress.cause = None;
         self.backoff = Backoff::default();
         self.failing_since = None;
     }
@@ -285,13 +299,24 @@ impl<O: Source, S: Sink, F: FnMut(&Progress)> Runner<'_, O, S, F> {
             return Err(End::Failed(error));
         }
         self.progress.retries += 1;
-        self.progress.waiting_for = Some(message.clone());
-        if self.progress.since_reported() >= Duration::from_secs(1) {
-            self.tell();
+        self.announce(message);
+        // A wait can last an hour, and the lag keeps growing.
+        let mut waited = std::pin::pin!(sleep(wait));
+        loop {
+            tokio::select! {
+                            () = self.stop.cancelled() => return Err(End::Stopped),
+                            () = &mut waited => return Ok(()),
+                            () = sleep(self.options.report_every.max(REPEAT_AFTER)) => self.tell(),
+            }
         }
-        tokio::select! {
-            () = self.stop.cancelled() => Err(End::Stopped),
-            () = sleep(wait) => Ok(()),
+    }
+
+    /// Reports a new failure at once, and a repeated one at intervals.
+    fn announce(&mut self, message: &str) {
+        let previous = self.progress.waiting_for.replace(message.to_owned());
+        self.progress.cause = Some(Cause::of(message));
+        if previous.as_deref() != Some(message) || self.progress.since_reported() >= REPEAT_AFTER {
+            self.tell();
         }
     }
 

@@ -22,9 +22,15 @@ pub trait Sink: Send {
         None
     }
 
+    /// The sequence and timestamp of the newest event that [`Sink::resume`] found, for a destination whose partitions can be
+    /// ahead of its position. The cluster's history must contain that event.
+    fn newest_found(&self) -> Option<(u64, u64)> {
+        None
+    }
+
     /// Delivers a batch, which is never empty and whose first event follows the last one that was delivered. When it
-    /// answers with success all of it is durably there. After an error some of the first events may be, and never one without
-    /// those before it.
+    /// answers with success all of it is durably there. After an error any part may be, and [`Sink::resume`] says
+    /// where to continue.
     ///
     /// # Errors
     /// All of [`Error`].

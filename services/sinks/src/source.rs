@@ -8,6 +8,7 @@ use std::time::Duration;
 use farthing_client::Client;
 use farthing_client::events::{EventsOptions, PackedSubscription};
 
+use crate::cause::Cause;
 use crate::cloud_event::Origin;
 use crate::delivery::Delivery;
 use crate::error::Error;
@@ -160,7 +161,7 @@ pub(crate) fn from_client(error: farthing_client::Error) -> Error {
         | E::Deadline { .. }
         | E::NotReachable { .. }
         | E::Overloaded { .. }
-        | E::BrokenStream { .. } => Error::transient(format!("ledger: {error}")),
+        | E::BrokenStream { .. } => Cause::Ledger.error(error),
         E::Fenced { cursor } => Error::Fenced {
             message: format!("another sink has taken over cursor {cursor}"),
         },
@@ -170,7 +171,7 @@ pub(crate) fn from_client(error: farthing_client::Error) -> Error {
                 .reason()
                 .is_some_and(farthing_client::Reason::is_retryable) =>
         {
-            Error::transient(format!("ledger: {error}"))
+            Cause::Ledger.error(error)
         }
         error => Error::Client(error),
     }

@@ -235,12 +235,12 @@ async fn streams_that_lose_or_mix_are_refused() {
     let context = jetstream::new(async_nats::connect(url(port)).await.unwrap());
     let made = context.get_stream("FARTHING").await.unwrap();
     let good = made.cached_info().config.clone();
-    let ages = jetstream::stream::Config {
-        max_age: Duration::from_secs(3_600),
+    let lossy = jetstream::stream::Config {
+        max_messages_per_subject: 10,
         ..good.clone()
     };
-    context.update_stream(ages).await.unwrap();
-    refused("drops messages by age", config(port)).await;
+    context.update_stream(lossy).await.unwrap();
+    refused("drops messages by subject", config(port)).await;
     context.update_stream(good).await.unwrap();
 
     let mut first = sink(port);

@@ -3,17 +3,15 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use farthing_sinks::kafka::{Config, Kafka, Settings};
+use farthing_sinks::kafka::{Config, Kafka, PARTITIONS_MAX, Settings};
 
 use super::With;
 use super::flags::{RunFlags, place_name};
 use crate::failure::Failure;
 
-/// Produces every event, in order, into one partition of a topic, by the Kafka protocol.
+/// Produces every event to a Kafka topic, at least once and in order within each partition.
 ///
-/// Every event is there at least once: by acks=all and an idempotent producer once as long as the sink lives, and maybe again
-/// after a crash. A consumer drops every message whose sequence is not larger than the largest it has seen, and then has each
-/// event once. Where the sink goes on, the partition's last message says.
+/// The sink checks the offset of every message. If the topic loses events, it delivers them again.
 ///
 /// Brokers cannot tell a sink that was replaced from the one that replaced it; the ledger can. Of two sinks with one name the
 /// one that was started first ends with FENCED within a second or so. Until then both write, which consumers do not notice.
@@ -28,10 +26,16 @@ pub(in crate::cli) struct KafkaFlags {
     /// The partition, exclusive to this sink.
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(i32).range(0..), value_name = "NUMBER")]
     partition: i32,
+    /// Spread events over the topic's first COUNT partitions, keyed by account. Events with the same key stay in order.
+    #[arg(long, conflicts_with = "partition", value_parser = clap::value_parser!(u8).range(1..=i64::from(PARTITIONS_MAX)), value_name = "COUNT")]
+    partitions: Option<u8>,
+    /// Key each event by its first account whose name starts with this, such as users: [default: its first account].
+    #[arg(long, requires_all = ["partitions", "decoded"], value_name = "PREFIX")]
+    key_prefix: Option<String>,
     /// Sink name, used for fencing. A new sink with the same name takes over.
     #[arg(long, default_value = "kafka", value_parser = place_name, value_name = "NAME")]
     name: String,
-    /// Create the topic if missing, with this replication factor, one partition and unlimited retention.
+    /// Create the topic if missing, with this replication factor and unlimited retention.
     #[arg(long, num_args = 0..=1, default_missing_value = "1", value_parser = clap::value_parser!(i32).range(1..=100), value_name = "REPLICAS")]
     create: Option<i32>,
     /// A file of librdkafka properties, KEY=VALUE on each line: TLS, SASL, compression. Keep secrets here.
@@ -63,6 +67,11 @@ impl KafkaFlags {
         };
         let mut sink =
             Kafka::new(&with.client, config, with.origin.clone()).with_settings(settings);
+        if let Some(count) = self.partitions {
+            sink = sink
+                .with_partitions(count, &self.key_prefix.unwrap_or_default())
+                .map_err(super::sink_failure)?;
+        }
         with.run(&mut sink, &self.run).await
     }
 }

@@ -37,7 +37,7 @@ pub(super) enum Kind {
     /// Publish to a NATS JetStream stream, exactly once.
     #[command(mut_args = timeout_alias)]
     Nats(nats::NatsFlags),
-    /// Produce to a Kafka partition, at least once. Consumers deduplicate by sequence.
+    /// Produce to a Kafka topic, at least once. Consumers deduplicate by sequence.
     #[command(mut_args = timeout_alias)]
     Kafka(kafka::KafkaFlags),
 }
@@ -120,6 +120,7 @@ impl With {
         if flags.service.metrics.is_some() {
             options.report_every = every.min(Duration::from_secs(1));
         }
+        let mut printed_failure = None;
         let report = |progress: &Progress| {
             metrics.update(progress);
             runtime
@@ -127,8 +128,9 @@ impl With {
                 .report("delivery", progress.waiting_for.is_some());
             if every == options.report_every
                 || printed.elapsed() >= every
-                || progress.waiting_for.is_some()
+                || progress.waiting_for != printed_failure
             {
+                printed_failure.clone_from(&progress.waiting_for);
                 printed = Instant::now();
                 tell(progress, format);
             }

@@ -16,8 +16,8 @@ use crate::failure::Failure;
 /// cannot make an event come twice or be left out. Of two sinks one ends with FENCED. Where the sink goes on, the stream's
 /// last message says.
 ///
-/// The stream is this sink's alone: its subjects are PREFIX.> and nothing else, and it never drops messages (limits retention,
-/// file storage, no limit of age; with a limit of size, discard new). That is checked at every start.
+/// The stream is this sink's alone: its subjects are PREFIX.> and nothing else, and it drops messages only by age (limits
+/// retention, file storage; with a limit of size, discard new). That is checked every second.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct NatsFlags {
     /// Comma-separated servers. Credentials are percent-encoded: nats://NAME:PASSWORD@HOST:PORT or
@@ -67,7 +67,9 @@ impl NatsFlags {
         security.credentials = self.credentials;
         security.ca = self.tls_ca;
         security.client_certificate = self.tls_certificate.zip(self.tls_key);
-        let mut sink = JetStream::new(config, with.origin.clone()).with_security(security);
+        let mut sink = JetStream::new(config, with.origin.clone())
+            .with_security(security)
+            .with_checkpoints(&with.client);
         with.run(&mut sink, &self.run).await
     }
 }

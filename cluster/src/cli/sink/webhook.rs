@@ -1,6 +1,6 @@
 //! `farthing sink run webhook`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -15,6 +15,8 @@ use crate::output::{Printer, Report, Table};
 
 /// The variable that holds the secret when no file is named.
 const SECRET: &str = "FARTHING_WEBHOOK_SECRET";
+const NEXT_SECRET: &str = "FARTHING_WEBHOOK_NEXT_SECRET";
+const GENERATE: &str = "generate one with: echo whsec_$(openssl rand -base64 32)";
 
 /// Posts every event, in signed batches and in order, to a receiver.
 ///
@@ -33,13 +35,16 @@ const SECRET: &str = "FARTHING_WEBHOOK_SECRET";
 pub(in crate::cli) struct WebhookFlags {
     #[command(flatten)]
     receiver: Receiver,
-    /// Sink name, which identifies its cursor. A new sink with the same name takes over.
+    /// Sink name, which identifies its cursor. A new sink with the same name, URL and filters takes over.
     #[arg(long, default_value = "webhook", value_parser = place_name, value_name = "NAME")]
     name: String,
+    /// Continue from the cursor after a change of URL or filters. Without this flag, the sink exits and prints the value.
+    #[arg(long, value_parser = |text: &str| u64::from_str_radix(text, 16), value_name = "FINGERPRINT")]
+    replaces: Option<u64>,
     /// Directory for refused events, as JSON Lines; created if missing.
     #[arg(long, value_name = "DIR")]
     dead_letters: Option<PathBuf>,
-    /// Attempts before a batch goes to --dead-letters [default: retry forever]. Connection failures and 404, 429, 502,
+    /// Attempts before a failing event goes to --dead-letters [default: retry forever]. Connection failures and 404, 429, 502,
     /// 503 or 504 do not count.
     #[arg(long, requires = "dead_letters", value_parser = clap::value_parser!(u32).range(1..), value_name = "COUNT")]
     attempts: Option<u32>,
@@ -59,6 +64,9 @@ impl WebhookFlags {
         };
         let sink = Webhook::open(&with.client, config, with.origin.clone());
         let mut sink = sink.map_err(sink_failure)?;
+        if let Some(fingerprint) = self.replaces {
+            sink = sink.replacing(fingerprint);
+        }
         with.run(&mut sink, &self.run).await
     }
 }
@@ -115,6 +123,9 @@ struct Receiver {
     /// FARTHING_WEBHOOK_SECRET].
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
+    /// File with a second secret that also signs each request, for rotation [default: the variable FARTHING_WEBHOOK_NEXT_SECRET].
+    #[arg(long, value_name = "FILE")]
+    next_secret_file: Option<PathBuf>,
     /// Timeout per request.
     #[arg(long, default_value = "10s", value_parser = duration, value_name = "TIME")]
     timeout: Duration,
@@ -122,19 +133,28 @@ struct Receiver {
 
 impl Receiver {
     fn secret(&self) -> Result<Secret, Failure> {
-        let bytes = match &self.secret_file {
-            Some(path) => std::fs::read(path).map_err(|error| Failure::io("read", path, &error))?,
-            None => std::env::var_os(SECRET)
-                .ok_or_else(|| {
-                    Failure::new(Code::Usage, "a signing secret is required").advise(format!(
-                        "pass --secret-file or set {SECRET}; generate one with openssl rand -hex 32"
-                    ))
-                })?
-                .into_encoded_bytes(),
-        };
-        Secret::new(&bytes).map_err(|error| {
-            Failure::new(Code::Usage, error.to_string())
-                .advise("generate one with openssl rand -hex 32")
-        })
+        let secret = read_secret(self.secret_file.as_deref(), SECRET)?.ok_or_else(|| {
+            Failure::new(Code::Usage, "a signing secret is required")
+                .advise(format!("pass --secret-file or set {SECRET}; {GENERATE}"))
+        })?;
+        Ok(
+            match read_secret(self.next_secret_file.as_deref(), NEXT_SECRET)? {
+                Some(next) => secret.with_next(next),
+                None => secret,
+            },
+        )
     }
+}
+
+fn read_secret(file: Option<&Path>, variable: &str) -> Result<Option<Secret>, Failure> {
+    let bytes = match (file, std::env::var_os(variable)) {
+        (Some(path), _) => {
+            std::fs::read(path).map_err(|error| Failure::io("read", path, &error))?
+        }
+        (None, Some(value)) if !value.is_empty() => value.into_encoded_bytes(),
+        (None, _) => return Ok(None),
+    };
+    Secret::new(&bytes)
+        .map(Some)
+        .map_err(|error| Failure::new(Code::Usage, error.to_string()).advise(GENERATE))
 }

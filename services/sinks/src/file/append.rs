@@ -2,9 +2,11 @@
 
 use std::fs::{self, File};
 use std::io::Write as _;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use super::io_error;
+use crate::cause::Cause;
 use crate::error::Error;
 
 /// A file of the sink that is being written.
@@ -60,12 +62,30 @@ impl Lines {
 
     /// Adds whole lines and waits until they are on the disk. After an error the file must be opened anew.
     pub(crate) fn append(&mut self, lines: &[u8]) -> Result<(), Error> {
+        self.check()?;
         self.file
             .write_all(lines)
             .and_then(|()| self.file.sync_data())
             .map_err(|error| io_error("write", &self.path, &error))?;
         self.bytes += lines.len() as u64;
-        Ok(())
+        self.check()
+    }
+
+    /// Fails unless the path still names this file, with the length written. Writes to a deleted file would succeed.
+    pub(crate) fn check(&self) -> Result<(), Error> {
+        let own = self
+            .file
+            .metadata()
+            .map_err(|error| io_error("read", &self.path, &error))?;
+        if own.len() == self.bytes
+            && fs::metadata(&self.path).is_ok_and(|named| named.ino() == own.ino())
+        {
+            return Ok(());
+        }
+        Err(Cause::Changed.error(format!(
+            "{} was moved, deleted or modified",
+            self.path.display()
+        )))
     }
 
     pub(crate) fn bytes(&self) -> u64 {

@@ -63,10 +63,18 @@ impl Files {
         self.config.dir.join(read::name(first))
     }
 
+    fn check(&self) -> Result<(), Error> {
+        self.segment
+            .as_ref()
+            .map_or(Ok(()), |segment| segment.lines.check())
+    }
+
     fn write(&mut self, batch: &[Delivery]) -> Result<(), Error> {
         let Some(first) = batch.first() else {
             return Ok(());
         };
+        // A new file would hide a loss in the current one.
+        self.check()?;
         let is_full = |segment: &Segment| {
             segment.lines.bytes() >= self.config.file_bytes_max
                 || self
@@ -113,6 +121,10 @@ impl Sink for Files {
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), Error> {
         // Nothing else runs on this task while the disk is waited for, and the stream has its own.
         self.write(batch)
+    }
+
+    async fn idle(&mut self) -> Result<(), Error> {
+        self.check()
     }
 }
 

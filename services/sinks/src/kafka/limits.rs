@@ -1,29 +1,49 @@
 //! The topic settings that decide batch size and record timestamps.
 
-use rdkafka::ClientConfig;
 use rdkafka::admin::{AdminClient, AdminOptions, ResourceSpecifier};
 use rdkafka::client::DefaultClientContext;
 
-use super::ANSWER;
+use super::{ANSWER, Destination};
+use crate::error::Error;
+
+/// The first batch size tried if the topic's limit is unknown.
+pub(super) const GUESSED_BATCH_BYTES: i64 = 64 << 10;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
     pub(super) batch_bytes: i64,
     /// The oldest event that keeps its own time as the record timestamp.
     age_max_ms: i64,
+    is_compacted: bool,
 }
 
 impl Limits {
     /// Without the DescribeConfigs permission, limits that suit any usual topic.
-    pub(super) async fn read(client: &ClientConfig, topic: &str) -> Self {
-        Self::describe(client, topic).await.unwrap_or(Self {
-            batch_bytes: 64 << 10,
-            age_max_ms: 60_000,
-        })
+    pub(super) async fn read(
+        admin: &AdminClient<DefaultClientContext>,
+        to: &Destination,
+        guessed_batch_bytes: i64,
+    ) -> Result<Self, Error> {
+        let topic = &to.config.topic;
+        match Self::describe(admin, topic).await {
+            Some(limits) if limits.is_compacted => Err(Error::permanent(
+                format!("topic {topic} is compacted, which deletes events"),
+                "set cleanup.policy=delete",
+            )),
+            Some(limits) => Ok(limits),
+            // A compacted topic rejects messages without keys, but would accept these.
+            None if to.layout.name().is_some() => Err(Error::transient(format!(
+                "Kafka: cannot read cleanup.policy of topic {topic}; --partitions needs the DescribeConfigs permission"
+            ))),
+            None => Ok(Self {
+                batch_bytes: guessed_batch_bytes,
+                age_max_ms: 60_000,
+                is_compacted: false,
+            }),
+        }
     }
 
-    async fn describe(client: &ClientConfig, topic: &str) -> Option<Self> {
-        let admin: AdminClient<DefaultClientContext> = client.create().ok()?;
+    async fn describe(admin: &AdminClient<DefaultClientContext>, topic: &str) -> Option<Self> {
         let options = AdminOptions::new().request_timeout(Some(ANSWER));
         let resources = [ResourceSpecifier::Topic(topic)];
         let settings = admin
@@ -47,6 +67,11 @@ impl Limits {
             "message.timestamp.difference.max.ms",
         ];
         Some(Self {
+            is_compacted: settings
+                .get("cleanup.policy")?
+                .value
+                .as_ref()?
+                .contains("compact"),
             // The margin is for the batch header.
             batch_bytes: (number("max.message.bytes")? / 10 * 9).clamp(1, 1_000_000),
             age_max_ms: ages

@@ -1,30 +1,39 @@
-//! Kafka: each event at least once, in order, in one partition.
+//! Kafka: each event at least once, in order within its partition.
 //!
-//! The partition's end says how far the sink is: the newest message carries the sequence of its event. The idempotent
-//! producer keeps order and repeats nothing while one process lives. What a process that died had under way may arrive beside
-//! what the next one sends, so an event can be there more than once, and never one before those that precede it: whoever
-//! drops sequences that are not larger than the last one has each event once and misses none.
+//! Kafka has no conditional append, and accepts any first message from a producer that it does not know. So a partition's
+//! last message does not prove that the earlier ones are there. Each message therefore names the offset that it should
+//! get. It is confirmed only if it got that offset, and each partition resumes after its newest confirmed message.
+//! A checkpoint in the ledger covers partitions that are quiet, or that retention has emptied.
 //!
 //! Kafka does not tell two sinks apart. A cursor in the ledger does: the sink that was started last owns the name.
 
+mod checkpoint;
 mod connect;
+mod layout;
 mod limits;
 mod produce;
 mod settings;
 mod tail;
+mod topic;
+mod watch;
 
 use std::time::Duration;
 
-use farthing_client::Client;
+use farthing_client::{Client, VERSION_ANY};
 use rdkafka::error::KafkaError;
 
-use self::limits::Limits;
+use self::checkpoint::{Checkpoint, End};
+use self::layout::Layout;
+pub use self::layout::PARTITIONS_MAX;
+use self::limits::{GUESSED_BATCH_BYTES, Limits};
 use self::produce::Producer;
 pub use self::settings::Settings;
+use crate::cause::{Cause, lost_after};
 use crate::cloud_event::Origin;
 use crate::delivery::Delivery;
 use crate::error::Error;
 use crate::place::Place;
+use crate::record::fingerprint;
 use crate::sink::Sink;
 
 /// How long the brokers may take to answer a question.
@@ -41,22 +50,33 @@ pub struct Config {
     pub partition: i32,
     /// Whose place in the ledger this is: 1 to 52 bytes.
     pub name: String,
-    /// How many brokers keep the topic, when it is to be made, with one partition, if it is not there.
+    /// How many brokers keep the topic, when it is to be made if it is not there.
     pub create: Option<i32>,
+}
+
+#[derive(Debug, Clone)]
+struct Destination {
+    config: Config,
+    layout: Layout,
+    origin: Origin,
 }
 
 /// The sink. See the module.
 #[derive(Debug)]
 pub struct Kafka {
     settings: Settings,
-    config: Config,
-    origin: Origin,
+    to: Destination,
     place: Place,
     /// `None` after a failure: what it had under way is given up.
     producer: Option<Producer>,
     /// The topic was seen.
     was_there: bool,
-    resumed_timestamp: Option<u64>,
+    checkpoint: Checkpoint,
+    /// The checkpoint in the ledger.
+    saved: Checkpoint,
+    newest_found: Option<(u64, u64)>,
+    /// For a topic whose limit is unknown. Halved whenever a batch is too large.
+    guessed_batch_bytes: i64,
 }
 
 impl Kafka {
@@ -64,14 +84,89 @@ impl Kafka {
     #[must_use]
     pub fn new(client: &Client, config: Config, origin: Origin) -> Kafka {
         Kafka {
-            place: Place::new(client, &config.name),
-            config,
-            origin,
+            // The name may move between topics, because the checkpoint names its own.
+            place: Place::new(client, &config.name, fingerprint(&["kafka"])),
+            to: Destination {
+                layout: Layout::Single(config.partition),
+                config,
+                origin,
+            },
             producer: None,
             was_there: false,
-            resumed_timestamp: None,
+            checkpoint: Checkpoint::default(),
+            saved: Checkpoint::default(),
+            newest_found: None,
+            guessed_batch_bytes: GUESSED_BATCH_BYTES,
             settings: Settings::default(),
         }
+    }
+
+    /// Spreads events over the topic's first `count` partitions. An event's key is the id of its first account whose name
+    /// starts with `key_prefix`, or else of its first account.
+    ///
+    /// # Errors
+    /// [`Error::Permanent`] unless `count` is 1 to [`PARTITIONS_MAX`].
+    pub fn with_partitions(mut self, count: u8, key_prefix: &str) -> Result<Kafka, Error> {
+        if !(1..=PARTITIONS_MAX).contains(&count) {
+            return Err(Error::permanent(
+                format!("cannot use {count} partitions"),
+                format!("use 1 to {PARTITIONS_MAX}"),
+            ));
+        }
+        self.to.layout = Layout::Keyed {
+            count,
+            prefix: key_prefix.to_owned(),
+        };
+        Ok(self)
+    }
+
+    /// The ledger's checkpoint if it belongs to this destination, and otherwise an empty one.
+    async fn load(&self, destination: u64, cursor: u64) -> Result<Checkpoint, Error> {
+        let words = self.place.checkpoint().read().await?.words;
+        Ok(match Checkpoint::from_words(&words) {
+            Some(saved) if saved.destination == destination => saved,
+            // Earlier releases kept only the cursor, for a single partition that once held a message.
+            None if self.to.layout.name().is_none() => Checkpoint {
+                destination,
+                sequence: cursor,
+                ends: vec![End {
+                    last: cursor,
+                    offset: 1,
+                }],
+            },
+            _ => Checkpoint {
+                destination,
+                ..Checkpoint::default()
+            },
+        })
+    }
+
+    async fn save(&mut self) -> Result<(), Error> {
+        // First, so that a fenced sink writes no checkpoint.
+        self.place.save().await?;
+        if self.checkpoint != self.saved {
+            self.place
+                .checkpoint()
+                .write(&self.checkpoint.words(), VERSION_ANY)
+                .await?;
+            self.saved = self.checkpoint.clone();
+        }
+        Ok(())
+    }
+
+    /// Keeps a producer that has worked, and saves the position if that is due.
+    async fn continue_with(&mut self, producer: Producer) -> Result<(), Error> {
+        self.producer = Some(producer);
+        if self.place.is_due() {
+            self.save().await?;
+        }
+        Ok(())
+    }
+
+    fn take_producer(&mut self) -> Result<Producer, Error> {
+        self.producer
+            .take()
+            .ok_or_else(|| Error::transient("Kafka: the producer was closed"))
     }
 
     /// Connects with these properties.
@@ -89,58 +184,76 @@ impl Sink for Kafka {
     async fn resume(&mut self) -> Result<u64, Error> {
         // Before the end is read nothing of this process may be on its way.
         self.producer = None;
-        let saved = self.place.resume().await?;
-        let (config, origin) = (self.config.clone(), self.origin.clone());
-        let was_there = self.was_there;
-        let client = self.settings.client(&config);
-        let read =
-            tokio::task::spawn_blocking(move || tail::read(&client, &config, &origin, was_there));
-        let tail = read
-            .await
-            .map_err(|error| Error::transient(format!("Kafka: {error}")))??;
+        let cursor = self.place.resume().await?;
+        let client = self.settings.client(&self.to.config);
+        let (reader, to, was_there) = (client.clone(), self.to.clone(), self.was_there);
+        let (destination, tails) = blocking(move || tail::read(&reader, &to, was_there)).await?;
         self.was_there = true;
-        let client = self.settings.client(&self.config);
-        let limits = Limits::read(&client, &self.config.topic).await;
-        self.producer = Some(Producer::new(client, &self.config, limits)?);
-        self.resumed_timestamp = None;
-        Ok(match tail {
-            tail::Tail::Event {
-                sequence,
-                timestamp,
-            } => {
-                self.resumed_timestamp = timestamp;
-                sequence
-            }
-            tail::Tail::New => 0,
-            // The topic's retention has dropped everything; what the ledger remembers was there.
-            tail::Tail::Dropped => saved,
-        })
+        if self.checkpoint.destination != destination {
+            self.checkpoint = self.load(destination, cursor).await?;
+        }
+        let expected = self.checkpoint.sequence;
+        self.checkpoint.reconcile(&tails);
+        let sequence = self.checkpoint.sequence;
+        // The runner reports later losses, but does not know an earlier run's position.
+        if sequence < expected && !was_there {
+            return Err(lost_after(sequence));
+        }
+        self.newest_found = tails
+            .iter()
+            .filter_map(|tail| tail.sequence.zip(tail.timestamp))
+            .max();
+        self.producer = Some(Producer::new(client, &self.to, self.guessed_batch_bytes).await?);
+        self.place.move_to(sequence).await?;
+        self.save().await?;
+        Ok(sequence)
     }
 
     fn resumed_timestamp(&self) -> Option<u64> {
-        self.resumed_timestamp
+        let (sequence, timestamp) = self.newest_found?;
+        (sequence == self.checkpoint.sequence).then_some(timestamp)
+    }
+
+    fn newest_found(&self) -> Option<(u64, u64)> {
+        self.newest_found
     }
 
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), Error> {
-        let Some(producer) = &self.producer else {
-            return Err(Error::transient("Kafka: the producer was closed"));
+        let Some(last) = batch.last() else {
+            return Ok(());
         };
-        let produced = producer.produce(&self.origin, batch).await;
-        if produced.is_err() {
-            self.producer = None;
+        let mut producer = self.take_producer()?;
+        let produced = producer.produce(batch, &self.checkpoint.ends).await;
+        if let Err(Error::Transient { message, .. }) = &produced
+            && Cause::of(message) == Cause::TooLarge
+        {
+            self.guessed_batch_bytes = (self.guessed_batch_bytes / 2).max(4 << 10);
         }
-        produced?;
+        self.checkpoint.ends = produced?;
+        self.checkpoint.sequence = last.sequence;
         self.place.handled(batch);
-        self.place.save_if_due().await
+        self.continue_with(producer).await
     }
 
     async fn idle(&mut self) -> Result<(), Error> {
-        self.place.save_if_due().await
+        let mut producer = self.take_producer()?;
+        producer.check(&self.checkpoint.ends).await?;
+        self.continue_with(producer).await
     }
 
     async fn finish(&mut self) -> Result<(), Error> {
-        self.place.save().await
+        self.save().await
     }
+}
+
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Error> + Send + 'static,
+) -> Result<T, Error> {
+    tokio::task::spawn_blocking(work).await.map_err(passing)?
+}
+
+fn passing(error: impl std::fmt::Display) -> Error {
+    Error::transient(format!("Kafka: {error}"))
 }
 
 /// A client of the brokers that cannot be made at all: waiting does not mend that.

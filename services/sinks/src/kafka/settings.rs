@@ -87,6 +87,8 @@ impl Settings {
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
             .into_iter()
             .chain(self.0.clone())
+            // A topic with the brokers' defaults would hide that the real one was deleted.
+            .chain([("allow.auto.create.topics".to_owned(), "false".to_owned())])
             .collect()
     }
 }

@@ -1,44 +1,30 @@
-//! What is at a partition's end.
+//! Finds the newest confirmed message of each partition: one that landed at the offset that its sink expected.
 
 use std::time::{Duration, Instant};
 
-use rdkafka::admin::{AdminClient, AdminOptions, NewTopic, TopicReplication};
-use rdkafka::client::DefaultClientContext;
 use rdkafka::consumer::Consumer as _;
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::message::{BorrowedMessage, Headers as _, Message as _};
 use rdkafka::topic_partition_list::Offset;
 use rdkafka::{ClientConfig, TopicPartitionList};
-use tokio::runtime::Handle;
 
+use super::checkpoint::Tail;
 use super::connect::{Cause, Reader, connect};
-use super::{ANSWER, Config, misconfigured};
-use crate::cloud_event::{Origin, parse_time};
+use super::produce::{LAYOUT_HEADER, OFFSET_HEADER, WINDOW};
+use super::{ANSWER, Destination, misconfigured, passing, topic};
+use crate::cloud_event::parse_time;
 use crate::error::Error;
+use crate::record::fingerprint;
 
 /// How far back the end is looked for at first; each further step is as many times larger.
 const STEP: i64 = 16;
 
-/// What is at a partition's end.
-pub(super) enum Tail {
-    /// The newest message is of the event with this sequence.
-    Event {
-        sequence: u64,
-        timestamp: Option<u64>,
-    },
-    /// There has never been a message.
-    New,
-    /// There were messages, and none is left.
-    Dropped,
-}
-
-/// Reads the newest message. It waits, so it must not run where others wait for it.
+/// The destination's fingerprint, and the tail of each partition. This blocks.
 pub(super) fn read(
     client: &ClientConfig,
-    config: &Config,
-    origin: &Origin,
+    to: &Destination,
     was_there: bool,
-) -> Result<Tail, Error> {
+) -> Result<(u64, Vec<Tail>), Error> {
     let consumer: Reader = client
         .clone()
         .set(
@@ -48,172 +34,140 @@ pub(super) fn read(
         .set("enable.auto.commit", "false")
         .set("enable.partition.eof", "true")
         .set("auto.offset.reset", "earliest")
-        .set("allow.auto.create.topics", "false")
+        // Each partition's end costs one empty fetch.
+        .set("fetch.wait.max.ms", "10")
         .create_with_context(Cause::default())
         .map_err(misconfigured)?;
-    connect(&consumer, config, was_there)?;
-    exists(client, &consumer, config, was_there)?;
+    let partitions = to.layout.partitions();
+    connect(&consumer, &to.config, was_there)?;
+    topic::exists(client, &consumer, &to.config, &partitions, was_there)?;
+    let cluster = consumer
+        .client()
+        .fetch_cluster_id(ANSWER)
+        .unwrap_or_default();
+    let layout = to
+        .layout
+        .name()
+        .unwrap_or_else(|| to.config.partition.to_string());
+    let tails = partitions
+        .into_iter()
+        .map(|partition| search(&consumer, to, partition));
+    Ok((
+        fingerprint(&[&cluster, &to.config.topic, &layout, to.origin.as_str()]),
+        tails.collect::<Result<_, _>>()?,
+    ))
+}
+
+fn search(consumer: &Reader, to: &Destination, partition: i32) -> Result<Tail, Error> {
     let (low, high) = consumer
-        .fetch_watermarks(&config.topic, config.partition, ANSWER)
+        .fetch_watermarks(&to.config.topic, partition, ANSWER)
         .map_err(passing)?;
     if high <= 0 {
-        return Ok(Tail::New);
+        return Ok(Tail::default());
     }
     // Offsets at the end may be without a message. The lower mark is not taken at its word: some brokers report it wrongly
     // after a start, so what counts is whether there is anything to read.
     let mut back = STEP;
     loop {
         let from = high.saturating_sub(back).max(0);
-        if let Some(tail) = last_behind(&consumer, config, origin, from, high)? {
+        let tail = scan(consumer, to, partition, from, high)?;
+        if tail.sequence.is_some() || from == 0 || from < low {
             return Ok(tail);
-        }
-        if from == 0 || from < low {
-            return Ok(Tail::Dropped);
         }
         back = back.saturating_mul(STEP);
     }
 }
 
-/// That topic and partition are there; `was_there`: they have been.
-fn exists(
-    client: &ClientConfig,
+/// Reads from an offset to the partition's end, which may have moved past `high`.
+fn scan(
     consumer: &Reader,
-    config: &Config,
-    was_there: bool,
-) -> Result<(), Error> {
-    use RDKafkaErrorCode as Code;
-    let metadata = consumer
-        .fetch_metadata(Some(&config.topic), ANSWER)
-        .map_err(passing)?;
-    let topic = metadata
-        .topics()
-        .iter()
-        .find(|topic| topic.name() == config.topic);
-    let code = topic.and_then(|topic| topic.error()).map(Code::from);
-    let partitions = match (topic, code) {
-        (Some(topic), None) => topic.partitions(),
-        // A broker that has just started may not know yet what is there.
-        (_, None | Some(Code::UnknownTopic | Code::UnknownTopicOrPartition))
-            if !was_there || config.create.is_some() =>
-        {
-            return create(client, config);
-        }
-        (_, Some(Code::TopicAuthorizationFailed)) => {
-            return Err(Error::permanent(
-                format!("access to topic {} is denied", config.topic),
-                "grant the sink permission to describe, read and write it",
-            ));
-        }
-        _ => {
-            let topic = &config.topic;
-            let message = format!("Kafka: no broker has metadata for topic {topic}");
-            return Err(Error::transient(message));
-        }
-    };
-    if partitions
-        .iter()
-        .any(|found| found.id() == config.partition)
-    {
-        return Ok(());
-    }
-    Err(Error::permanent(
-        format!(
-            "topic {} has no partition {}",
-            config.topic, config.partition
-        ),
-        "choose an existing partition with --partition",
-    ))
-}
-
-fn create(client: &ClientConfig, config: &Config) -> Result<(), Error> {
-    let Some(replicas) = config.create else {
-        return Err(Error::permanent(
-            format!("there is no topic {}", config.topic),
-            "use an existing topic, or pass --create",
-        ));
-    };
-    let admin: AdminClient<DefaultClientContext> = client.create().map_err(passing)?;
-    // Events are for ever unless somebody decides otherwise.
-    let topic = NewTopic::new(&config.topic, 1, TopicReplication::Fixed(replicas))
-        .set("cleanup.policy", "delete")
-        .set("retention.ms", "-1")
-        .set("retention.bytes", "-1");
-    let options = AdminOptions::new().operation_timeout(Some(ANSWER));
-    let topics = [topic];
-    // On a thread that may wait.
-    let made = Handle::current().block_on(admin.create_topics(&topics, &options));
-    match made.map_err(passing)?.into_iter().next() {
-        Some(Err((_, code))) if code != RDKafkaErrorCode::TopicAlreadyExists => {
-            Err(Error::permanent(
-                format!("cannot create topic {}: {code}", config.topic),
-                "create it manually, with one partition and unlimited retention",
-            ))
-        }
-        // It is seen a moment later.
-        _ => Err(Error::transient(format!("created topic {}", config.topic))),
-    }
-}
-
-/// The last message from an offset on; `None` when there is no message.
-fn last_behind(
-    consumer: &Reader,
-    config: &Config,
-    origin: &Origin,
+    to: &Destination,
+    partition: i32,
     from: i64,
     high: i64,
-) -> Result<Option<Tail>, Error> {
+) -> Result<Tail, Error> {
     let mut at = TopicPartitionList::new();
-    at.add_partition_offset(&config.topic, config.partition, Offset::Offset(from))
+    at.add_partition_offset(&to.config.topic, partition, Offset::Offset(from))
         .and_then(|()| consumer.assign(&at))
         .map_err(passing)?;
-    let mut last = None;
+    let mut tail = Tail {
+        start: high,
+        end: high,
+        ..Tail::default()
+    };
+    let (mut shift, mut equally_shifted) = (0, 0);
     let mut heard = Instant::now();
     while heard.elapsed() < ANSWER {
-        match consumer.poll(Duration::from_millis(100)) {
-            None => {}
-            // The end, as it is now: what was written since counts too.
-            Some(Err(KafkaError::PartitionEOF(_))) => return Ok(last),
+        let message = match consumer.poll(Duration::from_millis(100)) {
+            Some(Ok(message)) => message,
+            Some(Err(KafkaError::PartitionEOF(_))) => return Ok(tail),
             // The sink commits no offsets, so it needs no permission for its group.
-            Some(Err(KafkaError::MessageConsumption(
+            None
+            | Some(Err(KafkaError::MessageConsumption(
                 RDKafkaErrorCode::GroupAuthorizationFailed,
-            ))) => {}
+            ))) => continue,
             Some(Err(error)) => return Err(passing(error)),
-            Some(Ok(message)) => {
-                heard = Instant::now();
-                last = Some(event(&message, config, origin)?);
-            }
+        };
+        heard = Instant::now();
+        let (sequence, offset) = (sequence(&message, to)?, message.offset());
+        tail.start = tail.start.min(offset);
+        tail.end = tail.end.max(offset + 1);
+        // Messages of earlier releases have no such header, and count as confirmed.
+        let expected = header(&message, OFFSET_HEADER).and_then(|text| text.parse().ok());
+        let moved = offset.saturating_sub(expected.unwrap_or(offset));
+        equally_shifted = if moved == shift {
+            equally_shifted + 1
+        } else {
+            1
+        };
+        shift = moved;
+        // A sink stops within one window of a wrong offset. A longer run was confirmed in the topic that this one mirrors.
+        if shift == 0 || equally_shifted > WINDOW {
+            tail.sequence = Some(sequence);
+            tail.timestamp = header(&message, "ce_time").and_then(parse_time);
         }
     }
     Err(Error::transient(format!(
         "Kafka: timed out after {ANSWER:?} reading the end of topic {}, before offset {high}",
-        config.topic
+        to.config.topic
     )))
 }
 
-fn event(message: &BorrowedMessage<'_>, config: &Config, origin: &Origin) -> Result<Tail, Error> {
-    let header = |name: &str| {
-        let mut all = message.headers()?.iter();
-        let value = all.find(|header| header.key == name)?.value?;
-        std::str::from_utf8(value).ok()
-    };
-    let sequence = header("ce_id").and_then(|id| id.parse().ok());
-    let (Some(sequence), Some(source)) = (sequence, header("ce_source")) else {
+/// The event in a message, which must have this sink's source and layout.
+fn sequence(message: &BorrowedMessage<'_>, to: &Destination) -> Result<u64, Error> {
+    let topic = format!("topic {}", to.config.topic);
+    let sequence = header(message, "ce_id").and_then(|id| id.parse().ok());
+    let (Some(sequence), Some(source)) = (sequence, header(message, "ce_source")) else {
         return Err(Error::permanent(
             format!(
-                "offset {} of topic {} is not an event",
+                "offset {} in partition {} of {topic} is not an event",
                 message.offset(),
-                config.topic
+                message.partition()
             ),
             "another producer wrote to it: give the sink a dedicated partition",
         ));
     };
-    origin.check(source, &format!("topic {}", config.topic))?;
-    Ok(Tail::Event {
-        sequence,
-        timestamp: header("ce_time").and_then(parse_time),
-    })
+    to.origin.check(source, &topic)?;
+    let layout = header(message, LAYOUT_HEADER);
+    if layout == to.layout.name().as_deref() {
+        return Ok(sequence);
+    }
+    let flags = match layout.and_then(|name| name.split_once('/')) {
+        None => "without --partitions".to_owned(),
+        Some((count, "")) => format!("with --partitions {count} and no --key-prefix"),
+        Some((count, prefix)) => format!("with --partitions {count} --key-prefix {prefix}"),
+    };
+    Err(Error::permanent(
+        format!("{topic} was written {flags}"),
+        "keep those flags, or use a new topic: a change would move keys between partitions",
+    ))
 }
 
-fn passing(error: KafkaError) -> Error {
-    Error::transient(format!("Kafka: {error}"))
+fn header<'a>(message: &'a BorrowedMessage<'_>, name: &str) -> Option<&'a str> {
+    let value = message
+        .headers()?
+        .iter()
+        .find(|header| header.key == name)?
+        .value?;
+    str::from_utf8(value).ok()
 }

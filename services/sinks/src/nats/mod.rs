@@ -6,6 +6,7 @@
 //!
 //! The stream holds nothing but events, without a gap; that is checked whenever its end is read.
 
+mod checkpoint;
 mod connect;
 mod stream;
 mod tail;
@@ -14,12 +15,16 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use async_nats::HeaderMap;
-use async_nats::jetstream::Context;
-use async_nats::jetstream::context::{ContextBuilder, PublishAckFuture};
-use farthing_client::ids;
+use async_nats::jetstream::context::{
+    ContextBuilder, PublishAckFuture, PublishError, PublishErrorKind,
+};
+use async_nats::jetstream::{self, Context, ErrorCode};
+use farthing_client::{Client, ids};
 use futures::future::join_all;
 
+use self::checkpoint::Checkpoint;
 pub use self::connect::Security;
+use crate::cause::Cause;
 use crate::cloud_event::{CloudEvent, DATA_CONTENT_TYPE, Origin, dotted};
 use crate::delivery::Delivery;
 use crate::error::Error;
@@ -32,6 +37,8 @@ const ANSWER: Duration = Duration::from_secs(5);
 /// For how long a sink that has not published yet may lose against another one: one that has just died may still have messages
 /// under way, one that lives always has. By time and not by count, since it waits longer after each loss.
 const TAKEOVER_MAX: Duration = Duration::from_secs(10);
+/// How often the sink looks at the stream and saves its checkpoint.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// The process that published a message.
 const WRITER: &str = "farthing-sink";
 
@@ -63,6 +70,8 @@ pub struct JetStream {
     is_owner: bool,
     /// When another one was faster for the first time.
     lost_at: Option<Instant>,
+    checkpoint: Checkpoint,
+    checked_at: Instant,
     resumed_timestamp: Option<u64>,
 }
 
@@ -79,6 +88,8 @@ impl JetStream {
             position: 0,
             is_owner: false,
             lost_at: None,
+            checkpoint: Checkpoint::default(),
+            checked_at: Instant::now(),
             resumed_timestamp: None,
         }
     }
@@ -87,6 +98,32 @@ impl JetStream {
     #[must_use]
     pub fn with_security(self, security: Security) -> JetStream {
         JetStream { security, ..self }
+    }
+
+    /// Keeps a checkpoint in the ledger if the stream has a `max_age`. Without one, a sink that starts after all messages
+    /// have expired delivers from the first event.
+    #[must_use]
+    pub fn with_checkpoints(mut self, client: &Client) -> JetStream {
+        self.checkpoint.client = Some(client.clone());
+        self
+    }
+
+    /// Finds losses and changed settings that no publish would reveal.
+    async fn check_if_due(&mut self) -> Result<(), Error> {
+        if self.checked_at.elapsed() < CHECK_EVERY {
+            return Ok(());
+        }
+        let stream = stream::open(&self.context().await?, &self.config).await?;
+        let info = stream.cached_info();
+        if info.state.last_sequence < self.position {
+            return Err(Cause::Changed.error(format!(
+                "stream {} ends at message {}, expected {}",
+                self.config.stream, info.state.last_sequence, self.position
+            )));
+        }
+        self.checkpoint.attach(info, &self.origin);
+        self.checked_at = Instant::now();
+        self.checkpoint.save_if_due().await
     }
 
     async fn context(&mut self) -> Result<Context, Error> {
@@ -131,9 +168,9 @@ impl JetStream {
             let subject = format!("{}.{}", self.config.subject, dotted(delivery));
             let data = delivery.data.clone();
             match context.publish_with_headers(subject, headers, data).await {
-                Ok(answer) => waiting.push_back(answer),
+                Ok(answer) => waiting.push_back((delivery, answer)),
                 Err(error) => {
-                    outcome = Err(Error::transient(format!("NATS: {error}")));
+                    outcome = Err(failed(delivery, &error));
                     break;
                 }
             }
@@ -142,18 +179,19 @@ impl JetStream {
             outcome = self.answered(waiting.pop_front()).await;
         }
         // Whatever is still under way is answered before the stream's end is read.
-        join_all(waiting.into_iter().map(IntoFuture::into_future)).await;
+        join_all(waiting.into_iter().map(|(_, answer)| answer.into_future())).await;
         outcome
     }
 
     /// Waits for the answer to the oldest message, which must have its place right behind the last.
-    async fn answered(&mut self, answer: Option<PublishAckFuture>) -> Result<(), Error> {
-        let Some(answer) = answer else {
+    async fn answered(
+        &mut self,
+        answer: Option<(&Delivery, PublishAckFuture)>,
+    ) -> Result<(), Error> {
+        let Some((delivery, answer)) = answer else {
             return Ok(());
         };
-        let ack = answer
-            .await
-            .map_err(|error| Error::transient(format!("NATS: {error}")))?;
+        let ack = answer.await.map_err(|error| failed(delivery, &error))?;
         if ack.duplicate || ack.sequence != self.position + 1 {
             return Err(Error::transient(format!(
                 "stream message {} is out of order: expected it to follow {}",
@@ -161,6 +199,8 @@ impl JetStream {
             )));
         }
         self.position = ack.sequence;
+        self.checkpoint
+            .advance(ack.sequence, delivery.sequence, !delivery.is_cursor);
         self.is_owner = true;
         Ok(())
     }
@@ -174,10 +214,11 @@ impl Sink for JetStream {
     async fn resume(&mut self) -> Result<u64, Error> {
         let context = self.context().await?;
         let stream = stream::open(&context, &self.config).await?;
+        self.checkpoint.attach(stream.cached_info(), &self.origin);
         let Some(tail) = tail::read(&stream, &self.origin).await? else {
-            self.position = 0;
+            self.position = stream.cached_info().state.last_sequence;
             self.resumed_timestamp = None;
-            return Ok(0);
+            return self.checkpoint.expired(self.position).await;
         };
         let (before, is_own) = (self.position, tail.writer == self.writer);
         self.position = tail.position;
@@ -200,6 +241,8 @@ impl Sink for JetStream {
             }
         }
         self.resumed_timestamp = tail.timestamp;
+        self.checkpoint
+            .advance(tail.position, tail.sequence, !is_own);
         Ok(tail.sequence)
     }
 
@@ -208,6 +251,36 @@ impl Sink for JetStream {
     }
 
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), Error> {
-        self.publish(batch).await
+        self.publish(batch).await?;
+        self.check_if_due().await
+    }
+
+    async fn idle(&mut self) -> Result<(), Error> {
+        self.check_if_due().await
+    }
+
+    async fn finish(&mut self) -> Result<(), Error> {
+        self.checkpoint.save().await
+    }
+}
+
+fn failed(delivery: &Delivery, error: &PublishError) -> Error {
+    let reply = std::error::Error::source(error)
+        .and_then(|source| source.downcast_ref::<jetstream::Error>());
+    let detail = format!("NATS: event {}: {error}", delivery.sequence);
+    let too_large = |limit| {
+        Cause::TooLarge.error(format!(
+            "{detail}; it has {} bytes plus headers: raise {limit}",
+            delivery.data.len()
+        ))
+    };
+    match (error.kind(), reply.map(jetstream::Error::error_code)) {
+        (PublishErrorKind::MaxPayloadExceeded, _) => too_large("the server's max_payload"),
+        (_, Some(ErrorCode::STREAM_MESSAGE_EXCEEDS_MAXIMUM)) => {
+            too_large("the stream's max_msg_size")
+        }
+        (PublishErrorKind::WrongLastSequence, _) => Cause::Changed.error(detail),
+        (_, Some(_)) => Cause::Rejected.error(detail),
+        _ => Error::transient(detail),
     }
 }

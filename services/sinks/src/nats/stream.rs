@@ -1,7 +1,5 @@
 //! What a stream must be, so that events stay in it.
 
-use std::time::Duration;
-
 use async_nats::jetstream::Context;
 use async_nats::jetstream::ErrorCode;
 use async_nats::jetstream::context::GetStreamErrorKind;
@@ -88,10 +86,6 @@ fn faults(found: &StreamConfig, config: &Config) -> Vec<String> {
             found.discard == DiscardPolicy::New
                 || (found.max_messages <= 0 && found.max_bytes <= 0),
             "it drops old messages when it is full: discard must be new".to_owned(),
-        ),
-        (
-            found.max_age == Duration::ZERO,
-            "it drops messages by age: max_age must be 0".to_owned(),
         ),
         (
             found.max_messages_per_subject <= 0,

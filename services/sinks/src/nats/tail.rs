@@ -18,16 +18,14 @@ pub(super) struct Tail {
     pub(super) writer: String,
 }
 
-/// The end of a stream; `None` when it has never held a message. The leader of the stream answers, not a copy that may be
+/// The end of a stream; `None` when it is new or all messages have expired. The leader of the stream answers, not a copy that may be
 /// behind.
 pub(super) async fn read(stream: &Stream, origin: &Origin) -> Result<Option<Tail>, Error> {
-    let info = stream
-        .get_info()
-        .await
-        .map_err(|error| Error::transient(format!("NATS: {error}")))?;
+    let info = stream.cached_info();
     let (name, state) = (&info.config.name, &info.state);
+    let expires = !info.config.max_age.is_zero();
     if state.messages == 0 {
-        if state.last_sequence == 0 {
+        if state.last_sequence == 0 || expires {
             return Ok(None);
         }
         return Err(Error::permanent(
@@ -35,20 +33,22 @@ pub(super) async fn read(stream: &Stream, origin: &Origin) -> Result<Option<Tail
             "delete it and let the sink fill a new stream from the first event",
         ));
     }
-    let first = event(stream, name, state.first_sequence, origin).await?;
     let last = event(stream, name, state.last_sequence, origin).await?;
     // As many numbers as messages as events: then there is no other message and no gap.
-    let positions = last.position.checked_sub(first.position);
-    let is_dense = positions.is_some()
-        && (origin.has_gaps() || positions == last.sequence.checked_sub(first.sequence))
-        && positions == state.messages.checked_sub(1);
+    let positions = last.position.checked_sub(state.first_sequence);
+    let mut is_dense = positions == Some(state.messages - 1);
+    // The oldest message of a busy stream expires before it can be read.
+    if !expires {
+        let first = event(stream, name, state.first_sequence, origin).await?;
+        is_dense &= origin.has_gaps() || positions == last.sequence.checked_sub(first.sequence);
+    }
     if is_dense {
         return Ok(Some(last));
     }
     Err(Error::permanent(
         format!(
-            "stream {name} does not hold exactly events {} to {}: found {} messages from {} to {}",
-            first.sequence, last.sequence, state.messages, first.position, last.position
+            "stream {name} does not hold exactly events up to {}: found {} messages from {} to {}",
+            last.sequence, state.messages, state.first_sequence, last.position
         ),
         "another client published or deleted messages: give the sink a dedicated stream",
     ))

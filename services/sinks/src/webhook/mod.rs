@@ -17,10 +17,12 @@ use http::Uri;
 
 use self::dead_letters::DeadLetters;
 use self::post::{Answer, Poster};
+use crate::cause::Cause;
 use crate::cloud_event::{CloudEvent, Origin};
 use crate::delivery::Delivery;
 use crate::error::Error;
 use crate::place::Place;
+use crate::record::fingerprint;
 use crate::sink::Sink;
 
 pub use self::replay::{Replayed, replay};
@@ -42,7 +44,7 @@ pub struct Config {
     pub timeout: Duration,
     /// Where events are put that the receiver does not take; `None`: the sink ends at the first of them.
     pub dead_letters: Option<PathBuf>,
-    /// Attempts after which a batch is put aside though it might be taken later, when there is a place for dead letters;
+    /// Attempts after which an event is put aside though it might be taken later, when there is a place for dead letters;
     /// `None`: it is tried for ever.
     pub attempts_max: Option<u32>,
 }
@@ -55,8 +57,10 @@ pub struct Webhook {
     place: Place,
     dead_letters: Option<DeadLetters>,
     attempts_max: Option<u32>,
-    /// Failed attempts at the events that are next.
+    /// Failed attempts at the next event, sent alone.
     attempts: u32,
+    /// Sequences at which requests end while a failing batch is bisected, the nearest last.
+    splits: Vec<u64>,
     closed: u32,
     /// The last event that the receiver accepted.
     accepted: Option<Delivery>,
@@ -69,17 +73,26 @@ impl Webhook {
     /// [`Error::Permanent`] for a URL that is none, [`Error::Fenced`] when another sink uses the place for dead letters.
     pub fn open(client: &Client, config: Config, origin: Origin) -> Result<Webhook, Error> {
         let url = parse(&config.url)?;
+        let destination = fingerprint(&["webhook", &config.url, origin.selection()]);
         let dead_letters = config.dead_letters.as_deref().map(DeadLetters::open);
         Ok(Webhook {
             poster: Poster::new(url, config.secret, config.timeout)?,
             origin,
-            place: Place::new(client, &config.name),
+            place: Place::new(client, &config.name, destination),
             dead_letters: dead_letters.transpose()?,
             attempts_max: config.attempts_max,
             attempts: 0,
+            splits: Vec::new(),
             closed: 0,
             accepted: None,
         })
+    }
+
+    /// Continues from the cursor of the destination with this fingerprint, which the error about that cursor shows.
+    #[must_use]
+    pub fn replacing(mut self, fingerprint: u64) -> Webhook {
+        self.place.replaces = Some(fingerprint);
+        self
     }
 
     fn body(&self, events: &[Delivery]) -> Bytes {
@@ -159,23 +172,55 @@ impl Sink for Webhook {
     }
 
     async fn deliver(&mut self, batch: &[Delivery]) -> Result<(), Error> {
-        // What is refused is halved until it is clear which events are meant. The next ones are at the end.
-        let mut parts = vec![batch];
-        while let Some(part) = parts.pop() {
+        let mut rest = batch;
+        while let Some(first) = rest.first().map(|event| event.sequence) {
+            self.splits.retain(|split| *split >= first);
+            let end = self.splits.last().copied().unwrap_or(u64::MAX);
+            let (part, after) = rest.split_at(rest.partition_point(|event| event.sequence <= end));
+            let middle = part[..part.len() / 2].last().map(|event| event.sequence);
             match self.post_checked(part).await? {
                 Answer::Taken => {
                     self.accepted = part.last().cloned();
                     self.done(part);
                 }
+                // An outage says nothing about the events.
                 Answer::Later {
                     message,
                     retry_after,
-                    is_away,
+                    is_away: true,
                 } => {
-                    // Otherwise an outage would put aside everything that happens meanwhile.
-                    self.attempts += u32::from(!is_away);
-                    let goes_on = self.attempts_max.is_none_or(|most| self.attempts < most);
-                    if self.dead_letters.is_none() || goes_on {
+                    return Err(Error::Transient {
+                        message,
+                        retry_after,
+                    });
+                }
+                Answer::Later {
+                    message,
+                    retry_after,
+                    ..
+                } if middle.is_some() => {
+                    let was_bisecting = !self.splits.is_empty();
+                    self.splits.extend(middle);
+                    if was_bisecting && retry_after.is_none() {
+                        continue;
+                    }
+                    let message = Cause::Rejected
+                        .message(format!("{} events from {first}: {message}", part.len()));
+                    return Err(Error::Transient {
+                        message,
+                        retry_after,
+                    });
+                }
+                Answer::Later {
+                    message,
+                    retry_after,
+                    ..
+                } => {
+                    self.attempts += 1;
+                    if self.dead_letters.is_none()
+                        || self.attempts_max.is_none_or(|most| self.attempts < most)
+                    {
+                        let message = Cause::Rejected.message(format!("event {first}: {message}"));
                         return Err(Error::Transient {
                             message,
                             retry_after,
@@ -183,9 +228,9 @@ impl Sink for Webhook {
                     }
                     self.put_aside(part, format!("{message}, {} times", self.attempts))?;
                 }
-                Answer::Refused { .. } if part.len() > 1 => {
-                    let (before, after) = part.split_at(part.len() / 2);
-                    parts.extend([after, before]);
+                Answer::Refused { .. } if middle.is_some() => {
+                    self.splits.extend(middle);
+                    continue;
                 }
                 Answer::Refused { message } => self.put_aside(part, message)?,
                 Answer::Closed { message } => {
@@ -199,6 +244,7 @@ impl Sink for Webhook {
                     ));
                 }
             }
+            rest = after;
             self.place.save_if_due().await?;
         }
         Ok(())

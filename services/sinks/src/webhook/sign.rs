@@ -14,7 +14,10 @@ pub const SECRET_BYTES_MIN: usize = 16;
 
 /// The secret that sender and receiver share.
 #[derive(Clone)]
-pub struct Secret(Vec<u8>);
+pub struct Secret {
+    current: Vec<u8>,
+    next: Option<Vec<u8>>,
+}
 
 impl Secret {
     /// From bytes, without the white space around them, which files end with.
@@ -26,16 +29,28 @@ impl Secret {
         if bytes.len() < SECRET_BYTES_MIN {
             return Err(Error::permanent(
                 format!("the secret has fewer than {SECRET_BYTES_MIN} bytes"),
-                "generate one with: openssl rand -hex 32",
+                "generate one with: echo whsec_$(openssl rand -base64 32)",
             ));
         }
-        Ok(Secret(bytes.to_owned()))
+        Ok(Secret {
+            current: bytes.to_owned(),
+            next: None,
+        })
+    }
+
+    /// Adds a Standard Webhooks signature by the secret that will replace this one.
+    #[must_use]
+    pub fn with_next(self, next: Secret) -> Secret {
+        Secret {
+            next: Some(next.current),
+            ..self
+        }
     }
 
     /// `v1=` and the hexadecimal HMAC-SHA256 of the timestamp in decimal, a dot, and the body.
     #[must_use]
     pub fn signature(&self, timestamp_s: u64, body: &[u8]) -> String {
-        let code = hmac(&self.0, &format!("{timestamp_s}."), body);
+        let code = hmac(&self.current, &format!("{timestamp_s}."), body);
         let hex: String = code.iter().map(|byte| format!("{byte:02x}")).collect();
         format!("v1={hex}")
     }
@@ -43,16 +58,22 @@ impl Secret {
     /// `webhook-id` and `webhook-signature` of Standard Webhooks. The id is the same whenever the body is.
     pub(super) fn standard(&self, timestamp_s: u64, body: &[u8]) -> (String, String) {
         let id = format!("msg_{:.32x}", Sha256::digest(body));
-        let decoded = self
-            .0
-            .strip_prefix(b"whsec_")
-            .and_then(|text| STANDARD.decode(text).ok());
-        let code = hmac(
-            decoded.as_ref().unwrap_or(&self.0),
-            &format!("{id}.{timestamp_s}."),
-            body,
-        );
-        (id, format!("v1,{}", STANDARD.encode(code)))
+        let sign = |secret: &Vec<u8>| {
+            let decoded = secret
+                .strip_prefix(b"whsec_")
+                .and_then(|text| STANDARD.decode(text).ok());
+            let code = hmac(
+                decoded.as_ref().unwrap_or(secret),
+                &format!("{id}.{timestamp_s}."),
+                body,
+            );
+            format!("v1,{}", STANDARD.encode(code))
+        };
+        let signatures: Vec<_> = std::iter::once(&self.current)
+            .chain(&self.next)
+            .map(sign)
+            .collect();
+        (id, signatures.join(" "))
     }
 }
 
