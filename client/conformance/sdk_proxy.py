@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 import grpc
 from farthing._proto import admin_pb2
 
-_WRITES = ("/Submit", "/Create", "/Open", "/Update", "/Authorise", "/Change", "/Refund", "/Pay", "/Observe")
+_WRITES = ("/Submit", "/Create", "/Open", "/Update", "/Authorise", "/Change", "/Refund", "/Pay", "/Observe", "/Import")
 _FORWARDED = ("farthing-in-doubt", "farthing-api-key")
 
 
@@ -58,6 +58,8 @@ class Proxy(grpc.GenericRpcHandler):
         self.withhold_next = False
         """The same, for one write."""
         self.withheld: list[tuple[str, bytes]] = []
+        self.unknown_method = ""
+        """A path that the node refuses, as a release without that method does."""
         self._closed = threading.Event()
         self.requests: list[Request] = []
         self.writes: list[bytes] = []
@@ -99,7 +101,7 @@ class Proxy(grpc.GenericRpcHandler):
             context.abort(grpc.StatusCode.UNAVAILABLE, "the connection was lost")
         headers = tuple((key, value) for key, value in context.invocation_metadata() if key in _FORWARDED)
         try:
-            reply = self._send(path, request, headers)
+            reply = self._send(path + "Unknown" if path == self.unknown_method else path, request, headers)
         except grpc.RpcError as error:
             context.set_trailing_metadata(error.trailing_metadata())
             context.abort(error.code(), error.details())

@@ -16,8 +16,9 @@ from sdk_shop import Shop
 
 EXEMPT = {
     "for operators of nodes": "Admin Backups Members Time Imports ImportChecks",
-    "for operators of edges": "Edge/Allow Edge/Settle Edge/Release Edge/List Edge/Label Edge/Status",
-    "for Farthing's own services and verifier": "Events Records Relay",
+    "for operators of edges": "Edge/Allow Edge/Settle Edge/Release Edge/List Edge/Label Edge/Status Unpaid",
+    "for Farthing's own services and verifier": "Events Records Relay Scoring/Describe",
+    "for reviews, through the gateway or the CLI": "Scoring/GetAdvice Scoring/Approve",
     "another encoding of Accounts, Transfers and Ledgers": "Packed",
     "by id, what Payments and ListBalances do by id or name": "Risk Queries/AccountBalances",
 }

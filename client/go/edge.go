@@ -222,6 +222,11 @@ func (e *Edge) authorise(ctx context.Context, t Transfer, askedBefore bool) (dec
 
 func (e *Edge) fallBack(ctx context.Context, p *Payment, edgeAnswered bool) (Receipt, error) {
 	outcomes, err := e.client.CreateTransfers(ctx, p.transfer)
+	return e.byLedger(ctx, p, edgeAnswered, outcomes, err)
+}
+
+// byLedger turns the result of a fallback into a receipt.
+func (e *Edge) byLedger(ctx context.Context, p *Payment, edgeAnswered bool, outcomes []Outcome, err error) (Receipt, error) {
 	if err != nil {
 		p.maybeOnLedger = p.maybeOnLedger || errors.Is(err, ErrUnknownOutcome)
 		return Receipt{}, err

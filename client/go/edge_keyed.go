@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"farthing.internal/farthing.git/client/go/wire"
 	"farthing.internal/farthing.git/client/go/wire/edge"
 	"google.golang.org/protobuf/proto"
 )
@@ -39,10 +40,16 @@ type KeyedReceipt struct {
 // The error is nil only if it is paid. After [ErrDeclined], the receipt has the details.
 // Only the edge knows its earlier decisions, so an unreachable edge gives [ErrUnknownOutcome]: repeat the call.
 func (e *Edge) PayKeyed(ctx context.Context, key string, payment NamedPayment) (KeyedReceipt, error) {
+	return e.PayKeyedWithMetadata(ctx, key, payment, nil)
+}
+
+// PayKeyedWithMetadata is like [Edge.PayKeyed], and stores metadata with the payment.
+// The metadata has the limits of a transaction's, and a repeat must have the same.
+func (e *Edge) PayKeyedWithMetadata(ctx context.Context, key string, payment NamedPayment, metadata map[string]string) (KeyedReceipt, error) {
 	ctx, cancel := e.client.withDeadline(ctx)
 	defer cancel()
 	var reply edge.PayReply
-	doubt, err := e.unary(ctx, "Payments/Pay", &edge.PayRequest{Key: key, Payment: payment.toWire(), Right: e.token}, &reply)
+	doubt, err := e.unary(ctx, "Payments/Pay", &edge.PayRequest{Key: key, Payment: payment.toWire(), Right: e.token, Metadata: metadata}, &reply)
 	answer := reply.Decision.GetAnswer()
 	if err == nil && (answer == edge.Answer_ANSWER_UNSPECIFIED || len(reply.Transfer) != recordBytes) {
 		doubt, err = true, &malformed().Error
@@ -61,7 +68,8 @@ func (e *Edge) PayKeyed(ctx context.Context, key string, payment NamedPayment) (
 		receipt.Receipt = Receipt{Paid: true, ByLedger: true, Status: "exists"}
 	case reply.FallBack:
 		fallback := NewPayment(*transfer)
-		if receipt.Receipt, err = e.fallBack(ctx, fallback, true); err != nil {
+		outcomes, err := e.book(ctx, key, fallback.transfer, metadata)
+		if receipt.Receipt, err = e.byLedger(ctx, fallback, true, outcomes, err); err != nil {
 			// After a replay, the fallback of an earlier call may have been applied.
 			return KeyedReceipt{}, inDoubt(err, reply.Replayed || fallback.mayBePaid(), key)
 		}
@@ -75,6 +83,27 @@ func (e *Edge) PayKeyed(ctx context.Context, key string, payment NamedPayment) (
 		return receipt, declined(keyConflict)
 	}
 	return receipt, declined(receipt.Status)
+}
+
+// book sends a payment that the edge left to the ledger, with its key and metadata.
+func (e *Edge) book(ctx context.Context, key string, t Transfer, metadata map[string]string) ([]Outcome, error) {
+	request := &wire.ImportTransfersRequest{EdgeKey: key, Transfers: []*wire.ImportedTransfer{{Transfer: t.pack(nil), Metadata: metadata}}}
+	var reply wire.ImportTransfersReply
+	doubt, err := e.client.unary(ctx, "Imports/ImportTransfers", request, &reply)
+	if refused, ok := errors.AsType[*Error](err); ok && refused.Reason == "UNSUPPORTED" && !doubt {
+		return e.client.CreateTransfers(ctx, t)
+	}
+	if err == nil && len(reply.Statuses) != 1 {
+		doubt, err = true, &malformed().Error
+	}
+	if err != nil {
+		return nil, inDoubt(err, doubt, key)
+	}
+	status := transferStatuses.of(int32(reply.Statuses[0]))
+	if doubt && status == "exists" {
+		status = "created"
+	}
+	return []Outcome{{OK: status == "created" || status == "exists", Status: status}}, nil
 }
 
 func (e *Edge) unary(ctx context.Context, method string, request, reply proto.Message) (doubt bool, err error) {

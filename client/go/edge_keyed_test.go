@@ -28,7 +28,8 @@ func answered(answer edge.Answer, reply *edge.PayReply) *edge.PayReply {
 func TestKeyedPayments(t *testing.T) {
 	const exhausted = edge.Answer_ANSWER_EXHAUSTED
 	referred, denied := answered(exhausted, &edge.PayReply{FallBack: true}), refused("PERMISSION_DENIED")
-	differs := packedResult{status: int32(wire.CreateTransferStatus_CREATE_TRANSFER_STATUS_EXISTS_WITH_DIFFERENT_AMOUNT)}
+	differs := uint32(wire.CreateTransferStatus_CREATE_TRANSFER_STATUS_EXISTS_WITH_DIFFERENT_AMOUNT)
+	imported := func(statuses ...uint32) any { return &wire.ImportTransfersReply{Statuses: statuses} }
 	for name, row := range map[string]struct {
 		edge   []any
 		ledger any
@@ -41,8 +42,9 @@ func TestKeyedPayments(t *testing.T) {
 		"not referred":           {[]any{answered(exhausted, &edge.PayReply{})}, nil, ErrDeclined},
 		"already booked":         {[]any{answered(edge.Answer_ANSWER_TOO_RISKY, &edge.PayReply{BookedAt: 1})}, nil, nil},
 		"conflict at the edge":   {[]any{answered(edge.Answer_ANSWER_ID_TAKEN, &edge.PayReply{})}, nil, ErrKeyConflict},
-		"conflict in the ledger": {[]any{referred}, submitReply(differs), ErrKeyConflict},
-		"fallback":               {[]any{referred}, submitReply(packedResult{}), nil},
+		"conflict in the ledger": {[]any{referred}, imported(differs), ErrKeyConflict},
+		"fallback":               {[]any{referred}, imported(0), nil},
+		"malformed fallback":     {[]any{referred}, imported(), ErrUnknownOutcome},
 		"fallback denied":        {[]any{referred}, denied, ErrRefused},
 		"second fallback denied": {[]any{answered(exhausted, &edge.PayReply{FallBack: true, Replayed: true})}, denied, ErrUnknownOutcome},
 	} {
@@ -53,9 +55,7 @@ func TestKeyedPayments(t *testing.T) {
 				s.next("Pay").reply <- reply
 			}
 			if row.ledger != nil {
-				request, ids := s.submitted()
-				equal(t, ids, []byte{7})
-				request.reply <- row.ledger
+				s.next("ImportTransfers").reply <- row.ledger
 			}
 			equal(t, wait(row.want).Paid, row.want == nil)
 		})

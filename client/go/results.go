@@ -50,6 +50,7 @@ type TransactionResult struct {
 	Balances      []AccountBalance // With IncludeBalances: the readable accounts, as the transaction left them.
 	Movements     []Movement       // With IncludeBalances, Fallbacks, OnShortfall, Settle, Incurred or SuspenseAccount: one per transfer.
 	ExceededLimit *SpendingLimit   // The limit that caused "exceeds_credits", if one did.
+	IsEdgePayment bool             // A lookup found an edge payment with this key. No transaction has used the key.
 }
 
 // AccountBalance is an account's balance after a transaction.
@@ -145,6 +146,7 @@ func (d *decoder) transactionResults(reply *wire.TransactionResults) []Transacti
 			})
 		}
 		result.ExceededLimit = d.exceededLimit(r.ExceededLimit)
+		result.IsEdgePayment = r.IsEdgePayment
 	}
 	return results
 }

@@ -66,7 +66,6 @@
           <excludes>
             <exclude>**/peer.proto</exclude>
             <exclude>**/events.proto</exclude>
-            <exclude>**/imports.proto</exclude>
             <exclude>**/relay.proto</exclude>
           </excludes>
           <ignoreProjectDependencies>true</ignoreProjectDependencies>

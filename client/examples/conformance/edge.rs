@@ -75,11 +75,14 @@ pub(crate) async fn call(client: &Client, request: &Request) -> Fallible<Value> 
 }
 
 fn payment(item: &Value) -> Fallible<Payment> {
-    let payment = Payment::new(
+    let mut payment = Payment::new(
         text(item, "debit_account"),
         text(item, "credit_account"),
         money(item, "amount")?,
     );
+    for (name, value) in item["metadata"].as_object().into_iter().flatten() {
+        payment = payment.metadata(name, value.as_str().ok_or("a metadata value is not text")?);
+    }
     Ok(match context(item) {
         Some(context) => payment.context(context),
         None => payment,

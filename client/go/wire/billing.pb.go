@@ -1208,6 +1208,7 @@ type TransactionResult struct {
 	Balances      []*AccountBalance      `protobuf:"bytes,30,rep,name=balances,proto3" json:"balances,omitempty"`
 	Movements     []*Movement            `protobuf:"bytes,31,rep,name=movements,proto3" json:"movements,omitempty"`
 	ExceededLimit *SpendingLimit         `protobuf:"bytes,32,opt,name=exceeded_limit,json=exceededLimit,proto3" json:"exceeded_limit,omitempty"`
+	IsEdgePayment bool                   `protobuf:"varint,33,opt,name=is_edge_payment,json=isEdgePayment,proto3" json:"is_edge_payment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1310,6 +1311,13 @@ func (x *TransactionResult) GetExceededLimit() *SpendingLimit {
 		return x.ExceededLimit
 	}
 	return nil
+}
+
+func (x *TransactionResult) GetIsEdgePayment() bool {
+	if x != nil {
+		return x.IsEdgePayment
+	}
+	return false
 }
 
 type AccountBalance struct {
@@ -3237,7 +3245,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x86\x01\n" +
 	"\x19CreateTransactionsRequest\x12<\n" +
 	"\ftransactions\x18\x01 \x03(\v2\x18.farthing.v1.TransactionR\ftransactions\x12+\n" +
-	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\xd1\x03\n" +
+	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\xf9\x03\n" +
 	"\x11TransactionResult\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12.\n" +
@@ -3249,7 +3257,8 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\ttransfers\x18\a \x03(\v2\x15.farthing.v1.TransferR\ttransfers\x127\n" +
 	"\bbalances\x18\x1e \x03(\v2\x1b.farthing.v1.AccountBalanceR\bbalances\x123\n" +
 	"\tmovements\x18\x1f \x03(\v2\x15.farthing.v1.MovementR\tmovements\x12A\n" +
-	"\x0eexceeded_limit\x18  \x01(\v2\x1a.farthing.v1.SpendingLimitR\rexceededLimitB\r\n" +
+	"\x0eexceeded_limit\x18  \x01(\v2\x1a.farthing.v1.SpendingLimitR\rexceededLimit\x12&\n" +
+	"\x0fis_edge_payment\x18! \x01(\bR\risEdgePaymentB\r\n" +
 	"\v_failed_leg\"q\n" +
 	"\x0eAccountBalance\x12\x1d\n" +
 	"\n" +

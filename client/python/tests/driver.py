@@ -233,6 +233,7 @@ class Driver:
                 page = await value(self.client.list_statement_page(**request))
                 return {"rows": await rows(method(**request)), "summary": page.summary}
             case "pay_keyed":
+                request["metadata"] = request["payment"].get("metadata")
                 return method(payment=named_payment(request.pop("payment")), **request, **deadline)
             case "assess":
                 return method(map(named_payment, request.pop("payments")), **request, **deadline)

@@ -8,6 +8,7 @@ import { changes } from "../src/wallets/methods.js";
 import { Answer } from "../src/wire/farthing/edge/v1/edge.js";
 import { ObserveReply, PayReply } from "../src/wire/farthing/edge/v1/risk.js";
 import { AccountPage, EventPage, TransactionResults } from "../src/wire/farthing/v1/billing.js";
+import { ImportTransfersReply } from "../src/wire/farthing/v1/imports.js";
 import { API_KEY, start, statusError } from "./node.js";
 
 const INVALID = { kind: "invalid" };
@@ -87,7 +88,8 @@ test("a wallet change has one action and exact amounts, and removes no limit by 
 });
 
 test("a refused fallback is unknown if an earlier one may have paid", async (t) => {
-  const { client, address, serve } = await start(t, () => "PERMISSION_DENIED");
+  const { client, address, serve } = await start(t);
+  serve("v1.Imports/ImportTransfers", ImportTransfersReply, statusError("PERMISSION_DENIED"));
   const referred = { decision: { answer: Answer.EXHAUSTED }, transfer, fallBack: true };
   serve("edge.v1.Payments/Pay", PayReply, referred, { ...referred, replayed: true });
   await assert.rejects(client.edge(address).payKeyed(payment), { kind: "refused" });

@@ -14,6 +14,7 @@ type payment struct {
 	Credit     string      `json:"credit_account"`
 	TransferID farthing.ID `json:"transfer_id"`
 	Amount     farthing.Decimal
+	Metadata   map[string]string
 	Context    struct {
 		DeviceID                  string `json:"device_id"`
 		Network, Country, Channel string
@@ -43,7 +44,7 @@ func (d *driver) atEdge(ctx context.Context, r *request, fields edgeRequest) (an
 	case "pay":
 		return decision(edge.Pay(ctx, d.payment(r)))
 	case "pay_keyed":
-		receipt, err := edge.PayKeyed(ctx, r.Key, fields.Payment.named())
+		receipt, err := edge.PayKeyedWithMetadata(ctx, r.Key, fields.Payment.named(), fields.Payment.Metadata)
 		shown, err := decision(receipt.Receipt, err)
 		shown["paid"], shown["replayed"], shown["transfer_id"] = receipt.Paid, receipt.Replayed, receipt.TransferID
 		return shown, err

@@ -199,6 +199,10 @@ func transactionResult(r farthing.TransactionResult) object {
 	result["movements"] = each(r.Movements, func(m farthing.Movement) object {
 		return object{"amount": m.Amount, "draw": draw(m.Draw, m.Grants), "spender": m.Spender, "suspended": m.Suspended}
 	})
+	result["is_edge_payment"] = r.IsEdgePayment
+	if r.Refusal != nil {
+		result["refusal"] = object{"reason": r.Refusal.Reason, "message": r.Err().Error()}
+	}
 	if r.ExceededLimit != nil {
 		result["exceeded_limit"] = limit(*r.ExceededLimit)
 	}

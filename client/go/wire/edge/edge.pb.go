@@ -959,6 +959,7 @@ type StatusReply struct {
 	DecisionUsP99  uint64                 `protobuf:"varint,12,opt,name=decision_us_p99,json=decisionUsP99,proto3" json:"decision_us_p99,omitempty"`
 	DurableUsP50   uint64                 `protobuf:"varint,13,opt,name=durable_us_p50,json=durableUsP50,proto3" json:"durable_us_p50,omitempty"`
 	DurableUsP99   uint64                 `protobuf:"varint,14,opt,name=durable_us_p99,json=durableUsP99,proto3" json:"durable_us_p99,omitempty"`
+	ListedCount    uint64                 `protobuf:"varint,15,opt,name=listed_count,json=listedCount,proto3" json:"listed_count,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1091,6 +1092,13 @@ func (x *StatusReply) GetDurableUsP99() uint64 {
 	return 0
 }
 
+func (x *StatusReply) GetListedCount() uint64 {
+	if x != nil {
+		return x.ListedCount
+	}
+	return 0
+}
+
 type Outstanding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ledger        uint32                 `protobuf:"varint,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -1211,6 +1219,302 @@ func (x *AnswerCount) GetCount() uint64 {
 	return 0
 }
 
+type ListUnpaidRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	Account       string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListUnpaidRequest) Reset() {
+	*x = ListUnpaidRequest{}
+	mi := &file_farthing_edge_v1_edge_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListUnpaidRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListUnpaidRequest) ProtoMessage() {}
+
+func (x *ListUnpaidRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_edge_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListUnpaidRequest.ProtoReflect.Descriptor instead.
+func (*ListUnpaidRequest) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_edge_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ListUnpaidRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *ListUnpaidRequest) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+type ResolveUnpaidRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TransferIds   []string               `protobuf:"bytes,1,rep,name=transfer_ids,json=transferIds,proto3" json:"transfer_ids,omitempty"`
+	Cancel        bool                   `protobuf:"varint,2,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResolveUnpaidRequest) Reset() {
+	*x = ResolveUnpaidRequest{}
+	mi := &file_farthing_edge_v1_edge_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResolveUnpaidRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResolveUnpaidRequest) ProtoMessage() {}
+
+func (x *ResolveUnpaidRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_edge_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResolveUnpaidRequest.ProtoReflect.Descriptor instead.
+func (*ResolveUnpaidRequest) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_edge_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ResolveUnpaidRequest) GetTransferIds() []string {
+	if x != nil {
+		return x.TransferIds
+	}
+	return nil
+}
+
+func (x *ResolveUnpaidRequest) GetCancel() bool {
+	if x != nil {
+		return x.Cancel
+	}
+	return false
+}
+
+type UnpaidPage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Payments      []*UnpaidPayment       `protobuf:"bytes,1,rep,name=payments,proto3" json:"payments,omitempty"`
+	AlreadyBooked []string               `protobuf:"bytes,2,rep,name=already_booked,json=alreadyBooked,proto3" json:"already_booked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnpaidPage) Reset() {
+	*x = UnpaidPage{}
+	mi := &file_farthing_edge_v1_edge_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnpaidPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnpaidPage) ProtoMessage() {}
+
+func (x *UnpaidPage) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_edge_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnpaidPage.ProtoReflect.Descriptor instead.
+func (*UnpaidPage) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_edge_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *UnpaidPage) GetPayments() []*UnpaidPayment {
+	if x != nil {
+		return x.Payments
+	}
+	return nil
+}
+
+func (x *UnpaidPage) GetAlreadyBooked() []string {
+	if x != nil {
+		return x.AlreadyBooked
+	}
+	return nil
+}
+
+type UnpaidPayment struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sequence      uint64                 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	TransferId    string                 `protobuf:"bytes,2,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	Payer         string                 `protobuf:"bytes,3,opt,name=payer,proto3" json:"payer,omitempty"`
+	Payee         string                 `protobuf:"bytes,4,opt,name=payee,proto3" json:"payee,omitempty"`
+	Amount        string                 `protobuf:"bytes,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	Ledger        uint32                 `protobuf:"varint,6,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Key           string                 `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
+	Principal     string                 `protobuf:"bytes,8,opt,name=principal,proto3" json:"principal,omitempty"`
+	Metadata      map[string]string      `protobuf:"bytes,9,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	AcceptedAt    uint64                 `protobuf:"varint,10,opt,name=accepted_at,json=acceptedAt,proto3" json:"accepted_at,omitempty"`
+	Reason        string                 `protobuf:"bytes,11,opt,name=reason,proto3" json:"reason,omitempty"`
+	HoldId        string                 `protobuf:"bytes,12,opt,name=hold_id,json=holdId,proto3" json:"hold_id,omitempty"`
+	Next          string                 `protobuf:"bytes,13,opt,name=next,proto3" json:"next,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnpaidPayment) Reset() {
+	*x = UnpaidPayment{}
+	mi := &file_farthing_edge_v1_edge_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnpaidPayment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnpaidPayment) ProtoMessage() {}
+
+func (x *UnpaidPayment) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_edge_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnpaidPayment.ProtoReflect.Descriptor instead.
+func (*UnpaidPayment) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_edge_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *UnpaidPayment) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *UnpaidPayment) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+func (x *UnpaidPayment) GetPayer() string {
+	if x != nil {
+		return x.Payer
+	}
+	return ""
+}
+
+func (x *UnpaidPayment) GetPayee() string {
+	if x != nil {
+		return x.Payee
+	}
+	return ""
+}
+
+func (x *UnpaidPayment) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *UnpaidPayment) GetLedger() uint32 {
+	if x != nil {
+		return x.Ledger
+	}
+	return 0
+}
+
+func (x *UnpaidPayment) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *UnpaidPayment) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *UnpaidPayment) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+func (x *UnpaidPayment) GetAcceptedAt() uint64 {
+	if x != nil {
+		return x.AcceptedAt
+	}
+	return 0
+}
+
+func (x *UnpaidPayment) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *UnpaidPayment) GetHoldId() string {
+	if x != nil {
+		return x.HoldId
+	}
+	return ""
+}
+
+func (x *UnpaidPayment) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
 var File_farthing_edge_v1_edge_proto protoreflect.FileDescriptor
 
 const file_farthing_edge_v1_edge_proto_rawDesc = "" +
@@ -1281,7 +1585,7 @@ const file_farthing_edge_v1_edge_proto_rawDesc = "" +
 	"LabelReply\x12#\n" +
 	"\rlearned_count\x18\x01 \x01(\x04R\flearnedCount\x12#\n" +
 	"\runknown_count\x18\x02 \x01(\x04R\funknownCount\"\x0f\n" +
-	"\rStatusRequest\"\xc3\x04\n" +
+	"\rStatusRequest\"\xe6\x04\n" +
 	"\vStatusReply\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
@@ -1298,7 +1602,8 @@ const file_farthing_edge_v1_edge_proto_rawDesc = "" +
 	"\x0fdecision_us_p50\x18\v \x01(\x04R\rdecisionUsP50\x12&\n" +
 	"\x0fdecision_us_p99\x18\f \x01(\x04R\rdecisionUsP99\x12$\n" +
 	"\x0edurable_us_p50\x18\r \x01(\x04R\fdurableUsP50\x12$\n" +
-	"\x0edurable_us_p99\x18\x0e \x01(\x04R\fdurableUsP99\"{\n" +
+	"\x0edurable_us_p99\x18\x0e \x01(\x04R\fdurableUsP99\x12!\n" +
+	"\flisted_count\x18\x0f \x01(\x04R\vlistedCount\"{\n" +
 	"\vOutstanding\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\rR\x06ledger\x12\x1a\n" +
 	"\breserved\x18\x02 \x01(\tR\breserved\x12\x1c\n" +
@@ -1306,7 +1611,37 @@ const file_farthing_edge_v1_edge_proto_rawDesc = "" +
 	"\bstranded\x18\x04 \x01(\tR\bstranded\"U\n" +
 	"\vAnswerCount\x120\n" +
 	"\x06answer\x18\x01 \x01(\x0e2\x18.farthing.edge.v1.AnswerR\x06answer\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\x04R\x05count*\xd0\x02\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\"C\n" +
+	"\x11ListUnpaidRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
+	"\aaccount\x18\x02 \x01(\tR\aaccount\"Q\n" +
+	"\x14ResolveUnpaidRequest\x12!\n" +
+	"\ftransfer_ids\x18\x01 \x03(\tR\vtransferIds\x12\x16\n" +
+	"\x06cancel\x18\x02 \x01(\bR\x06cancel\"p\n" +
+	"\n" +
+	"UnpaidPage\x12;\n" +
+	"\bpayments\x18\x01 \x03(\v2\x1f.farthing.edge.v1.UnpaidPaymentR\bpayments\x12%\n" +
+	"\x0ealready_booked\x18\x02 \x03(\tR\ralreadyBooked\"\xc6\x03\n" +
+	"\rUnpaidPayment\x12\x1a\n" +
+	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1f\n" +
+	"\vtransfer_id\x18\x02 \x01(\tR\n" +
+	"transferId\x12\x14\n" +
+	"\x05payer\x18\x03 \x01(\tR\x05payer\x12\x14\n" +
+	"\x05payee\x18\x04 \x01(\tR\x05payee\x12\x16\n" +
+	"\x06amount\x18\x05 \x01(\tR\x06amount\x12\x16\n" +
+	"\x06ledger\x18\x06 \x01(\rR\x06ledger\x12\x10\n" +
+	"\x03key\x18\a \x01(\tR\x03key\x12\x1c\n" +
+	"\tprincipal\x18\b \x01(\tR\tprincipal\x12I\n" +
+	"\bmetadata\x18\t \x03(\v2-.farthing.edge.v1.UnpaidPayment.MetadataEntryR\bmetadata\x12\x1f\n" +
+	"\vaccepted_at\x18\n" +
+	" \x01(\x04R\n" +
+	"acceptedAt\x12\x16\n" +
+	"\x06reason\x18\v \x01(\tR\x06reason\x12\x17\n" +
+	"\ahold_id\x18\f \x01(\tR\x06holdId\x12\x12\n" +
+	"\x04next\x18\r \x01(\tR\x04next\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*\xd0\x02\n" +
 	"\x06Answer\x12\x16\n" +
 	"\x12ANSWER_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fANSWER_ACCEPTED\x10\x01\x12\x17\n" +
@@ -1330,7 +1665,11 @@ const file_farthing_edge_v1_edge_proto_rawDesc = "" +
 	"\aRelease\x12\x1f.farthing.edge.v1.SettleRequest\x1a\x1d.farthing.edge.v1.SettleReply\x12B\n" +
 	"\x04List\x12\x1d.farthing.edge.v1.ListRequest\x1a\x1b.farthing.edge.v1.ListReply\x12E\n" +
 	"\x05Label\x12\x1e.farthing.edge.v1.LabelRequest\x1a\x1c.farthing.edge.v1.LabelReply\x12H\n" +
-	"\x06Status\x12\x1f.farthing.edge.v1.StatusRequest\x1a\x1d.farthing.edge.v1.StatusReplyb\x06proto3"
+	"\x06Status\x12\x1f.farthing.edge.v1.StatusRequest\x1a\x1d.farthing.edge.v1.StatusReply2\xb0\x01\n" +
+	"\x06Unpaid\x12O\n" +
+	"\n" +
+	"ListUnpaid\x12#.farthing.edge.v1.ListUnpaidRequest\x1a\x1c.farthing.edge.v1.UnpaidPage\x12U\n" +
+	"\rResolveUnpaid\x12&.farthing.edge.v1.ResolveUnpaidRequest\x1a\x1c.farthing.edge.v1.UnpaidPageb\x06proto3"
 
 var (
 	file_farthing_edge_v1_edge_proto_rawDescOnce sync.Once
@@ -1345,26 +1684,31 @@ func file_farthing_edge_v1_edge_proto_rawDescGZIP() []byte {
 }
 
 var file_farthing_edge_v1_edge_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_farthing_edge_v1_edge_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_farthing_edge_v1_edge_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_farthing_edge_v1_edge_proto_goTypes = []any{
-	(Answer)(0),              // 0: farthing.edge.v1.Answer
-	(*AuthoriseRequest)(nil), // 1: farthing.edge.v1.AuthoriseRequest
-	(*AuthoriseReply)(nil),   // 2: farthing.edge.v1.AuthoriseReply
-	(*Decision)(nil),         // 3: farthing.edge.v1.Decision
-	(*Cap)(nil),              // 4: farthing.edge.v1.Cap
-	(*Terms)(nil),            // 5: farthing.edge.v1.Terms
-	(*AllowReply)(nil),       // 6: farthing.edge.v1.AllowReply
-	(*Allowance)(nil),        // 7: farthing.edge.v1.Allowance
-	(*SettleRequest)(nil),    // 8: farthing.edge.v1.SettleRequest
-	(*SettleReply)(nil),      // 9: farthing.edge.v1.SettleReply
-	(*ListRequest)(nil),      // 10: farthing.edge.v1.ListRequest
-	(*ListReply)(nil),        // 11: farthing.edge.v1.ListReply
-	(*LabelRequest)(nil),     // 12: farthing.edge.v1.LabelRequest
-	(*LabelReply)(nil),       // 13: farthing.edge.v1.LabelReply
-	(*StatusRequest)(nil),    // 14: farthing.edge.v1.StatusRequest
-	(*StatusReply)(nil),      // 15: farthing.edge.v1.StatusReply
-	(*Outstanding)(nil),      // 16: farthing.edge.v1.Outstanding
-	(*AnswerCount)(nil),      // 17: farthing.edge.v1.AnswerCount
+	(Answer)(0),                  // 0: farthing.edge.v1.Answer
+	(*AuthoriseRequest)(nil),     // 1: farthing.edge.v1.AuthoriseRequest
+	(*AuthoriseReply)(nil),       // 2: farthing.edge.v1.AuthoriseReply
+	(*Decision)(nil),             // 3: farthing.edge.v1.Decision
+	(*Cap)(nil),                  // 4: farthing.edge.v1.Cap
+	(*Terms)(nil),                // 5: farthing.edge.v1.Terms
+	(*AllowReply)(nil),           // 6: farthing.edge.v1.AllowReply
+	(*Allowance)(nil),            // 7: farthing.edge.v1.Allowance
+	(*SettleRequest)(nil),        // 8: farthing.edge.v1.SettleRequest
+	(*SettleReply)(nil),          // 9: farthing.edge.v1.SettleReply
+	(*ListRequest)(nil),          // 10: farthing.edge.v1.ListRequest
+	(*ListReply)(nil),            // 11: farthing.edge.v1.ListReply
+	(*LabelRequest)(nil),         // 12: farthing.edge.v1.LabelRequest
+	(*LabelReply)(nil),           // 13: farthing.edge.v1.LabelReply
+	(*StatusRequest)(nil),        // 14: farthing.edge.v1.StatusRequest
+	(*StatusReply)(nil),          // 15: farthing.edge.v1.StatusReply
+	(*Outstanding)(nil),          // 16: farthing.edge.v1.Outstanding
+	(*AnswerCount)(nil),          // 17: farthing.edge.v1.AnswerCount
+	(*ListUnpaidRequest)(nil),    // 18: farthing.edge.v1.ListUnpaidRequest
+	(*ResolveUnpaidRequest)(nil), // 19: farthing.edge.v1.ResolveUnpaidRequest
+	(*UnpaidPage)(nil),           // 20: farthing.edge.v1.UnpaidPage
+	(*UnpaidPayment)(nil),        // 21: farthing.edge.v1.UnpaidPayment
+	nil,                          // 22: farthing.edge.v1.UnpaidPayment.MetadataEntry
 }
 var file_farthing_edge_v1_edge_proto_depIdxs = []int32{
 	3,  // 0: farthing.edge.v1.AuthoriseReply.decisions:type_name -> farthing.edge.v1.Decision
@@ -1376,25 +1720,31 @@ var file_farthing_edge_v1_edge_proto_depIdxs = []int32{
 	16, // 6: farthing.edge.v1.StatusReply.outstanding:type_name -> farthing.edge.v1.Outstanding
 	17, // 7: farthing.edge.v1.StatusReply.answers:type_name -> farthing.edge.v1.AnswerCount
 	0,  // 8: farthing.edge.v1.AnswerCount.answer:type_name -> farthing.edge.v1.Answer
-	1,  // 9: farthing.edge.v1.Edge.Authorise:input_type -> farthing.edge.v1.AuthoriseRequest
-	5,  // 10: farthing.edge.v1.Edge.Allow:input_type -> farthing.edge.v1.Terms
-	8,  // 11: farthing.edge.v1.Edge.Settle:input_type -> farthing.edge.v1.SettleRequest
-	8,  // 12: farthing.edge.v1.Edge.Release:input_type -> farthing.edge.v1.SettleRequest
-	10, // 13: farthing.edge.v1.Edge.List:input_type -> farthing.edge.v1.ListRequest
-	12, // 14: farthing.edge.v1.Edge.Label:input_type -> farthing.edge.v1.LabelRequest
-	14, // 15: farthing.edge.v1.Edge.Status:input_type -> farthing.edge.v1.StatusRequest
-	2,  // 16: farthing.edge.v1.Edge.Authorise:output_type -> farthing.edge.v1.AuthoriseReply
-	6,  // 17: farthing.edge.v1.Edge.Allow:output_type -> farthing.edge.v1.AllowReply
-	9,  // 18: farthing.edge.v1.Edge.Settle:output_type -> farthing.edge.v1.SettleReply
-	9,  // 19: farthing.edge.v1.Edge.Release:output_type -> farthing.edge.v1.SettleReply
-	11, // 20: farthing.edge.v1.Edge.List:output_type -> farthing.edge.v1.ListReply
-	13, // 21: farthing.edge.v1.Edge.Label:output_type -> farthing.edge.v1.LabelReply
-	15, // 22: farthing.edge.v1.Edge.Status:output_type -> farthing.edge.v1.StatusReply
-	16, // [16:23] is the sub-list for method output_type
-	9,  // [9:16] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	21, // 9: farthing.edge.v1.UnpaidPage.payments:type_name -> farthing.edge.v1.UnpaidPayment
+	22, // 10: farthing.edge.v1.UnpaidPayment.metadata:type_name -> farthing.edge.v1.UnpaidPayment.MetadataEntry
+	1,  // 11: farthing.edge.v1.Edge.Authorise:input_type -> farthing.edge.v1.AuthoriseRequest
+	5,  // 12: farthing.edge.v1.Edge.Allow:input_type -> farthing.edge.v1.Terms
+	8,  // 13: farthing.edge.v1.Edge.Settle:input_type -> farthing.edge.v1.SettleRequest
+	8,  // 14: farthing.edge.v1.Edge.Release:input_type -> farthing.edge.v1.SettleRequest
+	10, // 15: farthing.edge.v1.Edge.List:input_type -> farthing.edge.v1.ListRequest
+	12, // 16: farthing.edge.v1.Edge.Label:input_type -> farthing.edge.v1.LabelRequest
+	14, // 17: farthing.edge.v1.Edge.Status:input_type -> farthing.edge.v1.StatusRequest
+	18, // 18: farthing.edge.v1.Unpaid.ListUnpaid:input_type -> farthing.edge.v1.ListUnpaidRequest
+	19, // 19: farthing.edge.v1.Unpaid.ResolveUnpaid:input_type -> farthing.edge.v1.ResolveUnpaidRequest
+	2,  // 20: farthing.edge.v1.Edge.Authorise:output_type -> farthing.edge.v1.AuthoriseReply
+	6,  // 21: farthing.edge.v1.Edge.Allow:output_type -> farthing.edge.v1.AllowReply
+	9,  // 22: farthing.edge.v1.Edge.Settle:output_type -> farthing.edge.v1.SettleReply
+	9,  // 23: farthing.edge.v1.Edge.Release:output_type -> farthing.edge.v1.SettleReply
+	11, // 24: farthing.edge.v1.Edge.List:output_type -> farthing.edge.v1.ListReply
+	13, // 25: farthing.edge.v1.Edge.Label:output_type -> farthing.edge.v1.LabelReply
+	15, // 26: farthing.edge.v1.Edge.Status:output_type -> farthing.edge.v1.StatusReply
+	20, // 27: farthing.edge.v1.Unpaid.ListUnpaid:output_type -> farthing.edge.v1.UnpaidPage
+	20, // 28: farthing.edge.v1.Unpaid.ResolveUnpaid:output_type -> farthing.edge.v1.UnpaidPage
+	20, // [20:29] is the sub-list for method output_type
+	11, // [11:20] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_farthing_edge_v1_edge_proto_init() }
@@ -1408,9 +1758,9 @@ func file_farthing_edge_v1_edge_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_edge_v1_edge_proto_rawDesc), len(file_farthing_edge_v1_edge_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   17,
+			NumMessages:   22,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_farthing_edge_v1_edge_proto_goTypes,
 		DependencyIndexes: file_farthing_edge_v1_edge_proto_depIdxs,

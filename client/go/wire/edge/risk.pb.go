@@ -73,6 +73,522 @@ func (Advice) EnumDescriptor() ([]byte, []int) {
 	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{0}
 }
 
+type GetAdviceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetAdviceRequest) Reset() {
+	*x = GetAdviceRequest{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetAdviceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetAdviceRequest) ProtoMessage() {}
+
+func (x *GetAdviceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetAdviceRequest.ProtoReflect.Descriptor instead.
+func (*GetAdviceRequest) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *GetAdviceRequest) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+type GetAdviceReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	Score         *Score                 `protobuf:"bytes,2,opt,name=score,proto3" json:"score,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetAdviceReply) Reset() {
+	*x = GetAdviceReply{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetAdviceReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetAdviceReply) ProtoMessage() {}
+
+func (x *GetAdviceReply) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetAdviceReply.ProtoReflect.Descriptor instead.
+func (*GetAdviceReply) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *GetAdviceReply) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+func (x *GetAdviceReply) GetScore() *Score {
+	if x != nil {
+		return x.Score
+	}
+	return nil
+}
+
+type ApproveRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	Context       *PaymentContext        `protobuf:"bytes,2,opt,name=context,proto3" json:"context,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApproveRequest) Reset() {
+	*x = ApproveRequest{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApproveRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApproveRequest) ProtoMessage() {}
+
+func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApproveRequest.ProtoReflect.Descriptor instead.
+func (*ApproveRequest) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ApproveRequest) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+func (x *ApproveRequest) GetContext() *PaymentContext {
+	if x != nil {
+		return x.Context
+	}
+	return nil
+}
+
+type ApproveReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApproveReply) Reset() {
+	*x = ApproveReply{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApproveReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApproveReply) ProtoMessage() {}
+
+func (x *ApproveReply) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApproveReply.ProtoReflect.Descriptor instead.
+func (*ApproveReply) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ApproveReply) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+type DescribeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Accounts      []string               `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	TransferIds   []string               `protobuf:"bytes,2,rep,name=transfer_ids,json=transferIds,proto3" json:"transfer_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeRequest) Reset() {
+	*x = DescribeRequest{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeRequest) ProtoMessage() {}
+
+func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
+func (*DescribeRequest) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *DescribeRequest) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *DescribeRequest) GetTransferIds() []string {
+	if x != nil {
+		return x.TransferIds
+	}
+	return nil
+}
+
+type DescribeReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Accounts      []*AccountFacts        `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	Transfers     []*TransferFacts       `protobuf:"bytes,2,rep,name=transfers,proto3" json:"transfers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeReply) Reset() {
+	*x = DescribeReply{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeReply) ProtoMessage() {}
+
+func (x *DescribeReply) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeReply.ProtoReflect.Descriptor instead.
+func (*DescribeReply) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *DescribeReply) GetAccounts() []*AccountFacts {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *DescribeReply) GetTransfers() []*TransferFacts {
+	if x != nil {
+		return x.Transfers
+	}
+	return nil
+}
+
+type AccountFacts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Scale         uint32                 `protobuf:"varint,3,opt,name=scale,proto3" json:"scale,omitempty"`
+	IsLimited     bool                   `protobuf:"varint,4,opt,name=is_limited,json=isLimited,proto3" json:"is_limited,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccountFacts) Reset() {
+	*x = AccountFacts{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccountFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccountFacts) ProtoMessage() {}
+
+func (x *AccountFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccountFacts.ProtoReflect.Descriptor instead.
+func (*AccountFacts) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *AccountFacts) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *AccountFacts) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AccountFacts) GetScale() uint32 {
+	if x != nil {
+		return x.Scale
+	}
+	return 0
+}
+
+func (x *AccountFacts) GetIsLimited() bool {
+	if x != nil {
+		return x.IsLimited
+	}
+	return false
+}
+
+type TransferFacts struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	DebitAccountId  string                 `protobuf:"bytes,2,opt,name=debit_account_id,json=debitAccountId,proto3" json:"debit_account_id,omitempty"`
+	CreditAccountId string                 `protobuf:"bytes,3,opt,name=credit_account_id,json=creditAccountId,proto3" json:"credit_account_id,omitempty"`
+	Amount          string                 `protobuf:"bytes,4,opt,name=amount,proto3" json:"amount,omitempty"`
+	Code            uint32                 `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"`
+	IsHold          bool                   `protobuf:"varint,6,opt,name=is_hold,json=isHold,proto3" json:"is_hold,omitempty"`
+	IsPayment       bool                   `protobuf:"varint,7,opt,name=is_payment,json=isPayment,proto3" json:"is_payment,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *TransferFacts) Reset() {
+	*x = TransferFacts{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TransferFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TransferFacts) ProtoMessage() {}
+
+func (x *TransferFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TransferFacts.ProtoReflect.Descriptor instead.
+func (*TransferFacts) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *TransferFacts) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *TransferFacts) GetDebitAccountId() string {
+	if x != nil {
+		return x.DebitAccountId
+	}
+	return ""
+}
+
+func (x *TransferFacts) GetCreditAccountId() string {
+	if x != nil {
+		return x.CreditAccountId
+	}
+	return ""
+}
+
+func (x *TransferFacts) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *TransferFacts) GetCode() uint32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *TransferFacts) GetIsHold() bool {
+	if x != nil {
+		return x.IsHold
+	}
+	return false
+}
+
+func (x *TransferFacts) GetIsPayment() bool {
+	if x != nil {
+		return x.IsPayment
+	}
+	return false
+}
+
+type PurchaseDetails struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TotalUnits    string                 `protobuf:"bytes,1,opt,name=total_units,json=totalUnits,proto3" json:"total_units,omitempty"`
+	Advice        Advice                 `protobuf:"varint,2,opt,name=advice,proto3,enum=farthing.edge.v1.Advice" json:"advice,omitempty"`
+	Approved      bool                   `protobuf:"varint,3,opt,name=approved,proto3" json:"approved,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurchaseDetails) Reset() {
+	*x = PurchaseDetails{}
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurchaseDetails) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurchaseDetails) ProtoMessage() {}
+
+func (x *PurchaseDetails) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurchaseDetails.ProtoReflect.Descriptor instead.
+func (*PurchaseDetails) Descriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PurchaseDetails) GetTotalUnits() string {
+	if x != nil {
+		return x.TotalUnits
+	}
+	return ""
+}
+
+func (x *PurchaseDetails) GetAdvice() Advice {
+	if x != nil {
+		return x.Advice
+	}
+	return Advice_ADVICE_UNSPECIFIED
+}
+
+func (x *PurchaseDetails) GetApproved() bool {
+	if x != nil {
+		return x.Approved
+	}
+	return false
+}
+
 type NamedPayment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DebitAccount  string                 `protobuf:"bytes,1,opt,name=debit_account,json=debitAccount,proto3" json:"debit_account,omitempty"`
@@ -86,7 +602,7 @@ type NamedPayment struct {
 
 func (x *NamedPayment) Reset() {
 	*x = NamedPayment{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[0]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -98,7 +614,7 @@ func (x *NamedPayment) String() string {
 func (*NamedPayment) ProtoMessage() {}
 
 func (x *NamedPayment) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[0]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -111,7 +627,7 @@ func (x *NamedPayment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedPayment.ProtoReflect.Descriptor instead.
 func (*NamedPayment) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{0}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *NamedPayment) GetDebitAccount() string {
@@ -154,13 +670,14 @@ type PayRequest struct {
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Payment       *NamedPayment          `protobuf:"bytes,2,opt,name=payment,proto3" json:"payment,omitempty"`
 	Right         []byte                 `protobuf:"bytes,3,opt,name=right,proto3" json:"right,omitempty"`
+	Metadata      map[string]string      `protobuf:"bytes,4,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PayRequest) Reset() {
 	*x = PayRequest{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[1]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -172,7 +689,7 @@ func (x *PayRequest) String() string {
 func (*PayRequest) ProtoMessage() {}
 
 func (x *PayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[1]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -185,7 +702,7 @@ func (x *PayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PayRequest.ProtoReflect.Descriptor instead.
 func (*PayRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{1}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PayRequest) GetKey() string {
@@ -209,6 +726,13 @@ func (x *PayRequest) GetRight() []byte {
 	return nil
 }
 
+func (x *PayRequest) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
 type PayReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Decision      *Decision              `protobuf:"bytes,1,opt,name=decision,proto3" json:"decision,omitempty"`
@@ -222,7 +746,7 @@ type PayReply struct {
 
 func (x *PayReply) Reset() {
 	*x = PayReply{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[2]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -234,7 +758,7 @@ func (x *PayReply) String() string {
 func (*PayReply) ProtoMessage() {}
 
 func (x *PayReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[2]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -247,7 +771,7 @@ func (x *PayReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PayReply.ProtoReflect.Descriptor instead.
 func (*PayReply) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{2}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PayReply) GetDecision() *Decision {
@@ -294,7 +818,7 @@ type AssessRequest struct {
 
 func (x *AssessRequest) Reset() {
 	*x = AssessRequest{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[3]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -306,7 +830,7 @@ func (x *AssessRequest) String() string {
 func (*AssessRequest) ProtoMessage() {}
 
 func (x *AssessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[3]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -319,7 +843,7 @@ func (x *AssessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssessRequest.ProtoReflect.Descriptor instead.
 func (*AssessRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{3}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AssessRequest) GetPayments() []*NamedPayment {
@@ -338,7 +862,7 @@ type AssessReply struct {
 
 func (x *AssessReply) Reset() {
 	*x = AssessReply{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[4]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -350,7 +874,7 @@ func (x *AssessReply) String() string {
 func (*AssessReply) ProtoMessage() {}
 
 func (x *AssessReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[4]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -363,7 +887,7 @@ func (x *AssessReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssessReply.ProtoReflect.Descriptor instead.
 func (*AssessReply) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{4}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AssessReply) GetAssessments() []*Assessment {
@@ -384,7 +908,7 @@ type Assessment struct {
 
 func (x *Assessment) Reset() {
 	*x = Assessment{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[5]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +920,7 @@ func (x *Assessment) String() string {
 func (*Assessment) ProtoMessage() {}
 
 func (x *Assessment) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[5]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +933,7 @@ func (x *Assessment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assessment.ProtoReflect.Descriptor instead.
 func (*Assessment) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{5}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Assessment) GetScore() *Score {
@@ -436,13 +960,14 @@ func (x *Assessment) GetAction() Advice {
 type ObserveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Payments      []*BookedPayment       `protobuf:"bytes,1,rep,name=payments,proto3" json:"payments,omitempty"`
+	Details       []*PurchaseDetails     `protobuf:"bytes,2,rep,name=details,proto3" json:"details,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ObserveRequest) Reset() {
 	*x = ObserveRequest{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[6]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -454,7 +979,7 @@ func (x *ObserveRequest) String() string {
 func (*ObserveRequest) ProtoMessage() {}
 
 func (x *ObserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[6]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -467,12 +992,19 @@ func (x *ObserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveRequest.ProtoReflect.Descriptor instead.
 func (*ObserveRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{6}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ObserveRequest) GetPayments() []*BookedPayment {
 	if x != nil {
 		return x.Payments
+	}
+	return nil
+}
+
+func (x *ObserveRequest) GetDetails() []*PurchaseDetails {
+	if x != nil {
+		return x.Details
 	}
 	return nil
 }
@@ -487,7 +1019,7 @@ type BookedPayment struct {
 
 func (x *BookedPayment) Reset() {
 	*x = BookedPayment{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[7]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -499,7 +1031,7 @@ func (x *BookedPayment) String() string {
 func (*BookedPayment) ProtoMessage() {}
 
 func (x *BookedPayment) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[7]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -512,7 +1044,7 @@ func (x *BookedPayment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookedPayment.ProtoReflect.Descriptor instead.
 func (*BookedPayment) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{7}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BookedPayment) GetTransferId() string {
@@ -538,7 +1070,7 @@ type ObserveReply struct {
 
 func (x *ObserveReply) Reset() {
 	*x = ObserveReply{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[8]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +1082,7 @@ func (x *ObserveReply) String() string {
 func (*ObserveReply) ProtoMessage() {}
 
 func (x *ObserveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[8]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +1095,7 @@ func (x *ObserveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveReply.ProtoReflect.Descriptor instead.
 func (*ObserveReply) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{8}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ObserveReply) GetLearnedCount() uint64 {
@@ -584,7 +1116,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[9]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -596,7 +1128,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[9]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -609,7 +1141,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{9}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReportRequest) GetTransferId() string {
@@ -643,7 +1175,7 @@ type ReportReply struct {
 
 func (x *ReportReply) Reset() {
 	*x = ReportReply{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[10]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +1187,7 @@ func (x *ReportReply) String() string {
 func (*ReportReply) ProtoMessage() {}
 
 func (x *ReportReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[10]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +1200,7 @@ func (x *ReportReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReply.ProtoReflect.Descriptor instead.
 func (*ReportReply) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{10}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReportReply) GetTransferId() string {
@@ -697,7 +1229,7 @@ type PaymentContext struct {
 
 func (x *PaymentContext) Reset() {
 	*x = PaymentContext{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[11]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -709,7 +1241,7 @@ func (x *PaymentContext) String() string {
 func (*PaymentContext) ProtoMessage() {}
 
 func (x *PaymentContext) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[11]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -722,7 +1254,7 @@ func (x *PaymentContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentContext.ProtoReflect.Descriptor instead.
 func (*PaymentContext) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{11}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PaymentContext) GetDeviceId() string {
@@ -763,7 +1295,7 @@ type AuthoriseWithContextRequest struct {
 
 func (x *AuthoriseWithContextRequest) Reset() {
 	*x = AuthoriseWithContextRequest{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[12]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -775,7 +1307,7 @@ func (x *AuthoriseWithContextRequest) String() string {
 func (*AuthoriseWithContextRequest) ProtoMessage() {}
 
 func (x *AuthoriseWithContextRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[12]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -788,7 +1320,7 @@ func (x *AuthoriseWithContextRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthoriseWithContextRequest.ProtoReflect.Descriptor instead.
 func (*AuthoriseWithContextRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{12}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AuthoriseWithContextRequest) GetRequest() *AuthoriseRequest {
@@ -814,7 +1346,7 @@ type ScoreRequest struct {
 
 func (x *ScoreRequest) Reset() {
 	*x = ScoreRequest{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[13]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +1358,7 @@ func (x *ScoreRequest) String() string {
 func (*ScoreRequest) ProtoMessage() {}
 
 func (x *ScoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[13]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +1371,7 @@ func (x *ScoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScoreRequest.ProtoReflect.Descriptor instead.
 func (*ScoreRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{13}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ScoreRequest) GetPayments() []*ScorePayment {
@@ -864,7 +1396,7 @@ type ScorePayment struct {
 
 func (x *ScorePayment) Reset() {
 	*x = ScorePayment{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[14]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +1408,7 @@ func (x *ScorePayment) String() string {
 func (*ScorePayment) ProtoMessage() {}
 
 func (x *ScorePayment) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[14]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +1421,7 @@ func (x *ScorePayment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScorePayment.ProtoReflect.Descriptor instead.
 func (*ScorePayment) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{14}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ScorePayment) GetDebitAccountId() string {
@@ -950,7 +1482,7 @@ type ScoreReply struct {
 
 func (x *ScoreReply) Reset() {
 	*x = ScoreReply{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[15]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1494,7 @@ func (x *ScoreReply) String() string {
 func (*ScoreReply) ProtoMessage() {}
 
 func (x *ScoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[15]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1507,7 @@ func (x *ScoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScoreReply.ProtoReflect.Descriptor instead.
 func (*ScoreReply) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{15}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ScoreReply) GetScores() []*Score {
@@ -997,7 +1529,7 @@ type Score struct {
 
 func (x *Score) Reset() {
 	*x = Score{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[16]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1541,7 @@ func (x *Score) String() string {
 func (*Score) ProtoMessage() {}
 
 func (x *Score) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[16]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1554,7 @@ func (x *Score) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Score.ProtoReflect.Descriptor instead.
 func (*Score) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{16}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Score) GetProbability() float64 {
@@ -1063,7 +1595,7 @@ type ScoreReason struct {
 
 func (x *ScoreReason) Reset() {
 	*x = ScoreReason{}
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[17]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1075,7 +1607,7 @@ func (x *ScoreReason) String() string {
 func (*ScoreReason) ProtoMessage() {}
 
 func (x *ScoreReason) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_edge_v1_risk_proto_msgTypes[17]
+	mi := &file_farthing_edge_v1_risk_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1088,7 +1620,7 @@ func (x *ScoreReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScoreReason.ProtoReflect.Descriptor instead.
 func (*ScoreReason) Descriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{17}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ScoreReason) GetFeature() string {
@@ -1109,18 +1641,62 @@ var File_farthing_edge_v1_risk_proto protoreflect.FileDescriptor
 
 const file_farthing_edge_v1_risk_proto_rawDesc = "" +
 	"\n" +
-	"\x1bfarthing/edge/v1/risk.proto\x12\x10farthing.edge.v1\x1a\x1bfarthing/edge/v1/edge.proto\"\xc2\x01\n" +
+	"\x1bfarthing/edge/v1/risk.proto\x12\x10farthing.edge.v1\x1a\x1bfarthing/edge/v1/edge.proto\"3\n" +
+	"\x10GetAdviceRequest\x12\x1f\n" +
+	"\vtransfer_id\x18\x01 \x01(\tR\n" +
+	"transferId\"`\n" +
+	"\x0eGetAdviceReply\x12\x1f\n" +
+	"\vtransfer_id\x18\x01 \x01(\tR\n" +
+	"transferId\x12-\n" +
+	"\x05score\x18\x02 \x01(\v2\x17.farthing.edge.v1.ScoreR\x05score\"m\n" +
+	"\x0eApproveRequest\x12\x1f\n" +
+	"\vtransfer_id\x18\x01 \x01(\tR\n" +
+	"transferId\x12:\n" +
+	"\acontext\x18\x02 \x01(\v2 .farthing.edge.v1.PaymentContextR\acontext\"/\n" +
+	"\fApproveReply\x12\x1f\n" +
+	"\vtransfer_id\x18\x01 \x01(\tR\n" +
+	"transferId\"P\n" +
+	"\x0fDescribeRequest\x12\x1a\n" +
+	"\baccounts\x18\x01 \x03(\tR\baccounts\x12!\n" +
+	"\ftransfer_ids\x18\x02 \x03(\tR\vtransferIds\"\x8a\x01\n" +
+	"\rDescribeReply\x12:\n" +
+	"\baccounts\x18\x01 \x03(\v2\x1e.farthing.edge.v1.AccountFactsR\baccounts\x12=\n" +
+	"\ttransfers\x18\x02 \x03(\v2\x1f.farthing.edge.v1.TransferFactsR\ttransfers\"g\n" +
+	"\fAccountFacts\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\x12\x1d\n" +
+	"\n" +
+	"is_limited\x18\x04 \x01(\bR\tisLimited\"\xd9\x01\n" +
+	"\rTransferFacts\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12(\n" +
+	"\x10debit_account_id\x18\x02 \x01(\tR\x0edebitAccountId\x12*\n" +
+	"\x11credit_account_id\x18\x03 \x01(\tR\x0fcreditAccountId\x12\x16\n" +
+	"\x06amount\x18\x04 \x01(\tR\x06amount\x12\x12\n" +
+	"\x04code\x18\x05 \x01(\rR\x04code\x12\x17\n" +
+	"\ais_hold\x18\x06 \x01(\bR\x06isHold\x12\x1d\n" +
+	"\n" +
+	"is_payment\x18\a \x01(\bR\tisPayment\"\x80\x01\n" +
+	"\x0fPurchaseDetails\x12\x1f\n" +
+	"\vtotal_units\x18\x01 \x01(\tR\n" +
+	"totalUnits\x120\n" +
+	"\x06advice\x18\x02 \x01(\x0e2\x18.farthing.edge.v1.AdviceR\x06advice\x12\x1a\n" +
+	"\bapproved\x18\x03 \x01(\bR\bapproved\"\xc2\x01\n" +
 	"\fNamedPayment\x12#\n" +
 	"\rdebit_account\x18\x01 \x01(\tR\fdebitAccount\x12%\n" +
 	"\x0ecredit_account\x18\x02 \x01(\tR\rcreditAccount\x12\x16\n" +
 	"\x06amount\x18\x03 \x01(\tR\x06amount\x12\x12\n" +
 	"\x04code\x18\x04 \x01(\rR\x04code\x12:\n" +
-	"\acontext\x18\x05 \x01(\v2 .farthing.edge.v1.PaymentContextR\acontext\"n\n" +
+	"\acontext\x18\x05 \x01(\v2 .farthing.edge.v1.PaymentContextR\acontext\"\xf3\x01\n" +
 	"\n" +
 	"PayRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x128\n" +
 	"\apayment\x18\x02 \x01(\v2\x1e.farthing.edge.v1.NamedPaymentR\apayment\x12\x14\n" +
-	"\x05right\x18\x03 \x01(\fR\x05right\"\xb4\x01\n" +
+	"\x05right\x18\x03 \x01(\fR\x05right\x12F\n" +
+	"\bmetadata\x18\x04 \x03(\v2*.farthing.edge.v1.PayRequest.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb4\x01\n" +
 	"\bPayReply\x126\n" +
 	"\bdecision\x18\x01 \x01(\v2\x1a.farthing.edge.v1.DecisionR\bdecision\x12\x1a\n" +
 	"\btransfer\x18\x02 \x01(\fR\btransfer\x12\x1a\n" +
@@ -1135,9 +1711,10 @@ const file_farthing_edge_v1_risk_proto_rawDesc = "" +
 	"Assessment\x12-\n" +
 	"\x05score\x18\x01 \x01(\v2\x17.farthing.edge.v1.ScoreR\x05score\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x120\n" +
-	"\x06action\x18\x03 \x01(\x0e2\x18.farthing.edge.v1.AdviceR\x06action\"M\n" +
+	"\x06action\x18\x03 \x01(\x0e2\x18.farthing.edge.v1.AdviceR\x06action\"\x8a\x01\n" +
 	"\x0eObserveRequest\x12;\n" +
-	"\bpayments\x18\x01 \x03(\v2\x1f.farthing.edge.v1.BookedPaymentR\bpayments\"l\n" +
+	"\bpayments\x18\x01 \x03(\v2\x1f.farthing.edge.v1.BookedPaymentR\bpayments\x12;\n" +
+	"\adetails\x18\x02 \x03(\v2!.farthing.edge.v1.PurchaseDetailsR\adetails\"l\n" +
 	"\rBookedPayment\x12\x1f\n" +
 	"\vtransfer_id\x18\x01 \x01(\tR\n" +
 	"transferId\x12:\n" +
@@ -1195,7 +1772,11 @@ const file_farthing_edge_v1_risk_proto_rawDesc = "" +
 	"\x03Pay\x12\x1c.farthing.edge.v1.PayRequest\x1a\x1a.farthing.edge.v1.PayReply\x12H\n" +
 	"\x06Assess\x12\x1f.farthing.edge.v1.AssessRequest\x1a\x1d.farthing.edge.v1.AssessReply\x12K\n" +
 	"\aObserve\x12 .farthing.edge.v1.ObserveRequest\x1a\x1e.farthing.edge.v1.ObserveReply\x12H\n" +
-	"\x06Report\x12\x1f.farthing.edge.v1.ReportRequest\x1a\x1d.farthing.edge.v1.ReportReplyb\x06proto3"
+	"\x06Report\x12\x1f.farthing.edge.v1.ReportRequest\x1a\x1d.farthing.edge.v1.ReportReply2\xf9\x01\n" +
+	"\aScoring\x12Q\n" +
+	"\tGetAdvice\x12\".farthing.edge.v1.GetAdviceRequest\x1a .farthing.edge.v1.GetAdviceReply\x12K\n" +
+	"\aApprove\x12 .farthing.edge.v1.ApproveRequest\x1a\x1e.farthing.edge.v1.ApproveReply\x12N\n" +
+	"\bDescribe\x12!.farthing.edge.v1.DescribeRequest\x1a\x1f.farthing.edge.v1.DescribeReplyb\x06proto3"
 
 var (
 	file_farthing_edge_v1_risk_proto_rawDescOnce sync.Once
@@ -1210,65 +1791,88 @@ func file_farthing_edge_v1_risk_proto_rawDescGZIP() []byte {
 }
 
 var file_farthing_edge_v1_risk_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_farthing_edge_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_farthing_edge_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_farthing_edge_v1_risk_proto_goTypes = []any{
 	(Advice)(0),                         // 0: farthing.edge.v1.Advice
-	(*NamedPayment)(nil),                // 1: farthing.edge.v1.NamedPayment
-	(*PayRequest)(nil),                  // 2: farthing.edge.v1.PayRequest
-	(*PayReply)(nil),                    // 3: farthing.edge.v1.PayReply
-	(*AssessRequest)(nil),               // 4: farthing.edge.v1.AssessRequest
-	(*AssessReply)(nil),                 // 5: farthing.edge.v1.AssessReply
-	(*Assessment)(nil),                  // 6: farthing.edge.v1.Assessment
-	(*ObserveRequest)(nil),              // 7: farthing.edge.v1.ObserveRequest
-	(*BookedPayment)(nil),               // 8: farthing.edge.v1.BookedPayment
-	(*ObserveReply)(nil),                // 9: farthing.edge.v1.ObserveReply
-	(*ReportRequest)(nil),               // 10: farthing.edge.v1.ReportRequest
-	(*ReportReply)(nil),                 // 11: farthing.edge.v1.ReportReply
-	(*PaymentContext)(nil),              // 12: farthing.edge.v1.PaymentContext
-	(*AuthoriseWithContextRequest)(nil), // 13: farthing.edge.v1.AuthoriseWithContextRequest
-	(*ScoreRequest)(nil),                // 14: farthing.edge.v1.ScoreRequest
-	(*ScorePayment)(nil),                // 15: farthing.edge.v1.ScorePayment
-	(*ScoreReply)(nil),                  // 16: farthing.edge.v1.ScoreReply
-	(*Score)(nil),                       // 17: farthing.edge.v1.Score
-	(*ScoreReason)(nil),                 // 18: farthing.edge.v1.ScoreReason
-	(*Decision)(nil),                    // 19: farthing.edge.v1.Decision
-	(*AuthoriseRequest)(nil),            // 20: farthing.edge.v1.AuthoriseRequest
-	(*AuthoriseReply)(nil),              // 21: farthing.edge.v1.AuthoriseReply
+	(*GetAdviceRequest)(nil),            // 1: farthing.edge.v1.GetAdviceRequest
+	(*GetAdviceReply)(nil),              // 2: farthing.edge.v1.GetAdviceReply
+	(*ApproveRequest)(nil),              // 3: farthing.edge.v1.ApproveRequest
+	(*ApproveReply)(nil),                // 4: farthing.edge.v1.ApproveReply
+	(*DescribeRequest)(nil),             // 5: farthing.edge.v1.DescribeRequest
+	(*DescribeReply)(nil),               // 6: farthing.edge.v1.DescribeReply
+	(*AccountFacts)(nil),                // 7: farthing.edge.v1.AccountFacts
+	(*TransferFacts)(nil),               // 8: farthing.edge.v1.TransferFacts
+	(*PurchaseDetails)(nil),             // 9: farthing.edge.v1.PurchaseDetails
+	(*NamedPayment)(nil),                // 10: farthing.edge.v1.NamedPayment
+	(*PayRequest)(nil),                  // 11: farthing.edge.v1.PayRequest
+	(*PayReply)(nil),                    // 12: farthing.edge.v1.PayReply
+	(*AssessRequest)(nil),               // 13: farthing.edge.v1.AssessRequest
+	(*AssessReply)(nil),                 // 14: farthing.edge.v1.AssessReply
+	(*Assessment)(nil),                  // 15: farthing.edge.v1.Assessment
+	(*ObserveRequest)(nil),              // 16: farthing.edge.v1.ObserveRequest
+	(*BookedPayment)(nil),               // 17: farthing.edge.v1.BookedPayment
+	(*ObserveReply)(nil),                // 18: farthing.edge.v1.ObserveReply
+	(*ReportRequest)(nil),               // 19: farthing.edge.v1.ReportRequest
+	(*ReportReply)(nil),                 // 20: farthing.edge.v1.ReportReply
+	(*PaymentContext)(nil),              // 21: farthing.edge.v1.PaymentContext
+	(*AuthoriseWithContextRequest)(nil), // 22: farthing.edge.v1.AuthoriseWithContextRequest
+	(*ScoreRequest)(nil),                // 23: farthing.edge.v1.ScoreRequest
+	(*ScorePayment)(nil),                // 24: farthing.edge.v1.ScorePayment
+	(*ScoreReply)(nil),                  // 25: farthing.edge.v1.ScoreReply
+	(*Score)(nil),                       // 26: farthing.edge.v1.Score
+	(*ScoreReason)(nil),                 // 27: farthing.edge.v1.ScoreReason
+	nil,                                 // 28: farthing.edge.v1.PayRequest.MetadataEntry
+	(*Decision)(nil),                    // 29: farthing.edge.v1.Decision
+	(*AuthoriseRequest)(nil),            // 30: farthing.edge.v1.AuthoriseRequest
+	(*AuthoriseReply)(nil),              // 31: farthing.edge.v1.AuthoriseReply
 }
 var file_farthing_edge_v1_risk_proto_depIdxs = []int32{
-	12, // 0: farthing.edge.v1.NamedPayment.context:type_name -> farthing.edge.v1.PaymentContext
-	1,  // 1: farthing.edge.v1.PayRequest.payment:type_name -> farthing.edge.v1.NamedPayment
-	19, // 2: farthing.edge.v1.PayReply.decision:type_name -> farthing.edge.v1.Decision
-	1,  // 3: farthing.edge.v1.AssessRequest.payments:type_name -> farthing.edge.v1.NamedPayment
-	6,  // 4: farthing.edge.v1.AssessReply.assessments:type_name -> farthing.edge.v1.Assessment
-	17, // 5: farthing.edge.v1.Assessment.score:type_name -> farthing.edge.v1.Score
-	0,  // 6: farthing.edge.v1.Assessment.action:type_name -> farthing.edge.v1.Advice
-	8,  // 7: farthing.edge.v1.ObserveRequest.payments:type_name -> farthing.edge.v1.BookedPayment
-	12, // 8: farthing.edge.v1.BookedPayment.context:type_name -> farthing.edge.v1.PaymentContext
-	20, // 9: farthing.edge.v1.AuthoriseWithContextRequest.request:type_name -> farthing.edge.v1.AuthoriseRequest
-	12, // 10: farthing.edge.v1.AuthoriseWithContextRequest.contexts:type_name -> farthing.edge.v1.PaymentContext
-	15, // 11: farthing.edge.v1.ScoreRequest.payments:type_name -> farthing.edge.v1.ScorePayment
-	12, // 12: farthing.edge.v1.ScorePayment.context:type_name -> farthing.edge.v1.PaymentContext
-	17, // 13: farthing.edge.v1.ScoreReply.scores:type_name -> farthing.edge.v1.Score
-	0,  // 14: farthing.edge.v1.Score.advice:type_name -> farthing.edge.v1.Advice
-	18, // 15: farthing.edge.v1.Score.reasons:type_name -> farthing.edge.v1.ScoreReason
-	14, // 16: farthing.edge.v1.Risk.Score:input_type -> farthing.edge.v1.ScoreRequest
-	13, // 17: farthing.edge.v1.Risk.AuthoriseWithContext:input_type -> farthing.edge.v1.AuthoriseWithContextRequest
-	2,  // 18: farthing.edge.v1.Payments.Pay:input_type -> farthing.edge.v1.PayRequest
-	4,  // 19: farthing.edge.v1.Payments.Assess:input_type -> farthing.edge.v1.AssessRequest
-	7,  // 20: farthing.edge.v1.Payments.Observe:input_type -> farthing.edge.v1.ObserveRequest
-	10, // 21: farthing.edge.v1.Payments.Report:input_type -> farthing.edge.v1.ReportRequest
-	16, // 22: farthing.edge.v1.Risk.Score:output_type -> farthing.edge.v1.ScoreReply
-	21, // 23: farthing.edge.v1.Risk.AuthoriseWithContext:output_type -> farthing.edge.v1.AuthoriseReply
-	3,  // 24: farthing.edge.v1.Payments.Pay:output_type -> farthing.edge.v1.PayReply
-	5,  // 25: farthing.edge.v1.Payments.Assess:output_type -> farthing.edge.v1.AssessReply
-	9,  // 26: farthing.edge.v1.Payments.Observe:output_type -> farthing.edge.v1.ObserveReply
-	11, // 27: farthing.edge.v1.Payments.Report:output_type -> farthing.edge.v1.ReportReply
-	22, // [22:28] is the sub-list for method output_type
-	16, // [16:22] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	26, // 0: farthing.edge.v1.GetAdviceReply.score:type_name -> farthing.edge.v1.Score
+	21, // 1: farthing.edge.v1.ApproveRequest.context:type_name -> farthing.edge.v1.PaymentContext
+	7,  // 2: farthing.edge.v1.DescribeReply.accounts:type_name -> farthing.edge.v1.AccountFacts
+	8,  // 3: farthing.edge.v1.DescribeReply.transfers:type_name -> farthing.edge.v1.TransferFacts
+	0,  // 4: farthing.edge.v1.PurchaseDetails.advice:type_name -> farthing.edge.v1.Advice
+	21, // 5: farthing.edge.v1.NamedPayment.context:type_name -> farthing.edge.v1.PaymentContext
+	10, // 6: farthing.edge.v1.PayRequest.payment:type_name -> farthing.edge.v1.NamedPayment
+	28, // 7: farthing.edge.v1.PayRequest.metadata:type_name -> farthing.edge.v1.PayRequest.MetadataEntry
+	29, // 8: farthing.edge.v1.PayReply.decision:type_name -> farthing.edge.v1.Decision
+	10, // 9: farthing.edge.v1.AssessRequest.payments:type_name -> farthing.edge.v1.NamedPayment
+	15, // 10: farthing.edge.v1.AssessReply.assessments:type_name -> farthing.edge.v1.Assessment
+	26, // 11: farthing.edge.v1.Assessment.score:type_name -> farthing.edge.v1.Score
+	0,  // 12: farthing.edge.v1.Assessment.action:type_name -> farthing.edge.v1.Advice
+	17, // 13: farthing.edge.v1.ObserveRequest.payments:type_name -> farthing.edge.v1.BookedPayment
+	9,  // 14: farthing.edge.v1.ObserveRequest.details:type_name -> farthing.edge.v1.PurchaseDetails
+	21, // 15: farthing.edge.v1.BookedPayment.context:type_name -> farthing.edge.v1.PaymentContext
+	30, // 16: farthing.edge.v1.AuthoriseWithContextRequest.request:type_name -> farthing.edge.v1.AuthoriseRequest
+	21, // 17: farthing.edge.v1.AuthoriseWithContextRequest.contexts:type_name -> farthing.edge.v1.PaymentContext
+	24, // 18: farthing.edge.v1.ScoreRequest.payments:type_name -> farthing.edge.v1.ScorePayment
+	21, // 19: farthing.edge.v1.ScorePayment.context:type_name -> farthing.edge.v1.PaymentContext
+	26, // 20: farthing.edge.v1.ScoreReply.scores:type_name -> farthing.edge.v1.Score
+	0,  // 21: farthing.edge.v1.Score.advice:type_name -> farthing.edge.v1.Advice
+	27, // 22: farthing.edge.v1.Score.reasons:type_name -> farthing.edge.v1.ScoreReason
+	23, // 23: farthing.edge.v1.Risk.Score:input_type -> farthing.edge.v1.ScoreRequest
+	22, // 24: farthing.edge.v1.Risk.AuthoriseWithContext:input_type -> farthing.edge.v1.AuthoriseWithContextRequest
+	11, // 25: farthing.edge.v1.Payments.Pay:input_type -> farthing.edge.v1.PayRequest
+	13, // 26: farthing.edge.v1.Payments.Assess:input_type -> farthing.edge.v1.AssessRequest
+	16, // 27: farthing.edge.v1.Payments.Observe:input_type -> farthing.edge.v1.ObserveRequest
+	19, // 28: farthing.edge.v1.Payments.Report:input_type -> farthing.edge.v1.ReportRequest
+	1,  // 29: farthing.edge.v1.Scoring.GetAdvice:input_type -> farthing.edge.v1.GetAdviceRequest
+	3,  // 30: farthing.edge.v1.Scoring.Approve:input_type -> farthing.edge.v1.ApproveRequest
+	5,  // 31: farthing.edge.v1.Scoring.Describe:input_type -> farthing.edge.v1.DescribeRequest
+	25, // 32: farthing.edge.v1.Risk.Score:output_type -> farthing.edge.v1.ScoreReply
+	31, // 33: farthing.edge.v1.Risk.AuthoriseWithContext:output_type -> farthing.edge.v1.AuthoriseReply
+	12, // 34: farthing.edge.v1.Payments.Pay:output_type -> farthing.edge.v1.PayReply
+	14, // 35: farthing.edge.v1.Payments.Assess:output_type -> farthing.edge.v1.AssessReply
+	18, // 36: farthing.edge.v1.Payments.Observe:output_type -> farthing.edge.v1.ObserveReply
+	20, // 37: farthing.edge.v1.Payments.Report:output_type -> farthing.edge.v1.ReportReply
+	2,  // 38: farthing.edge.v1.Scoring.GetAdvice:output_type -> farthing.edge.v1.GetAdviceReply
+	4,  // 39: farthing.edge.v1.Scoring.Approve:output_type -> farthing.edge.v1.ApproveReply
+	6,  // 40: farthing.edge.v1.Scoring.Describe:output_type -> farthing.edge.v1.DescribeReply
+	32, // [32:41] is the sub-list for method output_type
+	23, // [23:32] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_farthing_edge_v1_risk_proto_init() }
@@ -1283,9 +1887,9 @@ func file_farthing_edge_v1_risk_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_edge_v1_risk_proto_rawDesc), len(file_farthing_edge_v1_risk_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   18,
+			NumMessages:   28,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   3,
 		},
 		GoTypes:           file_farthing_edge_v1_risk_proto_goTypes,
 		DependencyIndexes: file_farthing_edge_v1_risk_proto_depIdxs,

@@ -195,7 +195,17 @@ def transaction_result(it: pb.TransactionResult, log_index: int) -> TransactionR
     balances = [view(AccountBalance, row) for row in it.balances] if it.balances else ()
     movements = [view(Movement, row, draw=_draw(row.draw)) for row in it.movements] if it.movements else ()
     return TransactionResult(
-        status, it.replayed, refused, log_index, transfer_ids, failed_leg, it.timestamp, balances, movements, limit
+        status,
+        it.replayed,
+        refused,
+        log_index,
+        transfer_ids,
+        failed_leg,
+        it.timestamp,
+        balances,
+        movements,
+        limit,
+        it.is_edge_payment,
     )
 
 

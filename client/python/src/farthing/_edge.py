@@ -15,7 +15,7 @@ from ._failure import lost
 from ._ledger import LedgerCalls
 from ._proto import edge_pb2
 from ._records import RecordCalls
-from .types import Transfer, TransferFlag
+from .types import Outcome, Transfer, TransferFlag
 
 _ANSWERS = {number: name.removeprefix("ANSWER_").lower() for name, number in edge_pb2.Answer.items() if number}
 _FALLS_BACK = {"no_allowance", "exhausted", "lapsed", "payment_too_large", "code_not_allowed", "overloaded"}
@@ -158,16 +158,20 @@ class EdgeCalls(LedgerCalls, RecordCalls):
         except errors.FarthingError as error:
             attempts.ledger = sent_before or isinstance(error, errors.UnknownOutcome)
             raise
+        paid = await self._by_ledger(transfer, outcome, until)
+        attempts.ledger = bool(paid)
+        # An edge claims the ids of the payments that it nets, and only it can tell a claim from a decline.
+        if not answered and paid.status == "id_already_failed" and not attempts.edges:
+            attempts.edges.add(edge)
+        return paid
+
+    async def _by_ledger(self, transfer: Transfer, outcome: Outcome, until: float) -> Paid:
         if outcome.status in ("exists_with_different_flags", "id_already_failed"):
             try:
                 if await self._is_settled(transfer, until):
                     return Paid("ledger", "exists")
             except errors.FarthingError as error:
                 raise errors.UnknownOutcome([transfer.id], str(error)) from error
-        attempts.ledger = bool(outcome)
-        # An edge claims the ids of the payments that it nets, and only it can tell a claim from a decline.
-        if not answered and outcome.status == "id_already_failed" and not attempts.edges:
-            attempts.edges.add(edge)
         return Paid("ledger", outcome.status)
 
     async def _authorise(self, edge: str, request: bytes, in_doubt: bool, until: float) -> str:

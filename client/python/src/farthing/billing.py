@@ -256,6 +256,8 @@ class TransactionResult(Result):
     ``suspense_account`` or a settlement."""
     exceeded_limit: SpendingLimit | None = None
     """The limit that caused ``exceeds_credits``, if one did."""
+    is_edge_payment: bool = False
+    """A lookup found an edge payment with this key. No transaction has used the key."""
 
     def _decline(self) -> FarthingError:
         error = declined(self.status, self.failed_leg)

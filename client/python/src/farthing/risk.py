@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import KW_ONLY, asdict, dataclass
 from typing import Any, TypeVar
 
 from . import _billing_wire as wire
-from . import _packed, errors, ids
-from ._edge import _ANSWERS, EdgeCalls, Paid, Payment
+from . import _packed, _wire, errors, ids
+from ._edge import _ANSWERS, EdgeCalls, Paid
 from ._failure import lost
+from ._proto import imports_pb2, transfers_pb2
 from ._proto import risk_pb2 as pb
 from ._retries import Unknown
 from .billing import AccountRef, Money
-from .types import Transfer
+from .types import Outcome, Transfer, TransferFlag
 
 T = TypeVar("T")
 
@@ -85,11 +86,19 @@ class FraudReport:
 
 class RiskCalls(EdgeCalls):
     async def pay_keyed(
-        self, key: str, payment: NamedPayment, *, edge: str, token: str = "", deadline_s: float | None = None
+        self,
+        key: str,
+        payment: NamedPayment,
+        *,
+        edge: str,
+        token: str = "",
+        metadata: Mapping[str, str] | None = None,
+        deadline_s: float | None = None,
     ) -> Receipt:
         """Pays at most once per key and debit account: at the edge, or in the ledger if the edge refers it there.
 
         After UnknownOutcome, repeat the call at the same edge. These keys are separate from those of transactions.
+        The metadata has the limits of a transaction's, and a repeat must have the same.
         """
 
         def unknown(cause: str) -> errors.UnknownOutcome:
@@ -98,7 +107,7 @@ class RiskCalls(EdgeCalls):
         def read(reply: pb.PayReply) -> tuple[pb.PayReply, str, Transfer]:
             return reply, _ANSWERS[reply.decision.answer], _packed.transfer_from(reply.transfer)
 
-        request = pb.PayRequest(key=key, payment=_payment_to(payment), right=bytes.fromhex(token))
+        request = pb.PayRequest(key=key, payment=_payment_to(payment), right=bytes.fromhex(token), metadata=metadata)
         until = self._until(deadline_s)
         try:
             (reply, answer, transfer), in_doubt = await self._at_edge(edge, "Pay", request, read, until, unknown)
@@ -112,7 +121,8 @@ class RiskCalls(EdgeCalls):
             paid = Paid("ledger", "exists")
         elif reply.fall_back:
             try:
-                paid = await self._fall_back(Payment(transfer), edge, True, until)
+                outcome = await self._book(request, transfer, until, unknown)
+                paid = await self._by_ledger(transfer, outcome, until)
             except errors.FarthingError as error:
                 # The fallback of an earlier call may have been applied.
                 if reply.replayed or isinstance(error, errors.UnknownOutcome):
@@ -121,6 +131,22 @@ class RiskCalls(EdgeCalls):
         elif in_doubt and answer == "not_permitted":
             raise unknown("a response was lost, and the retry was not permitted")
         return Receipt(paid.via, paid.status, transfer.id, reply.replayed or bool(reply.booked_at))
+
+    async def _book(self, payment: pb.PayRequest, transfer: Transfer, until: float, unknown: Unknown) -> Outcome:
+        """Sends a payment that the edge left to the ledger, with its key and metadata."""
+        item = imports_pb2.ImportedTransfer(transfer=_packed.transfer(transfer), metadata=payment.metadata)
+        request = imports_pb2.ImportTransfersRequest(transfers=[item], edge_key=payment.key)
+        try:
+            reply, in_doubt = await self._call(
+                "Imports/ImportTransfers", request, imports_pb2.ImportTransfersReply, until, unknown
+            )
+        except errors.Refused as error:
+            if error.reason != "UNSUPPORTED":
+                raise
+            return (await self._create(_packed.SUBMIT, item.transfer, [transfer], TransferFlag, until))[0]
+        if len(reply.statuses) != 1:
+            raise unknown("the response does not match the request")
+        return _wire.outcome_from(transfers_pb2.CreateTransferResult(status=reply.statuses[0]), doubtful=in_doubt)
 
     async def assess(
         self, payments: Iterable[NamedPayment], *, edge: str, deadline_s: float | None = None

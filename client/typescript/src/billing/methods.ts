@@ -70,6 +70,7 @@ export function transactionResult(result: wire.TransactionResult, logIndex: bigi
     timestamp,
     logIndex,
   };
+  if (result.isEdgePayment) converted.isEdgePayment = true;
   if (balances.length > 0) converted.balances = balances;
   if (movements.length > 0) converted.movements = movements.map(movement);
   if (result.exceededLimit) converted.exceededLimit = serialisable(result.exceededLimit);

@@ -184,6 +184,8 @@ export interface TransactionResult extends Result<TransactionStatus> {
   }[];
   /** The limit that caused `exceeds_credits`, if one did. */
   exceededLimit?: SpendingLimit;
+  /** A lookup found an edge payment with this key. No transaction has used the key. */
+  isEdgePayment?: boolean;
 }
 
 export interface AppliedTransaction extends TransactionResult {

@@ -2,14 +2,17 @@
 
 import { decimal } from "../amounts.js";
 import { BATCH_MAX } from "../billing/requests.js";
-import { counted, listOf, message } from "../checks.js";
+import { counted, listOf, message, present } from "../checks.js";
 import { reference, uuid } from "../ids.js";
 import { nameOf } from "../ledger/outcomes.js";
 import { RECORD_BYTES, unpackTransfer, viewOf } from "../ledger/packed.js";
+import type { History } from "../transport/batcher.js";
 import { asFailure } from "../transport/failure.js";
 import { unary } from "../transport/transport.js";
 import { Answer, type Decision } from "../wire/farthing/edge/v1/edge.js";
 import * as wire from "../wire/farthing/edge/v1/risk.js";
+import { ImportTransfersReply, ImportTransfersRequest } from "../wire/farthing/v1/imports.js";
+import { CreateTransferStatus } from "../wire/farthing/v1/transfers.js";
 import type { Assessment } from "./types.js";
 
 const PACKAGE = "farthing.edge.v1";
@@ -46,6 +49,18 @@ export const pay = {
   ...unary("Payments/Pay", wire.PayRequest, wire.PayReply, readPayment, PACKAGE),
   references: (bytes: Uint8Array) => [wire.PayRequest.decode(bytes).key],
   inFlightMax: 64,
+};
+
+/** Sends a payment that the edge left to the ledger, with its key and metadata. */
+export const book = {
+  ...unary("Imports/ImportTransfers", ImportTransfersRequest, ImportTransfersReply, (reply) => reply),
+  read({ statuses }: ImportTransfersReply, _: number, { doubt }: History) {
+    const status = nameOf(CreateTransferStatus, present(statuses[0]));
+    const ok = status === "created" || status === "exists";
+    return { ok, status: ok && doubt ? "created" : status };
+  },
+  references: (bytes: Uint8Array) => [ImportTransfersRequest.decode(bytes).edgeKey],
+  inFlightMax: pay.inFlightMax,
 };
 
 export const assess = unary(

@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import * as requests from "../billing/requests.js";
 import { object, present, text, U128_MAX } from "../checks.js";
 import { hasKind, invalid, messageOf, UnknownOutcomeError } from "../errors.js";
 import { formatId, newId } from "../ids.js";
@@ -15,6 +16,7 @@ import { checkDeadline } from "../transport/batcher.js";
 import { timeouts } from "../transport/timeouts.js";
 import { type Transport, unary } from "../transport/transport.js";
 import { Answer } from "../wire/farthing/edge/v1/edge.js";
+import type { PayRequest } from "../wire/farthing/edge/v1/risk.js";
 import { LookupRecordsReply, LookupRecordsRequest } from "../wire/farthing/v1/records.js";
 import * as methods from "./methods.js";
 import { Attempts, Payment } from "./payment.js";
@@ -108,8 +110,13 @@ export class Edge {
    * same edge. Only the edge knows what it decided, so there is no fallback while it is unreachable.
    */
   async payKeyed(payment: types.KeyedPayment, options: CallOptions = {}): Promise<Receipt> {
-    const { key, ...named } = object(payment, "the payment");
-    const request = { key: text(key, "key"), payment: methods.payment(named, "the payment"), right: this.#token };
+    const { key, metadata = {}, ...named } = object(payment, "the payment");
+    const request = {
+      key: text(key, "key"),
+      payment: methods.payment(named, "the payment"),
+      right: this.#token,
+      metadata: requests.metadata(metadata, "metadata"),
+    };
     const remaining = this.#countdown(options);
     const unknownKey = (cause: unknown) => new UnknownOutcomeError([request.key], messageOf(cause));
     const reply = await this.transport.request(methods.pay, request, options, 1, this.route).catch((error) => {
@@ -120,7 +127,7 @@ export class Edge {
     if (answer === Answer.ACCEPTED) paid = { ok: true, via: "edge", status: "accepted", sequence };
     else if (reply.bookedAt) paid = SETTLED;
     else if (reply.fallBack) {
-      paid = await this.#fallBack(transfer, remaining).catch((error) => {
+      paid = await this.#book(request, transfer, remaining).catch((error) => {
         // The fallback of an earlier call may have been applied.
         throw reply.replayed || hasKind(error, "unknown_outcome") ? unknownKey(error) : error;
       });
@@ -144,7 +151,7 @@ export class Edge {
   async observe(items: readonly types.BookedPayment[], options: CallOptions = {}): Promise<number> {
     const payments = methods.bookedPayments(items, "payments");
     return this.transport
-      .request(methods.observe, { payments }, options, payments.length, this.route)
+      .request(methods.observe, { payments, details: [] }, options, payments.length, this.route)
       .catch((error) => {
         if (hasKind(error, "unknown_outcome"))
           error.message = error.message.replace(/resend [^:]*/, "a resend could count twice");
@@ -163,18 +170,33 @@ export class Edge {
     return (maxMs = deadlineMs) => ({ deadlineMs: Math.min(maxMs, until - performance.now()), signal, traceparent });
   }
 
+  async #book({ key, metadata }: PayRequest, transfer: Transfer, remaining: () => CallOptions): Promise<Paid> {
+    const transfers = [{ transfer: packTransfers([transfer]).bytes, description: "", metadata }];
+    try {
+      const { ok, status } = await this.transport.request(methods.book, { transfers, edgeKey: key }, remaining());
+      return await this.#unlessSettled({ ok, via: "ledger", status }, transfer, remaining);
+    } catch (error) {
+      if (hasKind(error, "refused") && error.reason === "UNSUPPORTED") return this.#fallBack(transfer, remaining);
+      throw error;
+    }
+  }
+
   async #fallBack(transfer: Transfer, remaining: () => CallOptions, attempts = new Attempts()): Promise<Paid> {
     const request = this.transport.call(createTransfers, packTransfers([transfer]), remaining());
     const { ok, status } = present((await attempts.track(LEDGER, request))[0]);
     attempts.unresolved.delete(LEDGER);
-    if (status === "exists_with_different_flags" || status === "id_already_failed") {
+    return this.#unlessSettled({ ok, via: "ledger", status }, transfer, remaining);
+  }
+
+  async #unlessSettled(paid: Paid, transfer: Transfer, remaining: () => CallOptions): Promise<Paid> {
+    if (paid.status === "exists_with_different_flags" || paid.status === "id_already_failed") {
       try {
         if (await this.#isSettled(transfer, remaining())) return SETTLED;
       } catch (error) {
         throw unknown(transfer, error);
       }
     }
-    return { ok, via: "ledger", status };
+    return paid;
   }
 
   async #pay(

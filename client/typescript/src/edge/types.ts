@@ -1,4 +1,4 @@
-import type { AccountReference, Movement } from "../billing/types.js";
+import type { AccountReference, Metadata, Movement } from "../billing/types.js";
 import type { Id } from "../ids.js";
 import type { Unknown } from "../ledger/types.js";
 
@@ -20,6 +20,8 @@ export interface NamedPayment extends Movement {
 export interface KeyedPayment extends NamedPayment {
   /** The idempotency key, private to the caller and the debit account. Transactions have separate keys. */
   key: string;
+  /** Stored with the payment, as in a transaction. A repeat must have the same. */
+  metadata?: Metadata;
 }
 
 export type Advice = "allow" | "review" | "deny" | "unspecified" | Unknown;

@@ -272,7 +272,7 @@ class CreateTransactionsRequest(_message.Message):
     def __init__(self, transactions: _Optional[_Iterable[_Union[Transaction, _Mapping]]] = ..., include_transfers: bool = ...) -> None: ...
 
 class TransactionResult(_message.Message):
-    __slots__ = ("status", "replayed", "refusal", "failed_leg", "timestamp", "transfer_ids", "transfers", "balances", "movements", "exceeded_limit")
+    __slots__ = ("status", "replayed", "refusal", "failed_leg", "timestamp", "transfer_ids", "transfers", "balances", "movements", "exceeded_limit", "is_edge_payment")
     STATUS_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     REFUSAL_FIELD_NUMBER: _ClassVar[int]
@@ -283,6 +283,7 @@ class TransactionResult(_message.Message):
     BALANCES_FIELD_NUMBER: _ClassVar[int]
     MOVEMENTS_FIELD_NUMBER: _ClassVar[int]
     EXCEEDED_LIMIT_FIELD_NUMBER: _ClassVar[int]
+    IS_EDGE_PAYMENT_FIELD_NUMBER: _ClassVar[int]
     status: str
     replayed: bool
     refusal: _common_pb2.Refusal
@@ -293,7 +294,8 @@ class TransactionResult(_message.Message):
     balances: _containers.RepeatedCompositeFieldContainer[AccountBalance]
     movements: _containers.RepeatedCompositeFieldContainer[Movement]
     exceeded_limit: SpendingLimit
-    def __init__(self, status: _Optional[str] = ..., replayed: bool = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., failed_leg: _Optional[int] = ..., timestamp: _Optional[int] = ..., transfer_ids: _Optional[_Iterable[str]] = ..., transfers: _Optional[_Iterable[_Union[_transfers_pb2.Transfer, _Mapping]]] = ..., balances: _Optional[_Iterable[_Union[AccountBalance, _Mapping]]] = ..., movements: _Optional[_Iterable[_Union[Movement, _Mapping]]] = ..., exceeded_limit: _Optional[_Union[SpendingLimit, _Mapping]] = ...) -> None: ...
+    is_edge_payment: bool
+    def __init__(self, status: _Optional[str] = ..., replayed: bool = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., failed_leg: _Optional[int] = ..., timestamp: _Optional[int] = ..., transfer_ids: _Optional[_Iterable[str]] = ..., transfers: _Optional[_Iterable[_Union[_transfers_pb2.Transfer, _Mapping]]] = ..., balances: _Optional[_Iterable[_Union[AccountBalance, _Mapping]]] = ..., movements: _Optional[_Iterable[_Union[Movement, _Mapping]]] = ..., exceeded_limit: _Optional[_Union[SpendingLimit, _Mapping]] = ..., is_edge_payment: bool = ...) -> None: ...
 
 class AccountBalance(_message.Message):
     __slots__ = ("account_id", "name", "balance", "held")

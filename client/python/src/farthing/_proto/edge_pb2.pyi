@@ -179,7 +179,7 @@ class StatusRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class StatusReply(_message.Message):
-    __slots__ = ("name", "cluster_id", "allowance_count", "outstanding", "answers", "unsettled_count", "settled_count", "refused_count", "transfer_count", "ledger_silent_ms", "decision_us_p50", "decision_us_p99", "durable_us_p50", "durable_us_p99")
+    __slots__ = ("name", "cluster_id", "allowance_count", "outstanding", "answers", "unsettled_count", "settled_count", "refused_count", "transfer_count", "ledger_silent_ms", "decision_us_p50", "decision_us_p99", "durable_us_p50", "durable_us_p99", "listed_count")
     NAME_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     ALLOWANCE_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -194,6 +194,7 @@ class StatusReply(_message.Message):
     DECISION_US_P99_FIELD_NUMBER: _ClassVar[int]
     DURABLE_US_P50_FIELD_NUMBER: _ClassVar[int]
     DURABLE_US_P99_FIELD_NUMBER: _ClassVar[int]
+    LISTED_COUNT_FIELD_NUMBER: _ClassVar[int]
     name: str
     cluster_id: str
     allowance_count: int
@@ -208,7 +209,8 @@ class StatusReply(_message.Message):
     decision_us_p99: int
     durable_us_p50: int
     durable_us_p99: int
-    def __init__(self, name: _Optional[str] = ..., cluster_id: _Optional[str] = ..., allowance_count: _Optional[int] = ..., outstanding: _Optional[_Iterable[_Union[Outstanding, _Mapping]]] = ..., answers: _Optional[_Iterable[_Union[AnswerCount, _Mapping]]] = ..., unsettled_count: _Optional[int] = ..., settled_count: _Optional[int] = ..., refused_count: _Optional[int] = ..., transfer_count: _Optional[int] = ..., ledger_silent_ms: _Optional[int] = ..., decision_us_p50: _Optional[int] = ..., decision_us_p99: _Optional[int] = ..., durable_us_p50: _Optional[int] = ..., durable_us_p99: _Optional[int] = ...) -> None: ...
+    listed_count: int
+    def __init__(self, name: _Optional[str] = ..., cluster_id: _Optional[str] = ..., allowance_count: _Optional[int] = ..., outstanding: _Optional[_Iterable[_Union[Outstanding, _Mapping]]] = ..., answers: _Optional[_Iterable[_Union[AnswerCount, _Mapping]]] = ..., unsettled_count: _Optional[int] = ..., settled_count: _Optional[int] = ..., refused_count: _Optional[int] = ..., transfer_count: _Optional[int] = ..., ledger_silent_ms: _Optional[int] = ..., decision_us_p50: _Optional[int] = ..., decision_us_p99: _Optional[int] = ..., durable_us_p50: _Optional[int] = ..., durable_us_p99: _Optional[int] = ..., listed_count: _Optional[int] = ...) -> None: ...
 
 class Outstanding(_message.Message):
     __slots__ = ("ledger", "reserved", "unsettled", "stranded")
@@ -229,3 +231,64 @@ class AnswerCount(_message.Message):
     answer: Answer
     count: int
     def __init__(self, answer: _Optional[_Union[Answer, str]] = ..., count: _Optional[int] = ...) -> None: ...
+
+class ListUnpaidRequest(_message.Message):
+    __slots__ = ("after", "account")
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    after: int
+    account: str
+    def __init__(self, after: _Optional[int] = ..., account: _Optional[str] = ...) -> None: ...
+
+class ResolveUnpaidRequest(_message.Message):
+    __slots__ = ("transfer_ids", "cancel")
+    TRANSFER_IDS_FIELD_NUMBER: _ClassVar[int]
+    CANCEL_FIELD_NUMBER: _ClassVar[int]
+    transfer_ids: _containers.RepeatedScalarFieldContainer[str]
+    cancel: bool
+    def __init__(self, transfer_ids: _Optional[_Iterable[str]] = ..., cancel: bool = ...) -> None: ...
+
+class UnpaidPage(_message.Message):
+    __slots__ = ("payments", "already_booked")
+    PAYMENTS_FIELD_NUMBER: _ClassVar[int]
+    ALREADY_BOOKED_FIELD_NUMBER: _ClassVar[int]
+    payments: _containers.RepeatedCompositeFieldContainer[UnpaidPayment]
+    already_booked: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, payments: _Optional[_Iterable[_Union[UnpaidPayment, _Mapping]]] = ..., already_booked: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class UnpaidPayment(_message.Message):
+    __slots__ = ("sequence", "transfer_id", "payer", "payee", "amount", "ledger", "key", "principal", "metadata", "accepted_at", "reason", "hold_id", "next")
+    class MetadataEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    SEQUENCE_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    PAYER_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
+    ACCEPTED_AT_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    HOLD_ID_FIELD_NUMBER: _ClassVar[int]
+    NEXT_FIELD_NUMBER: _ClassVar[int]
+    sequence: int
+    transfer_id: str
+    payer: str
+    payee: str
+    amount: str
+    ledger: int
+    key: str
+    principal: str
+    metadata: _containers.ScalarMap[str, str]
+    accepted_at: int
+    reason: str
+    hold_id: str
+    next: str
+    def __init__(self, sequence: _Optional[int] = ..., transfer_id: _Optional[str] = ..., payer: _Optional[str] = ..., payee: _Optional[str] = ..., amount: _Optional[str] = ..., ledger: _Optional[int] = ..., key: _Optional[str] = ..., principal: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., accepted_at: _Optional[int] = ..., reason: _Optional[str] = ..., hold_id: _Optional[str] = ..., next: _Optional[str] = ...) -> None: ...

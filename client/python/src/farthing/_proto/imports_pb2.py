@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x66\x61rthing/v1/imports.proto\x12\x0b\x66\x61rthing.v1\"\xa9\x01\n\x10ImportedTransfer\x12\x10\n\x08transfer\x18\x01 \x01(\x0c\x12\x13\n\x0b\x64\x65scription\x18\x02 \x01(\t\x12=\n\x08metadata\x18\x03 \x03(\x0b\x32+.farthing.v1.ImportedTransfer.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"J\n\x16ImportTransfersRequest\x12\x30\n\ttransfers\x18\x01 \x03(\x0b\x32\x1d.farthing.v1.ImportedTransfer\";\n\x14ImportTransfersReply\x12\x10\n\x08statuses\x18\x01 \x03(\r\x12\x11\n\tlog_index\x18\x02 \x01(\x04\"\"\n\x13\x46indDeclinedRequest\x12\x0b\n\x03ids\x18\x01 \x03(\t\"%\n\x11\x46indDeclinedReply\x12\x10\n\x08\x64\x65\x63lined\x18\x01 \x03(\x08\"\x88\x01\n\x12\x43heckImportRequest\x12\x12\n\nnew_ledger\x18\x01 \x01(\r\x12-\n\x08\x61\x63\x63ounts\x18\x02 \x03(\x0b\x32\x1b.farthing.v1.PlannedAccount\x12/\n\ttransfers\x18\x03 \x03(\x0b\x32\x1c.farthing.v1.PlannedTransfer\"M\n\x0ePlannedAccount\x12\x0f\n\x07\x61\x63\x63ount\x18\x01 \x01(\x0c\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x65xists\x18\x03 \x01(\x08\x12\x0c\n\x04line\x18\x04 \x01(\x04\"1\n\x0fPlannedTransfer\x12\x10\n\x08transfer\x18\x01 \x01(\x0c\x12\x0c\n\x04line\x18\x02 \x01(\x04\"(\n\x10\x43heckImportReply\x12\x14\n\x0cunrestricted\x18\x01 \x01(\x08\x32\xb6\x01\n\x07Imports\x12Y\n\x0fImportTransfers\x12#.farthing.v1.ImportTransfersRequest\x1a!.farthing.v1.ImportTransfersReply\x12P\n\x0c\x46indDeclined\x12 .farthing.v1.FindDeclinedRequest\x1a\x1e.farthing.v1.FindDeclinedReply2]\n\x0cImportChecks\x12M\n\x0b\x43heckImport\x12\x1f.farthing.v1.CheckImportRequest\x1a\x1d.farthing.v1.CheckImportReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x66\x61rthing/v1/imports.proto\x12\x0b\x66\x61rthing.v1\"\xa9\x01\n\x10ImportedTransfer\x12\x10\n\x08transfer\x18\x01 \x01(\x0c\x12\x13\n\x0b\x64\x65scription\x18\x02 \x01(\t\x12=\n\x08metadata\x18\x03 \x03(\x0b\x32+.farthing.v1.ImportedTransfer.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\\\n\x16ImportTransfersRequest\x12\x30\n\ttransfers\x18\x01 \x03(\x0b\x32\x1d.farthing.v1.ImportedTransfer\x12\x10\n\x08\x65\x64ge_key\x18\x02 \x01(\t\"N\n\x14ImportTransfersReply\x12\x10\n\x08statuses\x18\x01 \x03(\r\x12\x11\n\tlog_index\x18\x02 \x01(\x04\x12\x11\n\ttimestamp\x18\x03 \x01(\x04\"\"\n\x13\x46indDeclinedRequest\x12\x0b\n\x03ids\x18\x01 \x03(\t\"%\n\x11\x46indDeclinedReply\x12\x10\n\x08\x64\x65\x63lined\x18\x01 \x03(\x08\"\x88\x01\n\x12\x43heckImportRequest\x12\x12\n\nnew_ledger\x18\x01 \x01(\r\x12-\n\x08\x61\x63\x63ounts\x18\x02 \x03(\x0b\x32\x1b.farthing.v1.PlannedAccount\x12/\n\ttransfers\x18\x03 \x03(\x0b\x32\x1c.farthing.v1.PlannedTransfer\"M\n\x0ePlannedAccount\x12\x0f\n\x07\x61\x63\x63ount\x18\x01 \x01(\x0c\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x65xists\x18\x03 \x01(\x08\x12\x0c\n\x04line\x18\x04 \x01(\x04\"1\n\x0fPlannedTransfer\x12\x10\n\x08transfer\x18\x01 \x01(\x0c\x12\x0c\n\x04line\x18\x02 \x01(\x04\"(\n\x10\x43heckImportReply\x12\x14\n\x0cunrestricted\x18\x01 \x01(\x08\x32\xb6\x01\n\x07Imports\x12Y\n\x0fImportTransfers\x12#.farthing.v1.ImportTransfersRequest\x1a!.farthing.v1.ImportTransfersReply\x12P\n\x0c\x46indDeclined\x12 .farthing.v1.FindDeclinedRequest\x1a\x1e.farthing.v1.FindDeclinedReply2]\n\x0cImportChecks\x12M\n\x0b\x43heckImport\x12\x1f.farthing.v1.CheckImportRequest\x1a\x1d.farthing.v1.CheckImportReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -38,23 +38,23 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_IMPORTEDTRANSFER_METADATAENTRY']._serialized_start=165
   _globals['_IMPORTEDTRANSFER_METADATAENTRY']._serialized_end=212
   _globals['_IMPORTTRANSFERSREQUEST']._serialized_start=214
-  _globals['_IMPORTTRANSFERSREQUEST']._serialized_end=288
-  _globals['_IMPORTTRANSFERSREPLY']._serialized_start=290
-  _globals['_IMPORTTRANSFERSREPLY']._serialized_end=349
-  _globals['_FINDDECLINEDREQUEST']._serialized_start=351
-  _globals['_FINDDECLINEDREQUEST']._serialized_end=385
-  _globals['_FINDDECLINEDREPLY']._serialized_start=387
-  _globals['_FINDDECLINEDREPLY']._serialized_end=424
-  _globals['_CHECKIMPORTREQUEST']._serialized_start=427
-  _globals['_CHECKIMPORTREQUEST']._serialized_end=563
-  _globals['_PLANNEDACCOUNT']._serialized_start=565
-  _globals['_PLANNEDACCOUNT']._serialized_end=642
-  _globals['_PLANNEDTRANSFER']._serialized_start=644
-  _globals['_PLANNEDTRANSFER']._serialized_end=693
-  _globals['_CHECKIMPORTREPLY']._serialized_start=695
-  _globals['_CHECKIMPORTREPLY']._serialized_end=735
-  _globals['_IMPORTS']._serialized_start=738
-  _globals['_IMPORTS']._serialized_end=920
-  _globals['_IMPORTCHECKS']._serialized_start=922
-  _globals['_IMPORTCHECKS']._serialized_end=1015
+  _globals['_IMPORTTRANSFERSREQUEST']._serialized_end=306
+  _globals['_IMPORTTRANSFERSREPLY']._serialized_start=308
+  _globals['_IMPORTTRANSFERSREPLY']._serialized_end=386
+  _globals['_FINDDECLINEDREQUEST']._serialized_start=388
+  _globals['_FINDDECLINEDREQUEST']._serialized_end=422
+  _globals['_FINDDECLINEDREPLY']._serialized_start=424
+  _globals['_FINDDECLINEDREPLY']._serialized_end=461
+  _globals['_CHECKIMPORTREQUEST']._serialized_start=464
+  _globals['_CHECKIMPORTREQUEST']._serialized_end=600
+  _globals['_PLANNEDACCOUNT']._serialized_start=602
+  _globals['_PLANNEDACCOUNT']._serialized_end=679
+  _globals['_PLANNEDTRANSFER']._serialized_start=681
+  _globals['_PLANNEDTRANSFER']._serialized_end=730
+  _globals['_CHECKIMPORTREPLY']._serialized_start=732
+  _globals['_CHECKIMPORTREPLY']._serialized_end=772
+  _globals['_IMPORTS']._serialized_start=775
+  _globals['_IMPORTS']._serialized_end=957
+  _globals['_IMPORTCHECKS']._serialized_start=959
+  _globals['_IMPORTCHECKS']._serialized_end=1052
 # @@protoc_insertion_point(module_scope)

@@ -24,18 +24,22 @@ class ImportedTransfer(_message.Message):
     def __init__(self, transfer: _Optional[bytes] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class ImportTransfersRequest(_message.Message):
-    __slots__ = ("transfers",)
+    __slots__ = ("transfers", "edge_key")
     TRANSFERS_FIELD_NUMBER: _ClassVar[int]
+    EDGE_KEY_FIELD_NUMBER: _ClassVar[int]
     transfers: _containers.RepeatedCompositeFieldContainer[ImportedTransfer]
-    def __init__(self, transfers: _Optional[_Iterable[_Union[ImportedTransfer, _Mapping]]] = ...) -> None: ...
+    edge_key: str
+    def __init__(self, transfers: _Optional[_Iterable[_Union[ImportedTransfer, _Mapping]]] = ..., edge_key: _Optional[str] = ...) -> None: ...
 
 class ImportTransfersReply(_message.Message):
-    __slots__ = ("statuses", "log_index")
+    __slots__ = ("statuses", "log_index", "timestamp")
     STATUSES_FIELD_NUMBER: _ClassVar[int]
     LOG_INDEX_FIELD_NUMBER: _ClassVar[int]
+    TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     statuses: _containers.RepeatedScalarFieldContainer[int]
     log_index: int
-    def __init__(self, statuses: _Optional[_Iterable[int]] = ..., log_index: _Optional[int] = ...) -> None: ...
+    timestamp: int
+    def __init__(self, statuses: _Optional[_Iterable[int]] = ..., log_index: _Optional[int] = ..., timestamp: _Optional[int] = ...) -> None: ...
 
 class FindDeclinedRequest(_message.Message):
     __slots__ = ("ids",)

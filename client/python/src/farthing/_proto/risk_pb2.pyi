@@ -19,6 +19,90 @@ ADVICE_ALLOW: Advice
 ADVICE_REVIEW: Advice
 ADVICE_DENY: Advice
 
+class GetAdviceRequest(_message.Message):
+    __slots__ = ("transfer_id",)
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    transfer_id: str
+    def __init__(self, transfer_id: _Optional[str] = ...) -> None: ...
+
+class GetAdviceReply(_message.Message):
+    __slots__ = ("transfer_id", "score")
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    SCORE_FIELD_NUMBER: _ClassVar[int]
+    transfer_id: str
+    score: Score
+    def __init__(self, transfer_id: _Optional[str] = ..., score: _Optional[_Union[Score, _Mapping]] = ...) -> None: ...
+
+class ApproveRequest(_message.Message):
+    __slots__ = ("transfer_id", "context")
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    transfer_id: str
+    context: PaymentContext
+    def __init__(self, transfer_id: _Optional[str] = ..., context: _Optional[_Union[PaymentContext, _Mapping]] = ...) -> None: ...
+
+class ApproveReply(_message.Message):
+    __slots__ = ("transfer_id",)
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    transfer_id: str
+    def __init__(self, transfer_id: _Optional[str] = ...) -> None: ...
+
+class DescribeRequest(_message.Message):
+    __slots__ = ("accounts", "transfer_ids")
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_IDS_FIELD_NUMBER: _ClassVar[int]
+    accounts: _containers.RepeatedScalarFieldContainer[str]
+    transfer_ids: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, accounts: _Optional[_Iterable[str]] = ..., transfer_ids: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class DescribeReply(_message.Message):
+    __slots__ = ("accounts", "transfers")
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    TRANSFERS_FIELD_NUMBER: _ClassVar[int]
+    accounts: _containers.RepeatedCompositeFieldContainer[AccountFacts]
+    transfers: _containers.RepeatedCompositeFieldContainer[TransferFacts]
+    def __init__(self, accounts: _Optional[_Iterable[_Union[AccountFacts, _Mapping]]] = ..., transfers: _Optional[_Iterable[_Union[TransferFacts, _Mapping]]] = ...) -> None: ...
+
+class AccountFacts(_message.Message):
+    __slots__ = ("id", "name", "scale", "is_limited")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    SCALE_FIELD_NUMBER: _ClassVar[int]
+    IS_LIMITED_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    name: str
+    scale: int
+    is_limited: bool
+    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., scale: _Optional[int] = ..., is_limited: bool = ...) -> None: ...
+
+class TransferFacts(_message.Message):
+    __slots__ = ("id", "debit_account_id", "credit_account_id", "amount", "code", "is_hold", "is_payment")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_ACCOUNT_ID_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_ACCOUNT_ID_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    IS_HOLD_FIELD_NUMBER: _ClassVar[int]
+    IS_PAYMENT_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    debit_account_id: str
+    credit_account_id: str
+    amount: str
+    code: int
+    is_hold: bool
+    is_payment: bool
+    def __init__(self, id: _Optional[str] = ..., debit_account_id: _Optional[str] = ..., credit_account_id: _Optional[str] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., is_hold: bool = ..., is_payment: bool = ...) -> None: ...
+
+class PurchaseDetails(_message.Message):
+    __slots__ = ("total_units", "advice", "approved")
+    TOTAL_UNITS_FIELD_NUMBER: _ClassVar[int]
+    ADVICE_FIELD_NUMBER: _ClassVar[int]
+    APPROVED_FIELD_NUMBER: _ClassVar[int]
+    total_units: str
+    advice: Advice
+    approved: bool
+    def __init__(self, total_units: _Optional[str] = ..., advice: _Optional[_Union[Advice, str]] = ..., approved: bool = ...) -> None: ...
+
 class NamedPayment(_message.Message):
     __slots__ = ("debit_account", "credit_account", "amount", "code", "context")
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -34,14 +118,23 @@ class NamedPayment(_message.Message):
     def __init__(self, debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., context: _Optional[_Union[PaymentContext, _Mapping]] = ...) -> None: ...
 
 class PayRequest(_message.Message):
-    __slots__ = ("key", "payment", "right")
+    __slots__ = ("key", "payment", "right", "metadata")
+    class MetadataEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     KEY_FIELD_NUMBER: _ClassVar[int]
     PAYMENT_FIELD_NUMBER: _ClassVar[int]
     RIGHT_FIELD_NUMBER: _ClassVar[int]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
     key: str
     payment: NamedPayment
     right: bytes
-    def __init__(self, key: _Optional[str] = ..., payment: _Optional[_Union[NamedPayment, _Mapping]] = ..., right: _Optional[bytes] = ...) -> None: ...
+    metadata: _containers.ScalarMap[str, str]
+    def __init__(self, key: _Optional[str] = ..., payment: _Optional[_Union[NamedPayment, _Mapping]] = ..., right: _Optional[bytes] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class PayReply(_message.Message):
     __slots__ = ("decision", "transfer", "replayed", "fall_back", "booked_at")
@@ -80,10 +173,12 @@ class Assessment(_message.Message):
     def __init__(self, score: _Optional[_Union[Score, _Mapping]] = ..., error: _Optional[str] = ..., action: _Optional[_Union[Advice, str]] = ...) -> None: ...
 
 class ObserveRequest(_message.Message):
-    __slots__ = ("payments",)
+    __slots__ = ("payments", "details")
     PAYMENTS_FIELD_NUMBER: _ClassVar[int]
+    DETAILS_FIELD_NUMBER: _ClassVar[int]
     payments: _containers.RepeatedCompositeFieldContainer[BookedPayment]
-    def __init__(self, payments: _Optional[_Iterable[_Union[BookedPayment, _Mapping]]] = ...) -> None: ...
+    details: _containers.RepeatedCompositeFieldContainer[PurchaseDetails]
+    def __init__(self, payments: _Optional[_Iterable[_Union[BookedPayment, _Mapping]]] = ..., details: _Optional[_Iterable[_Union[PurchaseDetails, _Mapping]]] = ...) -> None: ...
 
 class BookedPayment(_message.Message):
     __slots__ = ("transfer_id", "context")

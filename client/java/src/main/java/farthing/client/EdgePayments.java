@@ -1,5 +1,6 @@
 package farthing.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import farthing.client.FarthingException.Kind;
 import farthing.edge.v1.RiskOuterClass.AssessReply;
@@ -10,6 +11,9 @@ import farthing.edge.v1.RiskOuterClass.PayReply;
 import farthing.edge.v1.RiskOuterClass.PayRequest;
 import farthing.edge.v1.RiskOuterClass.ReportReply;
 import farthing.edge.v1.RiskOuterClass.ReportRequest;
+import farthing.v1.ImportsOuterClass.ImportTransfersReply;
+import farthing.v1.ImportsOuterClass.ImportTransfersRequest;
+import farthing.v1.TransfersOuterClass.CreateTransferStatus;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -52,6 +56,7 @@ record EdgePayments(Edge edge) {
         PayRequest.newBuilder()
             .setKey(Check.text(key))
             .setPayment(payment.wire)
+            .putAllMetadata(payment.metadata)
             .setRight(edge.token);
     return call(
             "Pay",
@@ -66,12 +71,14 @@ record EdgePayments(Edge edge) {
                   ? new UnknownOutcomeException(error.getMessage(), List.of(key))
                   : error;
             })
-        .thenCompose(decided -> complete(decided, deadline).thenApply(decided::conclude))
+        .thenCompose(
+            decided -> complete(key, payment, decided, deadline).thenApply(decided::conclude))
         // Cancelling the original would skip the fallback.
         .copy();
   }
 
-  private CompletableFuture<Receipt> complete(Decided decided, long deadline) {
+  private CompletableFuture<Receipt> complete(
+      String key, NamedPayment payment, Decided decided, long deadline) {
     if (!decided.receipt.paid() && decided.reply.getBookedAt() != 0) {
       return CompletableFuture.completedFuture(PaymentFlow.SETTLED);
     }
@@ -80,8 +87,41 @@ record EdgePayments(Edge edge) {
     }
     // The fallback of an earlier call may have been applied.
     decided.payment.maybeOnLedger = decided.reply.getReplayed();
+    var booked = book(key, payment, decided.payment.transfer, deadline);
     Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
-    return new PaymentFlow(edge.withTimeout(remaining), decided.payment).runReferred();
+    return new PaymentFlow(edge.withTimeout(remaining), decided.payment).runReferred(booked);
+  }
+
+  /** Sends a payment that the edge left to the ledger, with its key and metadata. */
+  private CompletableFuture<List<Outcome>> book(
+      String key, NamedPayment payment, Transfer transfer, long deadline) {
+    var request = ImportTransfersRequest.newBuilder().setEdgeKey(key);
+    request
+        .addTransfersBuilder()
+        .setTransfer(ByteString.copyFrom(transfer.bytes.array()))
+        .putAllMetadata(payment.metadata);
+    Supplier<Options> remaining = () -> edge.options.withTimeout(deadline - System.nanoTime());
+    Call.Spec<Integer, List<Outcome>> spec =
+        new Call.Spec<>(remaining.get(), () -> List.of(transfer.id()), EdgePayments::outcomes);
+    Connection.Reader<Integer> status =
+        response ->
+            Decode.exactly(1, ImportTransfersReply.parseFrom(response).getStatusesList()).get(0);
+    return new SingleCall<>(
+            edge.cluster, "farthing.v1.Imports/ImportTransfers", request.build(), status, spec)
+        .start()
+        .exceptionallyCompose(
+            failure ->
+                Futures.unwrap(failure) instanceof FarthingException known
+                        && known.reason().equals("UNSUPPORTED")
+                    ? edge.transfers.create(List.of(transfer), remaining.get())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static List<Outcome> outcomes(int code, boolean doubt) {
+    String status =
+        Decode.name(CreateTransferStatus.forNumber(code), "CREATE_TRANSFER_STATUS_", code);
+    boolean ok = status.equals("created") || status.equals("exists");
+    return List.of(new Outcome(ok, ok && doubt ? "created" : status, "", 0, 0));
   }
 
   CompletableFuture<List<Assessment>> assess(List<NamedPayment> given) {

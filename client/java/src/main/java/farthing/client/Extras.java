@@ -22,8 +22,9 @@ final class Extras {
       List<AccountBalance> balances,
       List<Movement> movements,
       SpendingLimit exceededLimit,
-      Map<UUID, OfMovement> movementDetails) {
-    static final OfResult NONE = new OfResult(List.of(), List.of(), null, Map.of());
+      Map<UUID, OfMovement> movementDetails,
+      boolean isEdgePayment) {
+    static final OfResult NONE = new OfResult(List.of(), List.of(), null, Map.of(), false);
 
     OfResult {
       // JSON that an earlier version wrote lacks these.

@@ -49,9 +49,9 @@ final class PaymentFlow {
         .handle(this::finish);
   }
 
-  /** Pays on the ledger, where the edge has referred the payment. */
-  CompletableFuture<Receipt> runReferred() {
-    return fallBack(true).handle(this::finish);
+  /** Concludes the write of a payment that the edge has referred to the ledger. */
+  CompletableFuture<Receipt> runReferred(CompletableFuture<List<Outcome>> write) {
+    return conclude(write, true).handle(this::finish);
   }
 
   private Receipt finish(Receipt receipt, Throwable failure) {
@@ -218,8 +218,12 @@ final class PaymentFlow {
   }
 
   private CompletableFuture<Receipt> fallBack(boolean edgeAnswered) {
-    return edge.transfers
-        .create(List.of(transfer), remaining())
+    return conclude(edge.transfers.create(List.of(transfer), remaining()), edgeAnswered);
+  }
+
+  private CompletableFuture<Receipt> conclude(
+      CompletableFuture<List<Outcome>> write, boolean edgeAnswered) {
+    return write
         .whenComplete(
             (outcomes, error) -> payment.maybeOnLedger |= error instanceof UnknownOutcomeException)
         .thenCompose(

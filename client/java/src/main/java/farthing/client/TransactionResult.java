@@ -86,6 +86,11 @@ public record TransactionResult(
     return Optional.ofNullable(Extras.of(this).exceededLimit());
   }
 
+  /** Whether a lookup found an edge payment with this key, which no transaction has used. */
+  public boolean isEdgePayment() {
+    return Extras.of(this).isEdgePayment();
+  }
+
   private Extras.OfMovement details(Movement movement) {
     Check.that(movements().contains(movement), "the movement belongs to another result");
     return Extras.of(this)
@@ -106,7 +111,10 @@ public record TransactionResult(
 
   private static List<UUID> transferIds(BillingOuterClass.TransactionResult wire) {
     List<UUID> ids = Decode.each(wire.getTransferIdsList(), UUID::fromString);
-    if (wire.getBalancesCount() == 0 && wire.getMovementsCount() == 0 && !wire.hasExceededLimit()) {
+    if (wire.getBalancesCount() == 0
+        && wire.getMovementsCount() == 0
+        && !wire.hasExceededLimit()
+        && !wire.getIsEdgePayment()) {
       return ids;
     }
     Map<UUID, Extras.OfMovement> details = new LinkedHashMap<>();
@@ -122,7 +130,8 @@ public record TransactionResult(
             Decode.each(wire.getBalancesList(), AccountBalance::from),
             Decode.each(wire.getMovementsList(), Movement::from),
             wire.hasExceededLimit() ? SpendingLimit.from(wire.getExceededLimit()) : null,
-            details));
+            details,
+            wire.getIsEdgePayment()));
   }
 
   static List<TransactionResult> from(TransactionResults reply) {

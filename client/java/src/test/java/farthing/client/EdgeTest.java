@@ -148,7 +148,7 @@ class EdgeTest extends ServerFixture {
                   .setTransfer(ByteString.copyFrom(transfer().bytes.array()))
                   .setFallBack(true)
                   .setReplayed(replayed));
-      server.next("Submit").refuse("PERMISSION_DENIED");
+      server.next("ImportTransfers").refuse("PERMISSION_DENIED");
       assertFails(replayed ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED, call);
     }
   }

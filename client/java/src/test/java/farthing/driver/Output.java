@@ -100,6 +100,12 @@ final class Output {
                 "transfer_ids",
                 it.transferIds()));
     it.failedLeg().ifPresent(leg -> shown.put("failed_leg", leg));
+    it.refusal()
+        .ifPresent(
+            error ->
+                shown.put(
+                    "refusal", Map.of("reason", error.reason(), "message", error.getMessage())));
+    shown.put("is_edge_payment", it.isEdgePayment());
     shown.put("balances", it.balances());
     shown.put(
         "movements",

@@ -35,7 +35,8 @@ final class RiskOperations {
 
   private static NamedPayment payment(Input in) {
     return NamedPayment.of(in.text("debit_account"), in.text("credit_account"), in.amount("amount"))
-        .withContext(context(in));
+        .withContext(context(in))
+        .withMetadata(in.metadata());
   }
 
   private static RiskContext context(Input payment) {

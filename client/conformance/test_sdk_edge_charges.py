@@ -1,0 +1,135 @@
+"""A keyed edge payment looks like any other charge, whether the edge or the ledger decided it."""
+
+from collections.abc import Iterator
+from contextlib import closing
+
+import pytest
+from sdk_cluster import Cluster, deadlines
+from sdk_driver import Driver, Json
+from sdk_proxy import Proxy, channel
+from sdk_shop import TEXT, Shop
+
+METADATA = {"model_name": TEXT, "tokens": "17"}
+IMPORT = "/farthing.v1.Imports/ImportTransfers"
+
+
+@pytest.fixture(scope="module")
+def edge(cluster: Cluster) -> Iterator[str]:
+    with cluster.edge() as address:
+        yield address
+
+
+@pytest.fixture
+def plaintext_edge(cluster: Cluster, edge: str) -> Iterator[str]:
+    """The edge, for an SDK that is connected through a proxy."""
+    with channel(edge, cluster.identity(), "edge") as upstream, closing(Proxy(upstream)) as proxy:
+        yield proxy.address
+
+
+def new_payment(shop: Shop, edge: str, amount: str = "3") -> Json:
+    return {
+        "op": "pay_keyed",
+        "edge": edge,
+        "key": shop.key(),
+        "payment": shop.payment(amount) | {"metadata": METADATA},
+    }
+
+
+def changed(call: Json, **fields: object) -> Json:
+    return call | {"payment": call["payment"] | fields}
+
+
+def assert_booked(sdk: Driver, call: Json, receipt: Json) -> None:
+    [result] = sdk.ok("get_transactions", references=[call["key"]])
+    assert (result["status"], result["transfer_ids"]) == ("ok", [receipt["transfer_id"]])
+    assert result["is_edge_payment"]
+    [view] = sdk.ok("get_transfers", references=[receipt["transfer_id"]])
+    assert (view["key"], view["metadata"]) == (call["key"], METADATA)
+
+
+@pytest.mark.parametrize("via", ["edge", "ledger"])
+def test_a_payment_is_found_and_refunded(sdk: Driver, shop: Shop, cluster: Cluster, edge: str, via: str) -> None:
+    if via == "edge":
+        cluster.run("edge", "allow", shop.wallet, "--edge", edge, "--min", "20", "--max", "20")
+    calls = [new_payment(shop, edge, amount) for amount in ("1", "2", "4")]
+    receipts = [sdk.ok(**call) for call in calls]
+    cluster.run("edge", "settle", "--edge", edge)
+    for call, receipt in zip(calls, receipts, strict=True):
+        assert (receipt["via"], receipt["paid"]) == (via, True)
+        assert_booked(sdk, call, receipt)
+
+    for other in (METADATA | {"tokens": "18"}, {}):
+        conflict = sdk.ok(**changed(calls[0], metadata=other))
+        assert conflict["status"] == "id_taken" and not conflict.get("paid")
+    again = sdk.ok(**changed(calls[0], metadata=dict(reversed(METADATA.items()))))
+    assert again["paid"] and again["replayed"]
+    assert shop.funds()[0] == 13
+
+    shop.change("refund_transaction", original_key=calls[0]["key"])
+    shop.change("refund_transaction", original_id=receipts[1]["transfer_id"])
+    shop.book("part", {"kind": "refund", "original_key": calls[2]["key"], "amount": "1"})
+    shop.book("rest", {"kind": "refund", "original": receipts[2]["transfer_id"], "amount": "3"})
+    assert shop.funds()[0] == 20
+
+
+def test_a_key_of_two_payers_is_refused_in_lookups_and_refunds(sdk: Driver, shop: Shop, edge: str) -> None:
+    call = new_payment(shop, edge)
+    assert sdk.ok(**call)["paid"] and sdk.ok(**changed(call, debit_account=shop.bank))["paid"]
+    shared, other = sdk.ok("get_transactions", references=[call["key"], shop.prefix + "top-up"])
+    assert (shared["status"], shared["refusal"]["reason"], other["status"]) == ("refused", "INVALID_FIELD", "ok")
+    assert "several edge payments" in shared["refusal"]["message"]
+    assert not other.get("is_edge_payment")
+    refund = {"key": shop.key(), "legs": [{"kind": "refund", "original_key": call["key"], "amount": "1"}]}
+    assert "several edge payments" in sdk.call("transact", item=refund)["message"]
+    assert shop.funds() == (17, 17)
+
+
+def test_invalid_metadata_does_not_use_the_key(sdk: Driver, shop: Shop, edge: str) -> None:
+    call = new_payment(shop, edge)
+    assert sdk.error(**changed(call, metadata={f"key{number}": "a" for number in range(17)})) == "invalid"
+    assert_booked(sdk, call, sdk.ok(**call))
+
+
+def test_a_declined_fallback_stays_declined(sdk: Driver, shop: Shop, edge: str) -> None:
+    call = new_payment(shop, edge, "21")
+    assert sdk.ok(**call)["status"] in ("exceeds_credits", "id_already_failed")
+    shop.book("more", {"kind": "transfer", "debit": shop.bank, "credit": shop.wallet, "amount": "5"})
+    assert sdk.ok(**call)["status"] == "id_already_failed"
+    assert shop.funds() == (25, 25)
+
+
+def test_a_fallback_survives_lost_responses(sdk: Driver, shop: Shop, proxy: Proxy, plaintext_edge: str) -> None:
+    proxy.lose, call = 2, new_payment(shop, plaintext_edge)
+    receipt = sdk.ok(**call)
+    assert (receipt["status"], receipt["paid"], proxy.lose) == ("created", True, 0)
+    assert_booked(sdk, call, receipt)
+
+    proxy.withhold, call = True, new_payment(shop, plaintext_edge)
+    for deadline_ms in deadlines():
+        error = sdk.error(**call, deadline_ms=deadline_ms)
+        if proxy.withheld:
+            break
+    assert error == "unknown_outcome"
+    proxy.withhold = False
+    assert_booked(sdk, call, sdk.ok(**call))
+    proxy.deliver()
+    assert shop.funds() == (14, 14)
+
+
+def test_a_refused_retry_of_a_fallback_is_unknown(
+    sdk: Driver, shop: Shop, proxy: Proxy, plaintext_edge: str, cluster: Cluster, limited: str
+) -> None:
+    with channel(cluster.endpoints[0], limited) as proxy.after_loss:
+        proxy.lose = 1
+        assert sdk.error(**new_payment(shop, plaintext_edge)) == "unknown_outcome"
+        assert sdk.call(**new_payment(shop, plaintext_edge))["reason"] == "PERMISSION_DENIED"
+        assert shop.funds() == (17, 17)
+
+
+def test_an_older_node_gets_a_plain_transfer(sdk: Driver, shop: Shop, proxy: Proxy, plaintext_edge: str) -> None:
+    proxy.unknown_method = IMPORT
+    receipt = sdk.ok(**new_payment(shop, plaintext_edge))
+    assert (receipt["status"], receipt["paid"]) == ("created", True)
+    assert IMPORT in {request.path for request in proxy.requests}
+    assert not sdk.ok("get_transfers", references=[receipt["transfer_id"]])[0].get("key")
+    assert shop.funds() == (17, 17)
