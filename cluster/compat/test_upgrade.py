@@ -188,12 +188,13 @@ def test_released_proofs_verify_beside_dense_history(tmp_path):
         today.run("cluster kill all")
 
 
-def test_risk_verdicts_replay_across_an_upgrade(tmp_path: Path) -> None:
+@pytest.mark.parametrize("model", ["--model fraud.onnx", ""], ids=["trained", "built-in"])
+def test_risk_verdicts_replay_across_an_upgrade(tmp_path: Path, model: str) -> None:
     released = Binaries(Path(os.environ["FARTHING_RELEASED_BINARIES"]).resolve(), tmp_path)
     today = Binaries(Path(os.environ["FARTHING_BIN"]).resolve().parent, tmp_path)
     for name in ["compat/inputs/node.toml", "sample/fraud.onnx"]:
         shutil.copy(Path(__file__).parents[1] / name, tmp_path)
-    flags = f"--dir edge --insecure --name till --address {EDGE} --endpoints {NODE} --risk watch --model fraud.onnx"
+    flags = f"--dir edge --insecure --name till --address {EDGE} --endpoints {NODE} --risk watch {model}"
 
     def replayed() -> int:
         command = [today.path / "farthing-edge", "--replay", *flags.split()]

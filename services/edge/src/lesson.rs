@@ -2,7 +2,7 @@
 
 use farthing_client::edge::{Lesson, LessonRow};
 use farthing_ledger::Transfer;
-use farthing_risk::{Baselines, Label};
+use farthing_risk::{Baselines, Context, Label};
 
 use crate::note::{self, Note};
 use crate::risk::PaymentTime;
@@ -43,18 +43,27 @@ impl Taught {
     /// Lets baselines learn from it. Whoever does so in the same order has the same baselines.
     pub(crate) fn teach(&self, baselines: &mut Baselines, time: PaymentTime, note: Option<Note>) {
         let context = note::apply(note, baselines);
-        let is_fraud = match self.row.lesson {
-            Lesson::Fraud => true,
-            Lesson::Genuine => false,
-            Lesson::Elsewhere { decided_at, .. } => {
-                baselines.follow_with_context(&time.payment(&self.transfer, decided_at), &context);
-                return;
-            }
-        };
-        baselines.label(&Label {
+        self.teach_with(baselines, time, &context);
+    }
+
+    /// A label with a context also reports or approves the device.
+    pub(crate) fn teach_with(
+        &self,
+        baselines: &mut Baselines,
+        time: PaymentTime,
+        context: &Context,
+    ) {
+        if let Lesson::Elsewhere { decided_at, .. } = self.row.lesson {
+            return baselines.learn(&time.payment(&self.transfer, decided_at), context);
+        }
+        let label = Label {
             payment: time.payment(&self.transfer, self.transfer.timestamp),
-            fraud: is_fraud,
-        });
+            fraud: self.row.lesson == Lesson::Fraud,
+        };
+        baselines.label_with_context(&label, context);
+        if !label.fraud && !context.is_empty() {
+            baselines.approve(&label.payment, context);
+        }
     }
 }
 

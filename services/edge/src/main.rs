@@ -4,11 +4,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Parser;
+use clap::parser::ValueSource;
+use clap::{CommandFactory as _, FromArgMatches as _, Parser};
 use farthing_client::Client;
 use farthing_edge::{
-    Access, Config, PaymentTime, Service, Settings, WarmStart, find_baselines, listen,
-    load_history, metrics_registry, replay, serve,
+    Access, Config, PaymentTime, ScorerOptions, Service, Settings, WarmStart, listen,
+    metrics_registry, replay_any, serve,
 };
 use farthing_risk::{Costs, Model, Policy};
 use farthing_support::{logs, machine, service};
@@ -16,7 +17,7 @@ use farthing_support::{logs, machine, service};
 /// Authorise payments close to the payer, against funds reserved in the ledger.
 ///
 /// Prints one line with its address when ready. Create its certificate with `farthing cert edge NAME`, and give it a role
-/// with the reserve permission: `farthing role set edge transfer open_accounts read reserve`, `farthing role assign
+/// with the reserve permission: `farthing role set edge transfer open_accounts read reserve follow`, `farthing role assign
 /// edge/NAME edge`.
 #[derive(Debug, Parser)]
 #[command(name = "farthing-edge", version = farthing_version::version!(), max_term_width = 100)]
@@ -103,7 +104,7 @@ struct RiskFlags {
     /// Risk mode: no scoring, score but accept every payment, or take the lowest-cost action.
     #[arg(long, env = "FARTHING_EDGE_RISK", default_value = "off", value_enum)]
     risk: Stage,
-    /// ONNX model that estimates fraud probability [default: an unsupervised model, for watching only].
+    /// ONNX model that estimates fraud probability [default: the built-in model].
     #[arg(long, env = "FARTHING_EDGE_MODEL")]
     model: Option<PathBuf>,
     /// Payment time used by the baselines: decision time, or user_data_64 as Unix nanoseconds.
@@ -130,7 +131,14 @@ struct RiskFlags {
         requires = "load_history"
     )]
     history_codes: Vec<u16>,
-    /// Cost of denying a genuine payment, in millionths of its amount.
+    /// Do not learn from other scorers. They still learn from this one.
+    #[arg(long, env = "FARTHING_EDGE_RISK_ISOLATED")]
+    risk_isolated: bool,
+    /// Least number of ledger events between the snapshots that new scorers start from.
+    #[arg(long, env = "FARTHING_EDGE_RISK_SNAPSHOT_EVENTS", value_name = "COUNT", default_value_t = ScorerOptions::default().snapshot_events)]
+    risk_snapshot_events: u64,
+    /// Cost of denying a genuine payment, in millionths of its amount. Any cost flag replaces the model's default policy with
+    /// one that weighs each payment alone.
     #[arg(long, env = "FARTHING_EDGE_DENIAL_SHARE", default_value_t = 50_000)]
     denial_share: u32,
     /// Additional fixed cost of a denial, in the smallest unit.
@@ -139,6 +147,8 @@ struct RiskFlags {
     /// Cost of reviewing a payment, in the smallest unit.
     #[arg(long, env = "FARTHING_EDGE_REVIEW_COST", default_value_t = 300)]
     review_cost: u128,
+    #[arg(skip)]
+    has_costs: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -156,7 +166,11 @@ enum Time {
 }
 
 fn main() -> ExitCode {
-    let flags = Flags::parse();
+    let matches = Flags::command().get_matches();
+    let mut flags = Flags::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    flags.risk.has_costs = ["denial_share", "denial_cost", "review_cost"]
+        .iter()
+        .any(|flag| matches.value_source(flag) != Some(ValueSource::DefaultValue));
     logs::start(flags.service.log_format, "info");
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(
@@ -190,6 +204,34 @@ fn say(line: &serde_json::Value) {
 type Failure = Box<dyn std::error::Error + Send + Sync>;
 
 impl RiskFlags {
+    fn policy(&self, model: &Model) -> Result<Policy, Failure> {
+        let draft = match self.has_costs {
+            true => Policy::new(Costs {
+                fraud_share: farthing_risk::MILLION,
+                denial_share: self.denial_share,
+                denial: self.denial_cost,
+                review: self.review_cost,
+            })?,
+            false => Policy::default_for(model),
+        };
+        Ok(match self.risk {
+            Stage::Act => draft.promoted().promoted(),
+            Stage::Off | Stage::Watch => draft.promoted(),
+        })
+    }
+
+    fn options(&self, time: PaymentTime) -> ScorerOptions {
+        let mut options = ScorerOptions::default();
+        options.time = time;
+        options.label_delay_days = self.label_delay_days;
+        options.history = self
+            .load_history
+            .then(|| WarmStart::new(self.history_codes.clone(), self.label_delay_days));
+        options.is_isolated = self.risk_isolated;
+        options.snapshot_events = self.risk_snapshot_events;
+        options
+    }
+
     fn settings(&self) -> Result<Option<(Model, Policy, PaymentTime)>, Failure> {
         if self.risk == Stage::Off {
             if self.load_history {
@@ -201,27 +243,11 @@ impl RiskFlags {
             Some(path) => {
                 let bytes =
                     std::fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
-                Model::from_onnx(&bytes).map_err(|error| format!("{}: {error}", path.display()))?
+                Model::load(&bytes).map_err(|error| format!("{}: {error}", path.display()))?
             }
-            None if self.risk == Stage::Act => {
-                return Err(
-                    "--risk act needs a --model trained on labels to estimate fraud probability"
-                        .into(),
-                );
-            }
-            None => Model::without_labels(),
+            None => Model::built_in(),
         };
-        let policy = Policy::new(Costs {
-            fraud_share: farthing_risk::MILLION,
-            denial_share: self.denial_share,
-            denial: self.denial_cost,
-            review: self.review_cost,
-        })?;
-        let policy = policy.promoted();
-        let policy = match self.risk {
-            Stage::Act => policy.promoted(),
-            Stage::Off | Stage::Watch => policy,
-        };
+        let policy = self.policy(&model)?;
         let time = match self.payment_time {
             Time::Decided => PaymentTime::Decided,
             Time::UserData64 => PaymentTime::UserData64,
@@ -273,7 +299,18 @@ async fn run(flags: Flags) -> Result<(), Failure> {
             return Err("--replay needs --risk, --model and the costs that the edge used".into());
         };
         let from = flags.replay_from;
-        let replayed = replay(&client, &name, &model, &policy, time, from).await?;
+        // The default model of earlier releases.
+        let earlier = Model::without_labels();
+        let earlier_policy = flags.risk.policy(&earlier)?;
+        let mut models = vec![(&model, &policy)];
+        models.extend(
+            flags
+                .risk
+                .model
+                .is_none()
+                .then_some((&earlier, &earlier_policy)),
+        );
+        let replayed = replay_any(&client, &name, &models, time, from).await?;
         let report = serde_json::json!({
             "equal": replayed.equal, "labels": replayed.labels, "differs": replayed.differs, "missing": replayed.missing,
         });
@@ -293,13 +330,9 @@ async fn run(flags: Flags) -> Result<(), Failure> {
     }
     let risk = flags.risk.settings()?;
     let (client, _position) = client.with_history_in(&flags.dir)?;
-    if let Some((_, _, time)) = &risk {
-        if flags.risk.load_history {
-            let start = WarmStart::new(flags.risk.history_codes, flags.risk.label_delay_days);
-            load_history(&flags.dir, &client, &name, *time, start).await?;
-        } else {
-            find_baselines(&flags.dir, &client, &name, *time).await?;
-        }
+    let options = risk.as_ref().map(|(_, _, time)| flags.risk.options(*time));
+    if let Some(options) = &options {
+        options.prepare(&flags.dir, &client, &name).await?;
     }
     let memory_bytes = flags.memory_bytes.unwrap_or(machine::memory_bytes() / 2);
     let worker_threads = tokio::runtime::Handle::current().metrics().num_workers();
@@ -310,8 +343,10 @@ async fn run(flags: Flags) -> Result<(), Failure> {
         settings,
         risk,
     };
-    let service = Service::open_with_cache(config, usize::try_from(memory_bytes / 4)?)?
-        .with_label_delay_days(flags.risk.label_delay_days);
+    let mut service = Service::open_with_cache(config, usize::try_from(memory_bytes / 4)?)?;
+    if let Some(options) = options {
+        service = service.with_scorer_options(options).await;
+    }
     let runtime = service::Runtime::start(&flags.service).await?;
     let listener = listen(&flags.address, flags.certificates.as_deref())?;
     // An edge is ready without the cluster: it authorises from reserved funds.

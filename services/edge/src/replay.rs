@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use farthing_client::Client;
 use farthing_client::edge::Lesson;
-use farthing_ledger::Transfer;
-use farthing_risk::{Baselines, Model, Policy, VERDICT_BYTES, Verdict};
+use farthing_risk::{Baselines, Model, Policy, Verdict};
 
 use crate::error::Error;
 use crate::history::{History, Known, find_seed};
+use crate::lesson::Taught;
 use crate::note::{self, Note};
 use crate::risk::PaymentTime;
-use crate::warm_start;
+use crate::scorer::feed;
+use crate::scorer::origin::Origin;
 
 /// What came of making verdicts again.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -28,26 +29,25 @@ pub struct Replayed {
 }
 
 struct Judge<'a> {
-    baselines: Baselines,
-    model: &'a Model,
-    policy: &'a Policy,
+    models: &'a [(&'a Model, &'a Policy)],
     time: PaymentTime,
 }
 
 impl Judge<'_> {
-    fn is_equal(
-        &self,
-        transfer: &Transfer,
-        note: Option<Note>,
-        decided_at: u64,
-        said: &[u8; VERDICT_BYTES],
-    ) -> bool {
-        let payment = self.time.payment(transfer, decided_at);
-        let features = self
-            .baselines
-            .features_with_context(&payment, &note::context(note));
-        let again = Verdict::with_context(self.model, self.policy, &features, transfer.amount);
-        again.to_bytes() == *said
+    fn is_equal(&self, baselines: &Baselines, taught: &Taught, note: Option<Note>) -> bool {
+        let Lesson::Elsewhere {
+            decided_at,
+            verdict,
+            ..
+        } = taught.row.lesson
+        else {
+            return false;
+        };
+        let payment = self.time.payment(&taught.transfer, decided_at);
+        self.models.iter().any(|(model, policy)| {
+            let inputs = baselines.inputs(model, &payment, &note::context(note));
+            Verdict::of(model, policy, &inputs).to_bytes() == verdict
+        })
     }
 }
 
@@ -63,92 +63,74 @@ pub async fn replay(
     time: PaymentTime,
     from: u64,
 ) -> Result<Replayed, Error> {
-    let Some(seed) = find_seed(client, edge).await? else {
-        return Ok(Replayed::default());
-    };
-    let referred = referred(client, edge).await?;
-    let mut referred = referred.into_iter().peekable();
-    let mut judge = Judge {
-        baselines: warm_start::initial(client, edge, time, seed)
-            .await?
-            .baselines,
-        model,
-        policy,
-        time,
-    };
+    replay_any(client, edge, &[(model, policy)], time, from).await
+}
+
+/// Like [`replay`], for an edge that changed its model. A verdict names its model, so it can match only that one.
+///
+/// # Errors
+/// When the events cannot be read.
+pub async fn replay_any(
+    client: &Client,
+    edge: &str,
+    models: &[(&Model, &Policy)],
+    time: PaymentTime,
+    from: u64,
+) -> Result<Replayed, Error> {
     let mut replayed = Replayed::default();
-    let mut history = History::open(client, edge).await?;
-    let mut learned = 0;
-    loop {
-        // What was asked for when this much was known.
-        while let Some((_, asked)) = referred.next_if(|((after, _), _)| *after == learned) {
-            if learned + 1 < from {
-                continue;
+    let Some(seed) = find_seed(client, edge).await? else {
+        return Ok(replayed);
+    };
+    let (own, until) = (feed::source(edge), client.newest_sequence().await?);
+    let origin = Origin::find(client, own).await?.unwrap_or_default();
+    let mut learned = origin.load(client, edge, time, seed).await?;
+    let events = learned.progress.cursor..until;
+    let mut late = learned_late(History::new(client, own, &origin, events.clone(), 0)).await?;
+    let mut history = History::new(client, own, &origin, events, 0);
+    let judge = Judge { models, time };
+    for expected in 1.. {
+        let Some((sequence, known)) = history.next().await? else {
+            break;
+        };
+        if sequence != expected {
+            replayed.missing = Some(expected);
+            break;
+        }
+        let mut due = late.remove(&(sequence - 1)).unwrap_or_default();
+        if let Known::Taught(taught, note) = &known {
+            match taught.row.lesson {
+                Lesson::Elsewhere { after, .. } if after == sequence - 1 => {
+                    due.push((**taught, *note))
+                }
+                Lesson::Elsewhere { .. } => {}
+                Lesson::Fraud | Lesson::Genuine => replayed.labels += 1,
             }
-            if !judge.is_equal(
-                &asked.transfer,
-                asked.note,
-                asked.decided_at,
-                &asked.verdict,
-            ) {
-                replayed.differs = Some(learned);
+        }
+        for (taught, note) in due.into_iter().filter(|_| sequence >= from) {
+            if !judge.is_equal(&learned.baselines, &taught, note) {
+                replayed.differs = Some(taught.row.sequence);
                 return Ok(replayed);
             }
             replayed.equal += 1;
         }
-        let Some((place, known, note)) = history.next(edge).await? else {
-            return Ok(replayed);
-        };
-        if place != learned + 1 {
-            replayed.missing = Some(learned + 1);
-            return Ok(replayed);
-        }
-        match &known {
-            Known::Accepted(..) if place < from => {}
-            Known::Accepted(row, transfer) => {
-                if !judge.is_equal(transfer, note, row.decided_at, &row.verdict) {
-                    replayed.differs = Some(place);
-                    return Ok(replayed);
-                }
-                replayed.equal += 1;
-            }
-            Known::Taught(taught) => {
-                let is_label = !matches!(taught.row.lesson, Lesson::Elsewhere { .. });
-                replayed.labels += u64::from(is_label);
-            }
-        }
-        known.teach(&mut judge.baselines, time, note);
-        learned = place;
+        history.teach(&known, &mut learned, time).await?;
     }
+    Ok(replayed)
 }
 
-struct Referred {
-    transfer: Transfer,
-    note: Option<Note>,
-    decided_at: u64,
-    verdict: [u8; VERDICT_BYTES],
-}
+/// Payments by the last sequence before their verdict.
+type Late = BTreeMap<u64, Vec<(Taught, Option<Note>)>>;
 
-/// Payments that the ledger made itself, by what was known when the edge was asked: they are learned from later.
-async fn referred(client: &Client, edge: &str) -> Result<BTreeMap<(u64, u128), Referred>, Error> {
-    let mut referred = BTreeMap::new();
-    let mut history = History::open(client, edge).await?;
-    while let Some((_, known, note)) = history.next(edge).await? {
-        if let Known::Taught(taught) = known
-            && let Lesson::Elsewhere {
-                after,
-                decided_at,
-                verdict,
-            } = taught.row.lesson
+/// The fallbacks that were learned only after other rows.
+async fn learned_late(mut history: History) -> Result<Late, Error> {
+    let mut late = Late::new();
+    while let Some((sequence, known)) = history.next().await? {
+        if let Known::Taught(taught, note) = known
+            && let Lesson::Elsewhere { after, .. } = taught.row.lesson
+            && after != sequence - 1
         {
-            let asked = Referred {
-                transfer: taught.transfer,
-                note,
-                decided_at,
-                verdict,
-            };
-            referred.insert((after, taught.row.transfer), asked);
+            late.entry(after).or_default().push((*taught, note));
         }
     }
-    Ok(referred)
+    Ok(late)
 }

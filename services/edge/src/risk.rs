@@ -3,12 +3,14 @@
 //! The baselines learn from the payments that were accepted here and from what this edge was told of others, in one order, and from
 //! nothing else: so whoever has those, from this disk or from the ledger's events, comes to the same verdicts again.
 
+mod sharing;
+
 use std::collections::{HashMap, VecDeque};
 
 use farthing_client::edge::{Lesson, LessonRow, PaymentContext};
 use farthing_ledger::{Transfer, TransferId};
 use farthing_risk::{
-    AllFeatures, Baselines, Context, ContextText, Decision, Frozen, Model, Payment, Policy, Reason,
+    Baselines, Context, ContextText, Decision, Frozen, Model, Payment, Policy, Reason,
     VERDICT_BYTES, Verdict,
 };
 
@@ -17,6 +19,7 @@ use crate::answer::{Answer, Refusal};
 use crate::clock::Now;
 use crate::lesson::Taught;
 use crate::note::{self, Note};
+use crate::scorer::{Mark, Progress, Step};
 
 /// Payments at a time of which it is not known yet whether the ledger makes them; the oldest are given up for new ones.
 const REFERRED_MAX: usize = 8_000;
@@ -68,12 +71,30 @@ pub struct Risk {
     /// Their ids, the oldest first, and some that are there no more.
     order: VecDeque<TransferId>,
     /// What the ledger has not been told yet.
-    untold: VecDeque<(LessonRow, Option<Note>)>,
+    untold: VecDeque<Untold>,
+    /// The first seed is that of the baselines.
+    pub(crate) progress: Progress,
+    /// After a restart: the stored marks that have not had their turn.
+    unrestored: VecDeque<Step>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Untold {
+    Lesson(LessonRow, Option<Note>),
+    Mark(Mark),
+}
+
+impl Untold {
+    pub(crate) fn sequence(&self) -> u64 {
+        match self {
+            Self::Lesson(row, _) => row.sequence,
+            Self::Mark(mark) => mark.sequence,
+        }
+    }
 }
 
 struct Judged {
     payment: Payment,
-    features: AllFeatures,
     verdict: [u8; VERDICT_BYTES],
     refusal: Option<Refusal>,
 }
@@ -84,6 +105,11 @@ impl Risk {
     pub fn new(baselines: Baselines, learned: u64, model: Model, policy: Policy) -> Self {
         Self {
             label_delay_s: baselines.label_delay_s(),
+            progress: Progress {
+                cursor: 0,
+                seeds: vec![baselines.seed()],
+            },
+            unrestored: VecDeque::new(),
             baselines,
             model,
             policy,
@@ -102,13 +128,15 @@ impl Risk {
         Self { time, ..self }
     }
 
-    pub(crate) fn hash(&self, context: &PaymentContext) -> Context {
-        self.baselines.context(&ContextText {
+    pub(crate) fn hash(&self, transfer: &Transfer, context: &PaymentContext) -> Context {
+        let text = ContextText {
             device: &context.device_id,
             network: &context.network,
             country: &context.country,
             channel: &context.channel,
-        })
+        };
+        self.baselines
+            .context_among(transfer.debit_account_id, &text, &self.progress.seeds)
     }
 
     /// The note that replay needs for the next payment or feedback row, if any.
@@ -132,22 +160,21 @@ impl Risk {
         now: &Now,
     ) -> Verdict {
         let payment = self.time.payment(transfer, now.unix_ns);
-        let features = self
+        let inputs = self
             .baselines
-            .features_with_context(&payment, &self.hash(context));
+            .inputs(&self.model, &payment, &self.hash(transfer, context));
         Verdict {
-            reasons: Reason::strongest(&self.model, &features),
-            ..Verdict::with_context(&self.model, &self.policy, &features, transfer.amount)
+            reasons: Reason::of(&self.model, &inputs),
+            ..Verdict::of(&self.model, &self.policy, &inputs)
         }
     }
 
     fn judge(&self, transfer: &Transfer, context: &Context, now: &Now) -> Judged {
         let payment = self.time.payment(transfer, now.unix_ns);
-        let features = self.baselines.features_with_context(&payment, context);
-        let verdict = Verdict::with_context(&self.model, &self.policy, &features, transfer.amount);
+        let inputs = self.baselines.inputs(&self.model, &payment, context);
+        let verdict = Verdict::of(&self.model, &self.policy, &inputs);
         Judged {
             payment,
-            features,
             verdict: verdict.to_bytes(),
             refusal: match verdict.effect {
                 Decision::Allow => None,
@@ -170,8 +197,7 @@ impl Risk {
             return Err((why, judged.verdict));
         }
         let context = note::apply(note, &mut self.baselines);
-        self.baselines
-            .observe_with_context(&judged.payment, &context, &judged.features);
+        self.baselines.learn(&judged.payment, &context);
         self.learned = sequence;
         self.referred.remove(&transfer.id);
         Ok(judged.verdict)
@@ -212,7 +238,7 @@ impl Risk {
         context: &PaymentContext,
         now: &Now,
     ) -> (Lesson, Context) {
-        let context = self.hash(context);
+        let context = self.hash(transfer, context);
         let lesson = Lesson::Elsewhere {
             after: self.learned,
             decided_at: now.unix_ns,
@@ -245,12 +271,17 @@ impl Risk {
         taught.teach(&mut self.baselines, self.time, note);
         self.learned = taught.row.sequence;
         self.referred.remove(&taught.transfer.id);
-        self.untold.push_back((taught.row, note));
+        self.untold.push_back(Untold::Lesson(taught.row, note));
     }
 
-    /// What the ledger is to be told, the oldest first, at most so much.
-    pub(crate) fn untold(&self, most: usize) -> Vec<(LessonRow, Option<Note>)> {
-        self.untold.iter().take(most).copied().collect()
+    /// What the ledger is to be told, the oldest first, about so much. A mark stays with its payment.
+    pub(crate) fn untold(&self, most: usize) -> Vec<Untold> {
+        let through = self.untold.get(most).map_or(u64::MAX, Untold::sequence);
+        self.untold
+            .iter()
+            .take_while(|row| row.sequence() <= through)
+            .copied()
+            .collect()
     }
 
     /// It knows up to this one.
@@ -258,27 +289,29 @@ impl Risk {
         while self
             .untold
             .front()
-            .is_some_and(|(row, _)| row.sequence <= through)
+            .is_some_and(|row| row.sequence() <= through)
         {
             self.untold.pop_front();
         }
     }
 
     pub(crate) fn restore(&mut self, accepted: &Accepted, note: Option<Note>) {
+        self.restore_marks(accepted.sequence);
         if accepted.sequence > self.learned {
             let payment = self.time.payment(&accepted.transfer, accepted.decided_at);
             let context = note::apply(note, &mut self.baselines);
-            self.baselines.follow_with_context(&payment, &context);
+            self.baselines.learn(&payment, &context);
             self.learned = accepted.sequence;
         }
     }
 
     /// Whether the ledger was told is not known any more: it is told again.
     pub(crate) fn restore_lesson(&mut self, taught: &Taught, note: Option<Note>) {
+        self.restore_marks(taught.row.sequence);
         if taught.row.sequence > self.learned {
             self.learn(taught, note);
         } else {
-            self.untold.push_back((taught.row, note));
+            self.untold.push_back(Untold::Lesson(taught.row, note));
         }
     }
 
@@ -295,6 +328,7 @@ impl Risk {
 
     pub(crate) fn learned_through(&self) -> u64 {
         self.learned
+            .max(self.unrestored.back().map_or(0, |step| step.mark.sequence))
     }
 
     /// What is needed no more to make the baselines again, and is known to the ledger.
@@ -302,7 +336,7 @@ impl Risk {
         let untold = self
             .untold
             .front()
-            .map_or(u64::MAX, |(row, _)| row.sequence - 1);
+            .map_or(u64::MAX, |row| row.sequence() - 1);
         self.saved.min(untold)
     }
 }
@@ -310,7 +344,7 @@ impl Risk {
 /// Payers and payees that the baselines know.
 const PROFILES_MAX: u32 = 1_000_000;
 
-/// Baselines that have learned nothing. The seed is the edge's own, so that nobody outside can choose accounts that look known.
+/// Baselines that have learned nothing. The seed is secret, so that nobody outside can choose accounts that look known.
 pub(crate) fn new_baselines(seed: u64) -> Baselines {
     Baselines::new(PROFILES_MAX, PROFILES_MAX, seed)
 }

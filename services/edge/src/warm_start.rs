@@ -2,20 +2,25 @@
 //!
 //! The ledger records which history that was, so that replay and the rebuild after a lost disk start from the same baselines.
 
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 use std::path::Path;
 
-use farthing_client::edge::{ALLOWANCE_NAMESPACE, Lesson, RecordValue, read_lessons, seed_key};
-use farthing_client::events::{EventBody, EventFilter, EventKind, EventsOptions, RecordEvent};
-use farthing_client::{Client, RecordKey};
-use farthing_ledger::{Transfer, TransferId};
-use farthing_risk::{Baselines, Label};
+use farthing_client::Client;
+use farthing_client::edge::{
+    ALLOWANCE_NAMESPACE, Lesson, LessonRow, RecordValue, read_lessons, seed_key,
+};
+use farthing_client::events::{EventBody, EventFilter, EventKind, EventsOptions};
+use farthing_ledger::billing::wallet::SUSPENSE_CODE;
+use farthing_ledger::edge::has_reservation_mark;
+use farthing_ledger::{Transfer, TransferFlags, TransferId};
+use farthing_risk::{Context, Label};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-use crate::history::{choose_seed, find_baselines, find_seed};
-use crate::risk::{PaymentTime, new_baselines};
-use crate::service::has_baselines;
+use crate::history::Learned;
+use crate::note;
+use crate::risk::PaymentTime;
+use crate::scorer::{ScorerOptions, records};
 use crate::turn::is_bookkeeping;
 
 /// An empty file that says that the baselines include history, so that a restart needs no cluster.
@@ -43,13 +48,28 @@ impl WarmStart {
         }
     }
 
+    /// The record of a warm start from the events up to this one.
+    pub(crate) fn record(&self, through: u64) -> Result<Vec<u8>, Error> {
+        serde_json::to_vec(&Self {
+            through,
+            ..self.clone()
+        })
+        .map_err(failed)
+    }
+
     fn includes(&self, transfer: &Transfer) -> bool {
         transfer.amount > 0 && (self.codes.is_empty() || self.codes.contains(&transfer.code))
     }
 }
 
-pub(crate) fn record_key(edge: &str) -> Vec<u8> {
-    [&seed_key(edge)[..], b"history"].concat()
+pub(crate) fn record_key(seed_key: &[u8]) -> Vec<u8> {
+    [seed_key, b"history"].concat()
+}
+
+/// A reservation, or funds that wait for their payee.
+fn is_edge_hold(transfer: &Transfer) -> bool {
+    has_reservation_mark(transfer)
+        || (transfer.code == SUSPENSE_CODE && transfer.flags.contains(TransferFlags::PENDING))
 }
 
 fn failed(why: impl std::fmt::Display) -> Error {
@@ -59,64 +79,53 @@ fn failed(why: impl std::fmt::Display) -> Error {
     }
 }
 
-async fn recorded(client: &Client, edge: &str) -> Result<Option<WarmStart>, Error> {
-    let key = RecordKey::new(ALLOWANCE_NAMESPACE, &record_key(edge));
-    let found = client.lookup_records(key.as_slice()).await?.pop().flatten();
-    found
-        .map(|record| serde_json::from_slice(&record.value).map_err(failed))
-        .transpose()
+async fn recorded(client: &Client, seed_key: &[u8]) -> Result<Option<WarmStart>, Error> {
+    records::get(client, &record_key(seed_key)).await
 }
 
-/// Like [`find_baselines`], but a new edge first learns from the payments and fraud reports in the ledger.
+/// Like [`crate::find_baselines`], but a new edge first learns from the payments and fraud reports in the ledger.
 ///
 /// # Errors
-/// [`Error::Risk`] if an edge of this name already started without history. Otherwise as [`find_baselines`].
+/// [`Error::Risk`] if an edge of this name already started without history. Otherwise as [`crate::find_baselines`].
 pub async fn load_history(
     dir: &Path,
     client: &Client,
     edge: &str,
     time: PaymentTime,
-    mut start: WarmStart,
+    start: WarmStart,
 ) -> Result<(), Error> {
-    if has_baselines(dir) && dir.join(MARKER).exists() {
+    let options = ScorerOptions {
+        time,
+        label_delay_days: start.label_delay_s / 86_400,
+        history: Some(start),
+        ..ScorerOptions::default()
+    };
+    options.prepare(dir, client, edge).await
+}
+
+/// Fails if the edge was registered without history.
+pub(crate) async fn check(dir: &Path, client: &Client, edge: &str) -> Result<(), Error> {
+    if dir.join(MARKER).exists() {
         return Ok(());
     }
-    if !has_baselines(dir) && find_seed(client, edge).await?.is_none() {
-        start.through = client.newest_sequence().await?;
-        choose_seed(
-            client,
-            edge,
-            Some(&serde_json::to_vec(&start).map_err(failed)?),
-        )
-        .await?;
-    }
-    if recorded(client, edge).await?.is_none() {
+    if recorded(client, &seed_key(edge)).await?.is_none() {
         return Err(failed(format!(
             "edge {edge} already started without it, and its verdicts would no longer replay; use a new edge name and directory"
         )));
     }
-    find_baselines(dir, client, edge, time).await?;
-    std::fs::write(dir.join(MARKER), []).map_err(|error| Error::Store(error.into()))
+    std::fs::create_dir_all(dir)
+        .and_then(|()| std::fs::write(dir.join(MARKER), []))
+        .map_err(|error| Error::Store(error.into()))
 }
 
-/// Baselines, and the transfers that they count as fraud.
-pub(crate) struct Learned {
-    pub(crate) baselines: Baselines,
-    pub(crate) frauds: BTreeSet<u128>,
-}
-
-/// What an edge knew before its first payment.
+/// Adds the history that the edge with this seed key loaded, if any, to empty baselines.
 pub(crate) async fn initial(
     client: &Client,
-    edge: &str,
+    seed_key: &[u8],
     time: PaymentTime,
-    seed: u64,
+    mut learned: Learned,
 ) -> Result<Learned, Error> {
-    let mut learned = Learned {
-        baselines: new_baselines(seed),
-        frauds: BTreeSet::new(),
-    };
-    let Some(start) = recorded(client, edge)
+    let Some(start) = recorded(client, seed_key)
         .await?
         .filter(|start| start.through > 0)
     else {
@@ -139,6 +148,7 @@ pub(crate) async fn initial(
     // An allowance's record directly precedes the transfers of its settlement.
     let mut settlement = None;
     let mut payments = 0_u64;
+    let mut with_context = HashSet::new();
     while let Some(batch) = events.next().await? {
         for event in batch.events {
             match event.body {
@@ -146,17 +156,26 @@ pub(crate) async fn initial(
                     let transfer = created.transfer;
                     if start.includes(&transfer)
                         && !transfer.flags.resolves_pending()
+                        && !is_edge_hold(&transfer)
                         && !settlement.is_some_and(|base| is_bookkeeping(base, transfer.id))
                     {
-                        learned
-                            .baselines
-                            .follow(&time.payment(&transfer, transfer.timestamp));
+                        learned.baselines.learn(
+                            &time.payment(&transfer, transfer.timestamp),
+                            &Context::default(),
+                        );
                         payments += 1;
                     }
                 }
                 EventBody::RecordWritten(written) if written.namespace == ALLOWANCE_NAMESPACE => {
                     if written.key.len() == FEEDBACK_KEY_BYTES {
-                        learned.label(client, &start, time, &written).await?;
+                        // A label with a context is imported later, with its device. Its note precedes it.
+                        let notes = note::read(&written.record.value).filter(|(_, note)| {
+                            learned.baselines.is_upgraded() && !note.context.is_empty()
+                        });
+                        with_context.extend(notes.map(|(sequence, _)| sequence));
+                        let mut rows = read_lessons(&written.record.value).unwrap_or_default();
+                        rows.retain(|row| !with_context.remove(&row.sequence));
+                        learned.label(client, &start, time, rows).await?;
                     } else if RecordValue::from_bytes(&written.record.value).is_some() {
                         settlement = Some(written.record.operation_id);
                     }
@@ -176,9 +195,8 @@ impl Learned {
         client: &Client,
         start: &WarmStart,
         time: PaymentTime,
-        written: &RecordEvent,
+        mut rows: Vec<LessonRow>,
     ) -> Result<(), Error> {
-        let mut rows = read_lessons(&written.record.value).unwrap_or_default();
         rows.retain(|row| matches!(row.lesson, Lesson::Fraud | Lesson::Genuine));
         if rows.is_empty() {
             return Ok(());

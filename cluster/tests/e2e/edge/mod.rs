@@ -276,9 +276,9 @@ fn verdicts_come_out_the_same_again_from_the_ledgers_events() {
     let large = large.amount(2_500_u128).ledger(LEDGER).code(1);
     let paid = runtime.block_on(paying.pay(&large)).unwrap();
     assert!(matches!(paid, Paid::ByTheLedger(outcome) if outcome.is_success()));
-    let replay = |costs: &str| {
+    let replay = |flags: &[&str]| {
         let mut command = command(&cluster, "paris");
-        command.args(["--replay", "--risk", "watch", "--denial-cost", costs]);
+        command.args(["--replay", "--risk", "watch"]).args(flags);
         let output = command.output().unwrap();
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         let [equal, labels] = ["equal", "labels"].map(|name| report[name].as_u64().unwrap());
@@ -286,11 +286,11 @@ fn verdicts_come_out_the_same_again_from_the_ledgers_events() {
     };
     // The edge tells the ledger what it was told, and looks once a second what the ledger has made.
     let begun = Instant::now();
-    while replay("200") != (true, 201, 20) {
+    while replay(&[]) != (true, 201, 20) {
         assert!(
             begun.elapsed() < Duration::from_secs(20),
             "{:?}",
-            replay("200")
+            replay(&[])
         );
     }
     // An edge that has lost its disk knows everything again, and goes on where it was.
@@ -298,8 +298,9 @@ fn verdicts_come_out_the_same_again_from_the_ledgers_events() {
     std::fs::remove_dir_all(cluster.path().join("edge-paris")).unwrap();
     let edge = start();
     pay(&admin.edge(&edge.address).unwrap(), 3);
-    assert_eq!(replay("200"), (true, 261, 20));
-    // Whoever asks with other costs is told: advice to deny is in the verdicts as well.
-    let (is_same, equal, _) = replay("0");
+    assert_eq!(replay(&[]), (true, 261, 20));
+    // Another model does not reproduce them.
+    let other = crate::manual::root().join("cluster/sample/fraud.onnx");
+    let (is_same, equal, _) = replay(&["--model", other.to_str().unwrap()]);
     assert!(!is_same && equal < 261, "{equal}");
 }

@@ -100,6 +100,10 @@ fn context_and_the_label_delay_survive_restarts_and_replay() {
     runtime
         .block_on(client(&edge).label(&[transfers[1_100].id], &[]))
         .unwrap();
+    assert!(score(&edge, "usual-phone") > 0.9, "its device is reported");
+    runtime
+        .block_on(client(&edge).approve(transfers[1_101].id, None))
+        .unwrap();
     let after = score(&edge, "usual-phone");
     assert!(before < after && after < before * 1.1, "{before} {after}");
 

@@ -18,14 +18,14 @@ fn no_risk() -> Status {
     Refused::new(Reason::Unsupported, "this edge runs without --risk").into()
 }
 
-fn transfer_id(text: &str) -> Result<TransferId, Status> {
+pub(super) fn transfer_id(text: &str) -> Result<TransferId, Status> {
     parse_id(text)
         .map(TransferId)
         .map_err(|error| invalid("transfer_id", error.to_string()))
 }
 
 impl EdgeService {
-    fn check_scoring(&self, is_permitted: bool, payments: usize) -> Result<(), Status> {
+    pub(super) fn check_scoring(&self, is_permitted: bool, payments: usize) -> Result<(), Status> {
         if !is_permitted {
             return Err(denied("this call needs the edge's --trust or --operator"));
         }
@@ -44,7 +44,7 @@ impl EdgeService {
     }
 
     /// The first of these transfers that exists, if the caller may report it. A capture or void stands for its hold.
-    async fn reportable(
+    pub(super) async fn reportable(
         &self,
         caller: &Caller<'_>,
         ids: &[TransferId],
@@ -142,14 +142,8 @@ impl Payments for EdgeService {
             self.caller(&request, &[])?.sees_all(),
             request.get_ref().payments.len(),
         )?;
-        let (mut ids, mut contexts) = (Vec::new(), Vec::new());
-        for (index, payment) in request.into_inner().payments.into_iter().enumerate() {
-            let context = payment.context.unwrap_or_default();
-            risk::check(index, &context)?;
-            ids.push(transfer_id(&payment.transfer_id)?);
-            contexts.push(context);
-        }
-        let learned_count = self.handle.observe(&ids, &contexts).await.map_err(status)?;
+        let payments = super::scoring::observed(request.into_inner())?;
+        let learned_count = self.handle.observe(&payments).await.map_err(status)?;
         Ok(Response::new(wire::ObserveReply { learned_count }))
     }
 

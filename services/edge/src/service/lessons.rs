@@ -3,20 +3,22 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use farthing_client::edge::{ALLOWANCE_NAMESPACE, Lesson, LessonRow, lesson_key, lesson_values};
-use farthing_client::{
-    RecordFlags, RecordItem, Transfer, TransferId, VERSION_ANY, WriteRecordStatus, ids,
-};
-use farthing_risk::Context;
+use farthing_client::edge::{ALLOWANCE_NAMESPACE, Lesson, lesson_key, lesson_values, read_lessons};
+use farthing_client::{RecordKey, Transfer, TransferId, VERSION_ANY};
 
+use super::sharing::{self, scoring};
 use super::{Handle, Shared};
 use crate::error::Error;
 use crate::lesson::Taught;
 use crate::note::{self, Note};
+use crate::risk::Untold;
+use crate::scorer::{mark, records};
 use crate::store::Write;
 
-/// Between two looks at what the ledger has made and has not been told.
+/// Between two looks at what the ledger has made.
 const LOOK_PERIOD: Duration = Duration::from_secs(1);
+/// Between two writes of feedback. Other scorers lag by about this much.
+const TELL_PERIOD: Duration = Duration::from_millis(100);
 /// The ledger has made a payment by then, or will not.
 const MADE_WITHIN: Duration = Duration::from_secs(60);
 /// Lessons that the ledger is told at a time.
@@ -57,6 +59,8 @@ impl Handle {
             Some(((*transfer)?, lesson))
         });
         let lessons: Vec<(Transfer, Lesson)> = lessons.collect();
+        let frauds: Vec<Transfer> = found.iter().take(fraud.len()).flatten().copied().collect();
+        let rows = super::feedback::unless_denied(self.recorded(&frauds).await)?;
         let labelled = Labelled {
             learned: lessons.len() as u64,
             unknown: (found.len() - lessons.len()) as u64,
@@ -64,7 +68,8 @@ impl Handle {
         learn(shared, |engine| {
             let learned = lessons.iter();
             let learned = learned.filter_map(|(transfer, lesson)| {
-                engine.learn_with_context(transfer, *lesson, Context::default())
+                let note = rows.get(&transfer.id.0).and_then(|row| row.note);
+                engine.learn_with_context(transfer, *lesson, note::context(note))
             });
             learned.collect()
         })
@@ -90,17 +95,34 @@ pub(super) async fn learn(
     Ok(written.await?)
 }
 
-/// Looks after both, for ever.
+/// Runs a scorer's background work. Ends only if the disk fails.
 pub(super) async fn run(shared: &Arc<Shared>) -> Result<(), Error> {
+    if shared.engine().risk_mut().is_none() {
+        return std::future::pending().await;
+    }
+    tokio::select! {
+        ended = repeat(LOOK_PERIOD, || look(shared)) => ended,
+        ended = repeat(TELL_PERIOD, || tell(shared)) => ended,
+        ended = sharing::run(shared) => ended,
+    }
+}
+
+async fn repeat<F: Future<Output = Result<(), Error>>>(
+    period: Duration,
+    work: impl Fn() -> F,
+) -> Result<(), Error> {
+    let mut is_failing = false;
     loop {
-        tokio::time::sleep(LOOK_PERIOD).await;
-        for done in [look(shared).await, tell(shared).await] {
-            match done {
-                Err(Error::Lost(lost)) => return Err(lost.into()),
-                Err(error) => tracing::debug!(%error, "the ledger is asked again soon"),
-                Ok(()) => {}
+        tokio::time::sleep(if is_failing { LOOK_PERIOD } else { period }).await;
+        let done = work().await;
+        match &done {
+            Err(Error::Lost(_)) => return done,
+            Err(error) if !is_failing => {
+                tracing::warn!(%error, "cannot record risk feedback; retrying")
             }
+            _ => {}
         }
+        is_failing = done.is_err();
     }
 }
 
@@ -127,45 +149,65 @@ async fn look(shared: &Shared) -> Result<(), Error> {
     .await
 }
 
-/// Tells the ledger what was learned, so that verdicts can be made again. After a lost answer it is told again, which whoever reads it
-/// sees from the places.
-async fn tell(shared: &Shared) -> Result<(), Error> {
-    let (rows, key) = {
-        let mut engine = shared.engine();
-        let key = lesson_key(&engine.settings().edge);
-        let rows = engine.risk_mut().map(|risk| risk.untold(TOLD_MAX));
-        (rows.unwrap_or_default(), key)
-    };
-    let notes: Vec<Note> = rows.iter().filter_map(|(_, note)| *note).collect();
-    let rows: Vec<LessonRow> = rows.iter().map(|(row, _)| *row).collect();
-    let Some(last) = rows.last().map(|row| row.sequence) else {
+/// Writes what was learned to the ledger, for replay and for the other scorers.
+pub(super) async fn tell(shared: &Shared) -> Result<(), Error> {
+    let mut is_told = shared.sharing.is_told.lock().await;
+    let key = lesson_key(&shared.engine().settings().edge);
+    if !*is_told {
+        // Other scorers would count a repeated row twice.
+        let through = last_told(shared, &key).await?;
+        scoring(&mut shared.engine())?.told(through);
+        *is_told = true;
+    }
+    let untold = scoring(&mut shared.engine())?.untold(TOLD_MAX);
+    let Some(last) = untold.last().map(Untold::sequence) else {
         return Ok(());
     };
+    let (mut notes, mut marks, mut rows) = (Vec::new(), Vec::new(), Vec::new());
+    for entry in untold {
+        match entry {
+            Untold::Lesson(row, note) => {
+                rows.push(row);
+                notes.extend(note);
+            }
+            Untold::Mark(mark) => marks.push(mark),
+        }
+    }
     // On this disk first: what a crash takes back, and its place with it, must not stand in the ledger.
     shared.writer.write(Vec::new()).await?;
     // Notes go first, so that a reader has them when it reaches their rows.
     let mut values = note::values(&notes);
+    values.extend(mark::values(&marks));
     values.extend(lesson_values(&rows));
-    let records = values.iter().map(|value| RecordItem {
-        operation_id: ids::new(),
-        expected_version: VERSION_ANY,
-        namespace: ALLOWANCE_NAMESPACE,
-        flags: RecordFlags::default(),
-        reserved: 0,
-        key: &key,
-        value,
-    });
-    let records: Vec<RecordItem<'_>> = records.collect();
-    let written = shared.client.write_records(&records).await?;
-    let refused = written
+    let items: Vec<_> = values
         .iter()
-        .find(|it| it.status != WriteRecordStatus::Written);
-    if let Some(refused) = refused {
-        tracing::warn!(status = %refused.status, "the ledger rejected a risk feedback record");
-        return Ok(());
-    }
-    if let Some(risk) = shared.engine().risk_mut() {
-        risk.told(last);
-    }
+        .map(|value| records::item(&key, value, VERSION_ANY))
+        .collect();
+    *is_told = false;
+    records::write(&shared.client, &items).await?;
+    scoring(&mut shared.engine())?.told(last);
+    *is_told = true;
     Ok(())
+}
+
+/// The last sequence in the edge's feedback record.
+async fn last_told(shared: &Shared, key: &[u8]) -> Result<u64, Error> {
+    let key = RecordKey::new(ALLOWANCE_NAMESPACE, key);
+    let Some(record) = shared
+        .client
+        .lookup_records(key.as_slice())
+        .await?
+        .pop()
+        .flatten()
+    else {
+        return Ok(0);
+    };
+    let rows = read_lessons(&record.value)
+        .into_iter()
+        .flatten()
+        .map(|row| row.sequence);
+    Ok(rows
+        .chain(mark::read(&record.value).map(|mark| mark.sequence))
+        .max()
+        .unwrap_or(0))
 }

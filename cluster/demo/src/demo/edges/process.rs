@@ -102,6 +102,8 @@ impl EdgeProcess {
             .args(["--address", "127.0.0.1:0"])
             .args(["--trust", "client/admin"])
             .args(["--risk", "act", "--payment-time", "user-data-64"])
+            // Each edge plays the sample at its own pace, so the other's payments would come from another day.
+            .arg("--risk-isolated")
             // The demo labels every payment.
             .args(["--label-delay-days", "0"])
             .arg("--end-with-stdin")
