@@ -321,6 +321,7 @@ const ROWS: &[Row] = &[
             "farthing-client",
             "farthing-console",
             "farthing-gateway",
+            "farthing-edge",
             "farthing-test-bank",
             "farthing-ledger",
             "farthing-proofs",

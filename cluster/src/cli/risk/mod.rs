@@ -2,9 +2,11 @@
 
 mod dataset;
 mod evaluate;
+mod export;
 mod features;
 pub(super) mod payment;
 mod report;
+mod review;
 mod score;
 
 use std::process::ExitCode;
@@ -25,6 +27,12 @@ pub(super) enum RiskCommand {
     Score(Box<score::Score>),
     /// Report a payment to an edge as fraud. A repeated report counts once.
     Report(Box<report::Report>),
+    /// Show what a scorer advised for a booked payment.
+    Advice(Box<review::Advice>),
+    /// Record that a booked payment is genuine, which makes its device familiar.
+    Approve(Box<review::Approve>),
+    /// Print the ledger's scored payments as CSV for training, with labels and features.
+    Export(Box<export::Export>),
 }
 
 impl RiskCommand {
@@ -36,6 +44,9 @@ impl RiskCommand {
         match self {
             Self::Evaluate(args) => args.run(printer)?,
             Self::Features(args) => args.run()?,
+            Self::Advice(args) => args.run(globals, printer).await?,
+            Self::Approve(args) => args.run(globals, printer).await?,
+            Self::Export(args) => args.run(globals).await?,
             Self::Report(args) => args.run(globals, printer).await?,
             Self::Score(args) => args.run(globals, printer).await?,
         }

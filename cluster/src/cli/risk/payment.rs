@@ -20,6 +20,12 @@ pub(in crate::cli) struct PaymentFlags {
     /// Transfer code.
     #[arg(long, default_value_t = 1, value_name = "NUMBER")]
     pub(super) code: u16,
+    #[command(flatten)]
+    context: ContextFlags,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct ContextFlags {
     /// Device id or fingerprint.
     #[arg(long, value_name = "TEXT")]
     device: Option<String>,
@@ -34,7 +40,7 @@ pub(in crate::cli) struct PaymentFlags {
     channel: Option<String>,
 }
 
-impl PaymentFlags {
+impl ContextFlags {
     pub(super) fn context(&self) -> PaymentContext {
         PaymentContext {
             device_id: self.device.clone().unwrap_or_default(),
@@ -42,6 +48,12 @@ impl PaymentFlags {
             country: self.country.clone().unwrap_or_default(),
             channel: self.channel.clone().unwrap_or_default(),
         }
+    }
+}
+
+impl PaymentFlags {
+    pub(super) fn context(&self) -> PaymentContext {
+        self.context.context()
     }
 
     pub(in crate::cli) fn payment(&self) -> Payment {

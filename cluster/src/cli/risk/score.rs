@@ -57,17 +57,23 @@ impl Score {
                 .score
                 .ok_or_else(|| Failure::new(Code::Usage, assessment.error))?
         };
+        printer.print(&Scored::from(score))
+    }
+}
+
+impl From<farthing_client::edge::Score> for Scored {
+    fn from(score: farthing_client::edge::Score) -> Self {
         let advice = score.advice().as_str_name();
         let reasons = score.reasons.into_iter().map(|it| Reason {
             feature: it.feature,
             percent: it.percent,
         });
-        printer.print(&Scored {
+        Self {
             probability: score.probability,
             advice: advice.trim_start_matches("ADVICE_").to_lowercase(),
             reasons: reasons.collect(),
             model: score.model,
-        })
+        }
     }
 }
 
@@ -78,7 +84,7 @@ struct Reason {
 }
 
 #[derive(Debug, Serialize)]
-struct Scored {
+pub(super) struct Scored {
     probability: f64,
     advice: String,
     reasons: Vec<Reason>,
