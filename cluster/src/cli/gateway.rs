@@ -62,6 +62,19 @@ pub(super) struct GatewayArgs {
     /// How long each call to the scorer may take.
     #[arg(long, default_value = "2s", value_parser = duration, requires = "scorer", value_name = "TIME")]
     scorer_timeout: Duration,
+    /// Score only debits of accounts whose names start with this, such as users:. Repeatable [default: infer the customer].
+    #[arg(long = "customer-prefix", requires = "scorer", value_name = "PREFIX")]
+    customer_prefixes: Vec<String>,
+    /// Refuse a customer's payment that has no `risk_context`.
+    #[arg(long, requires = "customer_prefixes")]
+    require_scoring: bool,
+    /// A client that may approve payments although scoring is required, such as client/support. Repeatable.
+    #[arg(
+        long = "reviewer",
+        requires = "require_scoring",
+        value_name = "PRINCIPAL"
+    )]
+    reviewers: Vec<String>,
     #[command(flatten)]
     service: crate::cli::service::Flags,
 }
@@ -115,7 +128,13 @@ impl GatewayArgs {
                 ScorerDown::Refuse => WhenDown::Refuse,
                 ScorerDown::Allow => WhenDown::Allow,
             };
-            service = service.with_scorer(edge, when_down);
+            let mut rules = farthing_gateway::ScoringRules::default();
+            rules.customer_prefixes = self.customer_prefixes;
+            rules.is_required = self.require_scoring;
+            rules.reviewers = self.reviewers;
+            service = service
+                .with_scorer(edge, when_down)
+                .with_scoring_rules(rules);
         }
         let runtime = super::service::start(&self.service).await?;
         printer.print(&Listening { url: service.url() })?;

@@ -121,7 +121,7 @@ enum Everyday {
     Cluster(cluster::ClusterCommand),
     Top(top::TopArgs),
     Console(console::ConsoleArgs),
-    Gateway(gateway::GatewayArgs),
+    Gateway(Box<gateway::GatewayArgs>),
     /// Issue, renew and revoke TLS certificates.
     #[command(subcommand)]
     Cert(cert::CertCommand),

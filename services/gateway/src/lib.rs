@@ -22,6 +22,6 @@ mod wallet_views;
 
 pub use farthing_proto::api_key;
 
-pub use scoring::WhenDown;
+pub use scoring::{ScoringRules, WhenDown};
 pub use server::{Config, Error, Service};
 pub use tls::TlsFiles;

@@ -3,22 +3,23 @@
 //! A denied transaction goes to the nodes too, marked as declined. They authorise it with the caller's key and store one result
 //! per idempotency key. So a retry gets the first result, and a caller learns nothing about a payment that it may not make.
 
-mod payments;
+mod facts;
+mod guard;
+mod order;
+mod purchases;
+mod screen;
 
 use axum::http::StatusCode;
-use farthing_client::billing::{Decision, TransactionResult, wire};
-use farthing_client::edge::{
-    Advice, Assessment, BookedPayment, EdgeClient, NamedPayment, PaymentContext,
-};
-use farthing_ledger::billing::{BillingStatus, LEGS_MAX};
+use farthing_client::edge::{Advice, Assessment, EdgeClient, NamedPayment, PaymentContext};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::registry::Registry;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use self::payments::ScoredPayment;
+pub(crate) use self::guard::Debit;
+pub(crate) use self::order::Order;
+pub(crate) use self::screen::{Booked, book};
 use crate::problem::Problem;
-use crate::sessions::Session;
 
 /// What happens to a payment when the scorer is unreachable, too slow, or refuses the gateway.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,8 +32,44 @@ pub enum WhenDown {
     Allow,
 }
 
+/// Which payments a gateway scores.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ScoringRules {
+    /// Only debits of accounts whose names start with one of these are scored. If empty, the customer is inferred.
+    pub customer_prefixes: Vec<String>,
+    /// A customer's payment without a context is refused.
+    pub is_required: bool,
+    /// The principals that may approve a payment while scoring is required.
+    pub reviewers: Vec<String>,
+}
+
+impl ScoringRules {
+    fn covers(&self, name: &str) -> bool {
+        self.customer_prefixes.is_empty()
+            || self
+                .customer_prefixes
+                .iter()
+                .any(|prefix| name.starts_with(prefix))
+    }
+
+    /// False if an id or name certainly is no customer's.
+    fn may_cover(&self, reference: &str) -> bool {
+        self.covers(reference) || farthing_client::parse_id(reference).is_ok()
+    }
+}
+
+/// A request's `risk_context`.
+#[derive(Clone)]
+pub(crate) struct Context {
+    pub(crate) fields: PaymentContext,
+    pub(crate) is_approved: bool,
+}
+
 #[derive(Default)]
 pub(crate) struct Scorer {
+    pub(crate) rules: ScoringRules,
+    accounts: facts::Cache,
     edge: Option<EdgeClient>,
     when_down: WhenDown,
     failures: Counter,
@@ -60,12 +97,8 @@ impl From<Advice> for RiskAdvice {
 }
 
 impl Scorer {
-    pub(crate) fn new(edge: EdgeClient, when_down: WhenDown) -> Self {
-        Self {
-            edge: Some(edge),
-            when_down,
-            failures: Counter::default(),
-        }
+    pub(crate) fn connect(&mut self, edge: EdgeClient, when_down: WhenDown) {
+        (self.edge, self.when_down) = (Some(edge), when_down);
     }
 
     pub(crate) fn register(&self, registry: &mut Registry) {
@@ -111,172 +144,4 @@ impl Scorer {
             .await
             .map_err(|error| self.failed(&error))
     }
-}
-
-/// A transaction on its way to the nodes.
-pub(crate) struct Order {
-    transaction: wire::Transaction,
-    /// Kept to explain a decline.
-    first_amount: Option<String>,
-    context: Option<PaymentContext>,
-    /// Empty without a context.
-    scored: Vec<ScoredPayment>,
-    advice: Option<RiskAdvice>,
-    is_withheld: bool,
-}
-
-impl Order {
-    pub(crate) fn new(
-        transaction: wire::Transaction,
-        context: Option<PaymentContext>,
-    ) -> Result<Self, Problem> {
-        // The nodes would refuse it too, but only after the scorer has done the work.
-        if context.is_some() && transaction.transfers_max() > LEGS_MAX {
-            return Err(Problem::invalid(format!(
-                "legs: expected at most {LEGS_MAX}; each fallback account and settlement adds one"
-            )));
-        }
-        let scored = match context {
-            Some(_) => ScoredPayment::all(&transaction),
-            None => Vec::new(),
-        };
-        Ok(Self {
-            first_amount: transaction.legs.first().and_then(|leg| leg.amount.clone()),
-            transaction,
-            context,
-            scored,
-            advice: None,
-            is_withheld: false,
-        })
-    }
-
-    fn payments(&self) -> impl Iterator<Item = NamedPayment> {
-        self.scored.iter().map(|payment| {
-            let leg = &self.transaction.legs[payment.leg];
-            NamedPayment {
-                debit_account: payment.payer(leg).to_owned(),
-                credit_account: [&*leg.credit_account, &leg.controlling_payee].concat(),
-                amount: leg.amount().to_owned(),
-                code: leg.code,
-                context: self.context.clone(),
-            }
-        })
-    }
-
-    /// Takes one assessment per scored payment, and declines the leg with the most severe one.
-    fn judge(&mut self, assessments: &mut impl Iterator<Item = Assessment>) {
-        let (mut action, mut worst) = (RiskAdvice::Allow, 0);
-        for (payment, assessment) in self.scored.iter().zip(assessments) {
-            if RiskAdvice::from(assessment.action()) > action {
-                (action, worst) = (assessment.action().into(), payment.leg);
-            }
-            self.advice = self
-                .advice
-                .max(assessment.score.map(|score| score.advice().into()));
-        }
-        let status = match action {
-            RiskAdvice::Allow => return,
-            RiskAdvice::Review => BillingStatus::RiskReview,
-            RiskAdvice::Deny => BillingStatus::RiskDenied,
-            // The nodes report an unknown name or an invalid amount in preference to this.
-            RiskAdvice::Unscored => BillingStatus::RiskNotScored,
-        };
-        let leg = &mut self.transaction.legs[worst];
-        leg.risk_decline = Some(wire::RiskDecline {
-            status: status.name().to_owned(),
-            amount: leg.amount.take().unwrap_or_default(),
-        });
-    }
-}
-
-pub(crate) struct Booked {
-    pub(crate) result: TransactionResult,
-    pub(crate) advice: Option<RiskAdvice>,
-}
-
-async fn screen(session: &Session, orders: &mut [Order]) -> Result<(), Problem> {
-    let payments: Vec<NamedPayment> = orders.iter().flat_map(Order::payments).collect();
-    if payments.is_empty() {
-        return Ok(());
-    }
-    if let Ok(assessments) = session.scorer.assess(&payments).await {
-        let mut assessments = assessments.into_iter();
-        for order in orders {
-            order.judge(&mut assessments);
-        }
-        return Ok(());
-    }
-    let mut unscored: Vec<&mut Order> = orders
-        .iter_mut()
-        .filter(|order| !order.scored.is_empty())
-        .collect();
-    for order in &mut unscored {
-        order.advice = Some(RiskAdvice::Unscored);
-    }
-    if session.scorer.when_down == WhenDown::Refuse {
-        // A used key books nothing more, so the nodes may compare the content and repeat its result.
-        let keys: Vec<String> = unscored
-            .iter()
-            .map(|order| order.transaction.key.clone())
-            .collect();
-        let results = session.billing.transactions(&keys).await?;
-        for (order, result) in unscored.into_iter().zip(results) {
-            order.is_withheld = result.is_none();
-        }
-    }
-    Ok(())
-}
-
-/// Scores the orders, applies them in order, and lets the scorer learn from those that were booked. Returns one result each.
-pub(crate) async fn book(
-    session: &Session,
-    mut orders: Vec<Order>,
-) -> Result<Vec<Result<Booked, Problem>>, Problem> {
-    screen(session, &mut orders).await?;
-    let sent: Vec<wire::Transaction> = orders
-        .iter_mut()
-        .filter(|order| !order.is_withheld)
-        .map(|order| match order.scored.is_empty() {
-            true => std::mem::take(&mut order.transaction),
-            false => order.transaction.clone(),
-        })
-        .collect();
-    let mut applied = session.billing.decide_all(sent).await?.into_iter();
-    let (mut results, mut observed) = (Vec::with_capacity(orders.len()), Vec::new());
-    for order in orders {
-        let result = if order.is_withheld {
-            None
-        } else {
-            applied.next()
-        };
-        results.push(match result {
-            None => Err(session.scorer.unavailable()),
-            Some(Err(error)) => Err(error.into()),
-            Some(Ok(Decision::Declined(result))) => Err(Problem::of_transaction(
-                result,
-                order.first_amount.as_deref(),
-            )),
-            Some(Ok(Decision::Applied(applied))) => {
-                let advice = order.advice.filter(|_| !applied.replayed);
-                if advice.is_some_and(|advice| advice != RiskAdvice::Unscored) {
-                    let ids = payments::booked(&order.transaction, &applied);
-                    observed.extend(ids.into_iter().map(|id| BookedPayment {
-                        transfer_id: id.to_owned(),
-                        context: order.context.clone(),
-                    }));
-                }
-                Ok(Booked {
-                    result: applied.result,
-                    advice,
-                })
-            }
-        });
-    }
-    // The money has moved, so a failure here must not fail the request.
-    if let Some(edge) = &session.scorer.edge
-        && let Err(error) = edge.observe(&observed).await
-    {
-        session.scorer.failed(&error);
-    }
-    Ok(results)
 }

@@ -22,7 +22,7 @@ use tokio_util::either::Either;
 use tokio_util::sync::CancellationToken;
 
 use crate::routes;
-use crate::scoring::{Scorer, WhenDown};
+use crate::scoring::{Scorer, ScoringRules, WhenDown};
 use crate::sessions::Gateway;
 use crate::tls::TlsFiles;
 
@@ -121,7 +121,14 @@ impl Service {
     /// Scores payments at this edge, within the deadline of its client. The edge must trust that client's certificate.
     #[must_use]
     pub fn with_scorer(mut self, edge: EdgeClient, when_down: WhenDown) -> Self {
-        self.scorer = Scorer::new(edge, when_down);
+        self.scorer.connect(edge, when_down);
+        self
+    }
+
+    /// Sets which payments the scorer sees.
+    #[must_use]
+    pub fn with_scoring_rules(mut self, rules: ScoringRules) -> Self {
+        self.scorer.rules = rules;
         self
     }
 

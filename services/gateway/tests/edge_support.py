@@ -15,6 +15,7 @@ from gateway_support import ENVIRONMENT, TIMEOUT_S, Books, Cluster, unique
 # Its log odds are 8 * device_new + 4 * payee_risk_month - 4.
 NEW_DEVICE = pathlib.Path(__file__).resolve().parents[2] / "risk/tests/golden/new_device.onnx"
 ACT = ("--risk", "act", "--model", NEW_DEVICE)
+EDGE_GRANT = "transfer,open_accounts,read,reserve,follow"
 
 
 def endpoint(cluster: Cluster) -> str:
@@ -31,11 +32,11 @@ def call(cluster: Cluster, address: str, role: str, method: str, request: Any, r
 
 
 class Edge(contextlib.AbstractContextManager):
-    def __init__(self, cluster: Cluster, *flags: Any) -> None:
+    def __init__(self, cluster: Cluster, *flags: Any, grant: str = EDGE_GRANT) -> None:
         name = unique()
         self.cluster, self.address, self.directory = cluster, "127.0.0.1:0", cluster.directory.parent / name
         cluster.run("cert", "edge", name)
-        cluster.run("role", "set", "edge", "transfer,open_accounts,read,reserve,follow")
+        cluster.run("role", "set", "edge", grant)
         cluster.run("role", "assign", f"edge/{name}", "edge")
         self.command = ["farthing-edge", f"--dir={self.directory}", f"--endpoints={endpoint(cluster)}"]
         self.command += [f"--certificates={cluster.directory}/certs/edge-{name}", "--settle-ms=600000"]
@@ -78,11 +79,14 @@ class Edge(contextlib.AbstractContextManager):
     def pay(self, books: Books, key: str, amount: str, *flags: Any, **options: Any) -> Any:
         return self.run("edge", "pay", *payment(books, amount), "--key", key, *flags, **options)
 
+    def replay(self) -> Any:
+        return json.loads(subprocess.check_output([*self.command, "--replay"], env=ENVIRONMENT))
+
     def await_replay(self, verdicts: int, labels: int) -> None:
         """Waits until the ledger has exactly this feedback, and checks that the verdicts replay."""
         until = time.monotonic() + TIMEOUT_S
         while True:
-            report = json.loads(subprocess.check_output([*self.command, "--replay"], env=ENVIRONMENT))
+            report = self.replay()
             if (report["equal"], report["labels"]) == (verdicts, labels):
                 return
             assert time.monotonic() < until, report

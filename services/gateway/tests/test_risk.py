@@ -121,10 +121,14 @@ def test_a_payment_after_a_settlement_is_scored(is_late: bool, scored: Api, edge
         settle = {"kind": "settle", "original_id": hold, "amount": cost, "on_shortfall": "collect"}
         legs = [settle, payer.charge("10", kind="transfer")]
         assert scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "phone"}})["risk"] == "allow"
-        assert (knows_device(scored, holder), knows_device(scored, payer)) == (False, True), cost
+        assert knows_device(scored, payer), cost
+        has_overrun = float(cost) > 10
+        assert knows_device(scored, holder) == has_overrun, cost
+        if has_overrun:
+            legs[0] = settle | {"amount": "10"}
         denied = scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "stolen"}}, 409)
         assert (denied["code"], denied["failed_leg"]) == ("risk_denied", 1)
-    edge.await_replay(verdicts=5, labels=0)
+    edge.await_replay(verdicts=7, labels=0)
 
 
 def test_a_reversed_grant_and_an_incurred_cost_are_not_scored(scored: Api, edge: Edge, books: Books) -> None:

@@ -68,7 +68,11 @@ pub(super) async fn create_transactions(
             .map_err(|why| Problem::malformed(format!("transactions[{index}].{why}")))?;
         let legs = new.legs.into_iter().map(|leg| leg.0).collect();
         let transaction = transaction(new.key, legs, new.spender, new.description, new.metadata);
-        transactions.push(Order::new(transaction, risk::context(new.risk_context)?)?);
+        transactions.push(Order::new(
+            &session,
+            transaction,
+            risk::context(new.risk_context)?,
+        )?);
     }
     let results = scoring::book(&session, transactions).await?;
     let results = results.into_iter().map(|result| match result {

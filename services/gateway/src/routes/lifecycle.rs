@@ -6,12 +6,15 @@ use farthing_client::billing::wire::{AccountAction, AccountStateChange, Transact
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::risk::{self, RiskContext};
 use super::transactions::Receipt;
 use crate::input::{Json, Path};
+use crate::json::Object;
 use crate::original::Original;
 use crate::output::Created;
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Description, Key, Metadata};
+use crate::scoring::Debit;
 use crate::sessions::Session;
 
 /// They appear in the statements of the accounts.
@@ -25,6 +28,7 @@ pub(super) struct NewNotes {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewClosure {
+    risk_context: Option<Object<RiskContext>>,
     /// Receives a positive balance. Without it, the account must have no funds.
     sweep_to: Option<AccountRef>,
     description: Option<Description>,
@@ -74,6 +78,23 @@ pub(super) async fn close_account(
     session: Arc<Session>,
     (account, key, Json(new)): Change<NewClosure>,
 ) -> Outcome {
+    let context = risk::context(new.risk_context)?;
+    if let Some(payee) = &new.sweep_to
+        && Debit::is_wanted(&session, context.as_ref())
+    {
+        let Path(payer) = &account;
+        let view = session
+            .billing
+            .account(&payer.0)
+            .await?
+            .ok_or_else(|| Problem::not_found("account"))?;
+        if !view.balance.starts_with('-') {
+            Debit::score(&session, &payer.0, &payee.0, &view.balance, context)
+                .await?
+                .enforce(&session, &key.0)
+                .await?;
+        }
+    }
     let notes = NewNotes {
         description: new.description,
         metadata: new.metadata,

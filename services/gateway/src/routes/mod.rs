@@ -56,6 +56,7 @@ pub(crate) fn api() -> Api {
     api.add(Post, "/v1/holds/{id}/void", transactions::void_hold, "Release a hold");
 
     api.add(Post, "/v1/risk/scores", risk::score_payment, "Score a payment for fraud without booking it");
+    api.add(Get, "/v1/risk/advice/{id}", risk::get_advice, "Get the recorded advice for a transfer or hold");
     api.add(Post, "/v1/risk/reports", risk::report_fraud, "Report a payment as fraud; it counts once");
 
     api.add(Post, "/v1/streams", streams::open_stream, "Fund a stream that pays at a rate per second");

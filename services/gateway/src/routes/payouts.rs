@@ -13,12 +13,14 @@ use farthing_rails::workflow::{Clock, DeskError, Payment, Phase, Workflow};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::risk::{self, RiskContext};
 use crate::input::{Json, Order, Paging, Path, Query};
 use crate::json::Object;
 use crate::output::{Created, Page, page};
 use crate::payout_id;
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Amount, Code, Currency, Id, Key, Number, Positive, Text};
+use crate::scoring::Debit;
 use crate::sessions::Session;
 use crate::views::{Decimal, Timestamp};
 
@@ -63,6 +65,7 @@ struct PostalAddress {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewPayout {
+    risk_context: Option<Object<RiskContext>>,
     debit_account: AccountRef,
     amount: Amount,
     /// An ISO 4217 code, which must be that of the account's ledger.
@@ -218,8 +221,23 @@ pub(super) async fn create_payout(
         new.reference.map(|text| text.0),
     );
     let id = payout_id::derive(&session.principal, &key.0);
+    // The payee is outside the ledger, so the payer stands in for it.
+    let mut debit = Debit::score(
+        &session,
+        &account.id,
+        &account.id,
+        &new.amount.0,
+        risk::context(new.risk_context)?,
+    )
+    .await?;
+    if let Some(problem) = debit.refusal() {
+        match session.desk.show(id).await {
+            Err(DeskError::NotFound) => return Err(problem),
+            found => found?,
+        };
+    }
     let now = cluster_time(&session).await?;
-    match session.desk.start_with(id, &payment, &details, now).await {
+    let is_new = match session.desk.start_with(id, &payment, &details, now).await {
         Err(error @ DeskError::Refused(CreateTransferStatus::ExceedsCredits)) => {
             let cause = session
                 .billing
@@ -229,6 +247,8 @@ pub(super) async fn create_payout(
         }
         started => started?,
     };
+    // A payout's first hold has its id.
+    debit.booked(&session, &[format_id(id)], !is_new).await;
     // A 4xx would now tell the client that nothing was started.
     show(&session, id).await.map(Created).map_err(|_| {
         let detail = "the payout was started, but its status could not be read; retry with the same Idempotency-Key";

@@ -4,22 +4,22 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use farthing_client::billing::LegKind;
-use farthing_client::edge::{CONTEXT_FIELD_BYTES_MAX, NamedPayment, PaymentContext};
+use farthing_client::edge::{CONTEXT_FIELD_BYTES_MAX, NamedPayment, PaymentContext, Score};
 use farthing_client::{TransferId, parse_id};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::input::Json;
+use crate::input::{Json, Path};
 use crate::json::Object;
 use crate::output::Created;
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Amount, Code, Id, Key, Text};
-use crate::scoring::RiskAdvice;
+use crate::scoring::{Context, RiskAdvice};
 use crate::sessions::Session;
 
 type Field = Option<Text<0, CONTEXT_FIELD_BYTES_MAX>>;
 
-/// Where a payment comes from. With it, even if empty, transfers and holds are scored before they are booked. Lengths count UTF-8 bytes.
+/// Where the customer pays from. With it, even if empty, the customer's payment is scored before it is booked. Lengths count UTF-8 bytes.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RiskContext {
@@ -31,12 +31,12 @@ pub(super) struct RiskContext {
     country: Field,
     /// Such as app or web.
     channel: Field,
+    /// Your review found the payment genuine: it is booked whatever the advice, and its device becomes familiar.
+    approved: Option<bool>,
 }
 
 /// Checked here, because a call that the scorer refuses counts as an outage and may let the payment through.
-pub(super) fn context(
-    given: Option<Object<RiskContext>>,
-) -> Result<Option<PaymentContext>, Problem> {
+pub(super) fn context(given: Option<Object<RiskContext>>) -> Result<Option<Context>, Problem> {
     let Some(Object(given)) = given else {
         return Ok(None);
     };
@@ -50,11 +50,15 @@ pub(super) fn context(
                 ))
             })
     };
-    Ok(Some(PaymentContext {
+    let fields = PaymentContext {
         device_id: text("device_id", given.device_id)?,
         network: text("network", given.network)?,
         country: text("country", given.country)?,
         channel: text("channel", given.channel)?,
+    };
+    Ok(Some(Context {
+        fields,
+        is_approved: given.approved == Some(true),
     }))
 }
 
@@ -113,7 +117,7 @@ pub(super) async fn score_payment(
         credit_account: new.credit_account.0,
         amount: new.amount.0,
         code: new.code.unwrap_or_default().0,
-        context: context(new.risk_context)?,
+        context: context(new.risk_context)?.map(|context| context.fields),
     };
     let views = session
         .billing
@@ -137,19 +141,57 @@ pub(super) async fn score_payment(
     let score = assessment
         .score
         .ok_or_else(|| Problem::invalid(assessment.error))?;
-    Ok(Json(RiskScore {
-        probability: score.probability,
-        advice: score.advice().into(),
-        reasons: score
-            .reasons
-            .into_iter()
-            .map(|reason| RiskReason {
-                feature: reason.feature,
-                percent: reason.percent,
-            })
-            .collect(),
-        model: score.model,
-    }))
+    Ok(Json(score.into()))
+}
+
+impl From<Score> for RiskScore {
+    fn from(score: Score) -> Self {
+        Self {
+            probability: score.probability,
+            advice: score.advice().into(),
+            reasons: score
+                .reasons
+                .into_iter()
+                .map(|reason| RiskReason {
+                    feature: reason.feature,
+                    percent: reason.percent,
+                })
+                .collect(),
+            model: score.model,
+        }
+    }
+}
+
+pub(super) async fn get_advice(
+    session: Arc<Session>,
+    Path(id): Path<Id>,
+) -> Result<Json<RiskScore>, Problem> {
+    let view = session.billing.transfers(&[&id.0]).await?.pop().flatten();
+    let transfer = view
+        .and_then(|view| view.transfer)
+        .ok_or_else(|| Problem::not_found("transfer"))?;
+    let accounts = session
+        .billing
+        .accounts(&[transfer.debit_account_id, transfer.credit_account_id])
+        .await?;
+    if accounts.iter().any(Option::is_none) {
+        return Err(Problem::new(
+            StatusCode::FORBIDDEN,
+            "permission_denied",
+            "advice needs `read` for both accounts",
+        ));
+    }
+    let id = parse_id(&transfer.id).map_err(|_| Problem::not_found("transfer"))?;
+    let reply = session
+        .scorer
+        .edge()?
+        .advice(TransferId(id))
+        .await
+        .map_err(|error| session.scorer.failed(&error))?;
+    let score = reply
+        .and_then(|reply| reply.score)
+        .ok_or_else(|| Problem::not_found("advice"))?;
+    Ok(Json(score.into()))
 }
 
 pub(super) async fn report_fraud(

@@ -7,10 +7,13 @@ use farthing_client::billing::{Decision, ListStreamsRequest, StreamView};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::risk::{self, RiskContext};
 use crate::input::{Json, Paging, Path, Query};
+use crate::json::Object;
 use crate::output::{Created, Page, page};
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Amount, Id, Key, Positive, Text};
+use crate::scoring::Debit;
 use crate::sessions::Session;
 use crate::views::{Decimal, Timestamp, non_empty};
 
@@ -18,6 +21,7 @@ use crate::views::{Decimal, Timestamp, non_empty};
 #[serde(deny_unknown_fields)]
 #[schemars(extend("examples" = [{"payer": "users:42:wallet", "payee": "revenue", "amount": "5.00", "rate": "0.0004"}]))]
 pub(super) struct NewStream {
+    risk_context: Option<Object<RiskContext>>,
     payer: AccountRef,
     payee: AccountRef,
     /// The funding; above zero.
@@ -29,6 +33,7 @@ pub(super) struct NewStream {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct StreamTopUp {
+    risk_context: Option<Object<RiskContext>>,
     /// Above zero. It covers arrears first.
     amount: Amount,
 }
@@ -140,10 +145,48 @@ async fn apply(session: &Session, change: StreamChange) -> Outcome {
     }))
 }
 
+/// Applies a change that takes money from the payer.
+async fn fund(session: &Session, change: StreamChange, mut debit: Debit) -> Outcome {
+    if let Some(problem) = debit.withheld() {
+        return Err(problem);
+    }
+    if let Some(problem) = debit.refusal()
+        && use_up(session, &change.key).await?
+    {
+        return Err(problem);
+    }
+    let receipt = apply(session, change).await?;
+    debit
+        .booked(session, &receipt.0.transfer_ids, receipt.0.replayed)
+        .await;
+    Ok(receipt)
+}
+
+/// Stores a decline under a key, so that it books nothing. Returns false if another change has used it.
+/// Stream keys cannot be looked up, so this settles a stream that does not exist.
+async fn use_up(session: &Session, key: &str) -> Result<bool, Problem> {
+    let change = StreamChange {
+        key: key.to_owned(),
+        action: StreamAction::Settle.into(),
+        stream_id: farthing_client::format_id(u128::MAX - 1),
+        ..Default::default()
+    };
+    let decided = session.billing.decide_stream(change).await?;
+    Ok(!matches!(decided, Decision::Declined(result) if result.status == "key_conflict"))
+}
+
 pub(super) async fn open_stream(
     session: Arc<Session>,
     (key, Json(new)): (Key, Json<NewStream>),
 ) -> Result<Created<StreamReceipt>, Problem> {
+    let debit = Debit::score(
+        &session,
+        &new.payer.0,
+        &new.payee.0,
+        &new.amount.0,
+        risk::context(new.risk_context)?,
+    )
+    .await?;
     let open = StreamChange {
         key: key.0,
         action: StreamAction::Open.into(),
@@ -153,7 +196,7 @@ pub(super) async fn open_stream(
         rate: new.rate.0,
         ..Default::default()
     };
-    Ok(Created(apply(&session, open).await?.0))
+    Ok(Created(fund(&session, open, debit).await?.0))
 }
 
 pub(super) async fn get_stream(
@@ -199,7 +242,24 @@ pub(super) async fn top_up_stream(
         amount: new.amount.0,
         ..change(StreamAction::TopUp, target)
     };
-    apply(&session, top_up).await
+    let context = risk::context(new.risk_context)?;
+    if !Debit::is_wanted(&session, context.as_ref()) {
+        return apply(&session, top_up).await;
+    }
+    let stream = session
+        .billing
+        .payment_stream(&top_up.stream_id)
+        .await?
+        .ok_or_else(|| Problem::declined("stream_not_found"))?;
+    let debit = Debit::score(
+        &session,
+        &stream.payer_id,
+        &stream.payee_id,
+        &top_up.amount,
+        context,
+    )
+    .await?;
+    fund(&session, top_up, debit).await
 }
 
 pub(super) async fn set_stream_rate(

@@ -98,6 +98,7 @@ pub(super) struct CaptureOrRefund {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewSettlement {
+    risk_context: Option<Object<RiskContext>>,
     /// The actual cost. It may exceed the hold.
     amount: Amount,
     on_shortfall: Option<OnShortfall>,
@@ -131,7 +132,7 @@ pub(super) struct Receipt {
     /// Whether an earlier request applied it.
     replayed: bool,
     created_at: Timestamp,
-    /// The most severe advice for a leg. Only with `risk_context`, and not in a repeat.
+    /// The most severe advice for a customer. Only with `risk_context`, and not in a repeat; see /v1/risk/advice.
     #[serde(skip_serializing_if = "Option::is_none")]
     risk: Option<RiskAdvice>,
 }
@@ -147,6 +148,15 @@ impl From<TransactionResult> for Receipt {
             created_at: result.timestamp.into(),
             risk: None,
         }
+    }
+}
+
+impl Receipt {
+    /// Lets the scorer learn from the debit that this receipt booked.
+    pub(super) async fn teach(&self, session: &Session, debit: scoring::Debit) {
+        debit
+            .booked(session, &self.transfer_ids, self.replayed)
+            .await;
     }
 }
 
@@ -182,8 +192,8 @@ async fn apply(
     transaction: wire::Transaction,
     context: Option<Object<RiskContext>>,
 ) -> Outcome {
-    if context.is_some() {
-        let order = Order::new(transaction, risk::context(context)?)?;
+    if context.is_some() || session.scorer.rules.is_required {
+        let order = Order::new(session, transaction, risk::context(context)?)?;
         let mut results = Box::pin(scoring::book(session, vec![order])).await?;
         return Ok(Created(results.remove(0)?.into()));
     }
@@ -282,7 +292,7 @@ pub(super) async fn settle_hold(
         incurred: new.incurred,
     };
     let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
-    apply(&session, transaction, None).await
+    apply(&session, transaction, new.risk_context).await
 }
 
 pub(super) async fn void_hold(

@@ -7,14 +7,17 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::lifecycle::NewNotes;
+use super::risk::{self, RiskContext};
 use super::transactions::Receipt;
 use crate::input::{Json, Path, Query};
+use crate::json::Object;
 use crate::output::Created;
 use crate::problem::Problem;
 use crate::scalars::{
     AccountRef, Amount, Description, Id, Key, Metadata, Number, Period, Positive, Spender, Time,
     UtcOffset, ZonedTime,
 };
+use crate::scoring::Debit;
 use crate::sessions::Session;
 use crate::views::Timestamp;
 use crate::wallet_views::Wallet;
@@ -22,6 +25,7 @@ use crate::wallet_views::Wallet;
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewGrant {
+    risk_context: Option<Object<RiskContext>>,
     /// It pays for the credit. By default, it gets back what is not used.
     from_account: AccountRef,
     amount: Amount,
@@ -134,6 +138,15 @@ pub(super) async fn grant_credit(
     session: Arc<Session>,
     (Path(account), key, Json(new)): Change<NewGrant>,
 ) -> Result<Created<Receipt>, Problem> {
+    let mut debit = Debit::score(
+        &session,
+        &new.from_account.0,
+        &account.0,
+        &new.amount.0,
+        risk::context(new.risk_context)?,
+    )
+    .await?;
+    debit.enforce(&session, &key.0).await?;
     let grant = wire::NewCreditGrant {
         from_account: new.from_account.0,
         amount: new.amount.0,
@@ -149,12 +162,14 @@ pub(super) async fn grant_credit(
         description: new.description,
         metadata: new.metadata,
     };
-    book(
+    let receipt = book(
         &session,
         change(key, account, Action::Grant(grant.guarded())),
         notes,
     )
-    .await
+    .await?;
+    receipt.0.teach(&session, debit).await;
+    Ok(receipt)
 }
 
 pub(super) async fn revoke_credit(

@@ -1,0 +1,141 @@
+//! Finds what each customer pays in a transaction. However it is split, that is one purchase.
+
+use std::sync::Arc;
+
+use farthing_client::billing::LegKind;
+use farthing_client::billing::wire::Leg;
+use farthing_client::edge::scoring::AccountFacts;
+
+use super::ScoringRules;
+use super::facts::{Facts, Original, units};
+
+#[derive(Clone)]
+pub(super) struct Purchase {
+    /// The leg, payee and code are those of its largest part.
+    pub(super) leg: usize,
+    pub(super) payer: Arc<AccountFacts>,
+    pub(super) payee: Arc<AccountFacts>,
+    pub(super) code: u32,
+    pub(super) units: u128,
+}
+
+/// The index of a leg with an unknown account or hold, or an invalid amount.
+pub(super) struct Unscorable(pub(super) usize);
+
+/// Whether the leg may take money from a customer that no earlier score covered. An incurred cost cannot be prevented.
+pub(super) fn may_charge(leg: &Leg, rules: &ScoringRules) -> bool {
+    !leg.incurred
+        && match leg.kind() {
+            LegKind::Transfer | LegKind::Hold => payers(leg).any(|payer| rules.may_cover(payer)),
+            _ => leg.settle,
+        }
+}
+
+fn payers(leg: &Leg) -> impl Iterator<Item = &String> {
+    std::iter::once(&leg.debit_account).chain(&leg.fallback_accounts)
+}
+
+/// What a leg moves.
+struct Flow {
+    /// One for each possible payer, since any of them may pay it all. For a settlement, only the amount above its hold.
+    parts: Vec<Purchase>,
+    /// What the payee receives.
+    credited: u128,
+}
+
+fn flow(index: usize, leg: &Leg, facts: &Facts) -> Option<Flow> {
+    let part = |payer: &str, payee: &str, code: u32, amount: &str| {
+        let payer = Arc::clone(facts.account(payer)?);
+        Some(Purchase {
+            leg: index,
+            units: units(amount, &payer)?,
+            payer,
+            payee: Arc::clone(facts.account(payee)?),
+            code,
+        })
+    };
+    match (leg.kind(), facts.original(leg)) {
+        (LegKind::Transfer | LegKind::Hold, _) => {
+            let payee = [&*leg.credit_account, &leg.controlling_payee].concat();
+            let parts: Vec<Purchase> = payers(leg)
+                .map(|payer| part(payer, &payee, leg.code, leg.amount()))
+                .collect::<Option<_>>()?;
+            Some(Flow {
+                credited: parts[0].units,
+                parts,
+            })
+        }
+        (LegKind::Capture, Original::Hold(hold)) => {
+            let mut overrun = part(
+                &hold.debit_account_id,
+                &hold.credit_account_id,
+                hold.code,
+                leg.amount.as_ref().unwrap_or(&hold.amount),
+            )?;
+            let credited = overrun.units;
+            overrun.units = credited.saturating_sub(units(&hold.amount, &overrun.payer)?);
+            Some(Flow {
+                parts: vec![overrun],
+                credited,
+            })
+        }
+        (LegKind::Capture, Original::Unknown) => None,
+        _ => Some(Flow {
+            parts: Vec::new(),
+            credited: 0,
+        }),
+    }
+}
+
+/// Without prefixes, a customer is an account that pays more than it receives, not counting top-ups.
+pub(super) fn find(
+    legs: &[Leg],
+    facts: &Facts,
+    rules: &ScoringRules,
+) -> Result<Vec<Purchase>, Unscorable> {
+    let infers = rules.customer_prefixes.is_empty();
+    let (mut parts, mut credits) = (Vec::new(), Vec::new());
+    for (index, leg) in legs.iter().enumerate() {
+        let charges = may_charge(leg, rules);
+        let Some(mut flow) = flow(index, leg, facts) else {
+            if charges {
+                return Err(Unscorable(index));
+            }
+            continue;
+        };
+        if infers {
+            // A top-up comes from an account without a limit, such as a bank, and goes to a wallet.
+            flow.parts
+                .retain(|part| part.payer.is_limited || !part.payee.is_limited);
+            credits.extend(
+                flow.parts
+                    .first()
+                    .filter(|part| part.payer.id != part.payee.id)
+                    .map(|part| (part.payee.id.clone(), flow.credited)),
+            );
+        }
+        parts.extend(
+            flow.parts
+                .into_iter()
+                .filter(|part| charges && part.units > 0 && rules.covers(&part.payer.name)),
+        );
+    }
+    parts.sort_by_key(|part| std::cmp::Reverse(part.units));
+    let mut purchases: Vec<Purchase> = Vec::new();
+    for part in parts {
+        match purchases
+            .iter_mut()
+            .find(|purchase| purchase.payer.id == part.payer.id)
+        {
+            Some(purchase) => purchase.units = purchase.units.saturating_add(part.units),
+            None => purchases.push(part),
+        }
+    }
+    purchases.retain(|purchase| {
+        let received = credits
+            .iter()
+            .filter(|(payee, _)| *payee == purchase.payer.id);
+        purchase.units > received.fold(0, |sum: u128, (_, units)| sum.saturating_add(*units))
+    });
+    Ok(purchases)
+}
