@@ -1,5 +1,6 @@
 //! `farthing account statement`: every change of a period, between its opening and closing balances.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::Args;
@@ -62,6 +63,10 @@ struct Line {
     draw: Option<Draw>,
     #[serde(skip_serializing_if = "String::is_empty")]
     spender: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    key: String,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    metadata: BTreeMap<String, String>,
 }
 
 impl AccountStatement {
@@ -155,6 +160,8 @@ impl Line {
             description: view.description,
             draw: view.draw.map(Draw::from),
             spender: view.spender,
+            key: view.key,
+            metadata: view.metadata,
         })
     }
 }

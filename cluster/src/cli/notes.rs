@@ -48,14 +48,14 @@ fn object(text: &str) -> serde_json::Result<BTreeMap<String, String>> {
     serde_json::from_str(text)
 }
 
-fn pair(text: &str) -> Result<(String, String), String> {
+pub(super) fn pair(text: &str) -> Result<(String, String), String> {
     match text.split_once('=') {
         Some((key, value)) if !key.is_empty() => Ok((key.to_owned(), value.to_owned())),
         _ => Err("expected KEY=VALUE".to_owned()),
     }
 }
 
-fn distinct(pairs: &[(String, String)]) -> Result<BTreeMap<String, String>, Failure> {
+pub(super) fn distinct(pairs: &[(String, String)]) -> Result<BTreeMap<String, String>, Failure> {
     let mut map = BTreeMap::new();
     for (key, value) in pairs {
         if map.insert(key.clone(), value.clone()).is_some() {

@@ -65,6 +65,8 @@ const DOORS: &[(&str, &[&str], &str)] = &[
         &[
             "services/edge/src/store.rs",
             "services/edge/src/store/lookups.rs",
+            "services/edge/src/store/scorer.rs",
+            "services/edge/src/store/unpaid.rs",
         ],
         "when something counts as kept is decided in one place",
     ),
@@ -86,7 +88,10 @@ const WIRE: (&str, &[&str]) = (
 
 /// Text of ids is no message: configuration and logs show the same UUIDs as the wire.
 /// A payout's record is a disk format, which storage indexes by payer.
-const NOT_WIRE: [&str; 2] = [
+/// So are the derived ids of edges.
+const NOT_WIRE: [&str; 4] = [
+    "farthing_proto::services::account",
+    "farthing_proto::services::second_id",
     "farthing_proto::convert::id::",
     "farthing_proto::services::payout::payer",
 ];

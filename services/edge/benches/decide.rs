@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use farthing_edge::{Engine, Found, Moment, Now, Outcome, Risk, Settings, Terms};
 use farthing_ledger::{AccountId, Transfer, TransferId};
-use farthing_risk::{Baselines, Costs, MILLION, Model, Policy};
+use farthing_risk::{Baselines, Model, Policy};
 use hdrhistogram::Histogram;
 
 const PAYERS: u128 = 10_000;
@@ -20,7 +20,7 @@ fn now(ns: u64) -> Now {
 
 #[allow(clippy::print_stdout, clippy::unwrap_used)]
 fn measure(name: &str, risk: Option<Risk>) {
-    let mut engine = Engine::new(Settings::new("bench"), risk);
+    let mut engine = Engine::new(Settings::new("bench"), risk).with_unpaid_list();
     let mut ids = 1_u128 << 80;
     let turns = |engine: &mut Engine, at: &Now, ids: &mut u128| {
         loop {
@@ -85,17 +85,12 @@ fn main() {
     let model = std::env::args()
         .skip(1)
         .find(|argument| !argument.starts_with("--"));
-    let model = model.map_or_else(Model::without_labels, |path| {
-        Model::from_onnx(&std::fs::read(path).unwrap()).unwrap()
+    let model = model.map_or_else(Model::built_in, |path| {
+        Model::load(&std::fs::read(path).unwrap()).unwrap()
     });
-    let costs = Costs {
-        fraud_share: MILLION,
-        denial_share: 50_000,
-        denial: 200,
-        review: 300,
-    };
-    let policy = Policy::new(costs).unwrap().promoted();
-    let baselines = Baselines::new(1_000_000, 1_000_000, 1);
+    let policy = Policy::default_for(&model).promoted();
+    let mut baselines = Baselines::new(1_000_000, 1_000_000, 1);
+    baselines.upgrade();
     measure(
         "funds and risk",
         Some(Risk::new(baselines, 0, model, policy)),

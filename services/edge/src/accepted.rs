@@ -1,5 +1,7 @@
 //! A payment that was accepted, as it waits on this machine's disk for the ledger.
 
+use farthing_ledger::billing::Notes;
+use farthing_ledger::edge::{self, Directive};
 use farthing_ledger::{Transfer, TransferId};
 use farthing_risk::VERDICT_BYTES;
 
@@ -34,6 +36,16 @@ impl Accepted {
             id: self.paid_as.unwrap_or(self.transfer.id),
             ..self.transfer
         }
+    }
+
+    /// What the ledger stores with the transfer `id`, which is this payment or its hold. Under another id, it names the receipt.
+    pub(crate) fn directive(&self, id: TransferId, details: &[u8]) -> Option<Directive> {
+        let details = match details {
+            [] if id == self.transfer.id => return None,
+            [] => edge::details(self.transfer.id, "", "", Notes::default()).to_bytes(),
+            _ => details.to_vec(),
+        };
+        Some(Directive::Details(id, details))
     }
 
     /// Its id was taken: it is paid under another one, the second time under `fresh`.

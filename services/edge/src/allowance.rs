@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use farthing_ledger::Transfer;
+use farthing_ledger::edge::Directive;
 use serde::{Deserialize, Serialize};
 
 use crate::accepted::Accepted;
@@ -15,7 +16,9 @@ use crate::caps::Referral;
 use crate::clock::{Moment, NS_PER_S, Now};
 use crate::demand::Demand;
 use crate::note::Note;
-use crate::turn::{Items, Kind, NET_PAYMENTS_MAX, Place, Turn, count};
+use crate::suspense::Obstacle;
+use crate::turn::{Items, Kind, NET_PAYMENTS_MAX, PAYMENTS_MAX, Place, Turn, count};
+use crate::unpaid::Entry;
 use crate::window::Window;
 use farthing_client::edge::{AllowanceId, Terms, is_keyed_id};
 
@@ -71,6 +74,11 @@ pub(crate) struct Saved {
     /// The ledger lists it among the account's capped allowances.
     #[serde(default)]
     pub(crate) is_listed: bool,
+    /// The ledger refuses to debit the account. The allowance pays nothing until it can reserve again, and keeps its caps.
+    #[serde(default)]
+    pub(crate) is_paused: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) obstacles: Vec<Obstacle>,
     pub(crate) demand: Demand,
     pub(crate) accepted_count: u64,
     pub(crate) settled_count: u64,
@@ -85,6 +93,12 @@ pub(crate) struct Allowance {
     pub(crate) unsettled: VecDeque<Accepted>,
     /// Their notes, by sequence.
     pub(crate) notes: BTreeMap<u64, Note>,
+    /// Their encoded keys and metadata, by sequence.
+    pub(crate) details: BTreeMap<u64, Vec<u8>>,
+    pub(crate) details_bytes: usize,
+    /// Payments that the last turn left for the unpaid list.
+    pub(crate) unpaid: Vec<Entry>,
+    pub(crate) top_up: crate::top_up::TopUp,
     pub(crate) unsettled_sum: u128,
     /// Of these, what was accepted on top when it had lapsed.
     pub(crate) offline: u128,
@@ -112,6 +126,10 @@ impl Allowance {
             saved,
             unsettled: VecDeque::new(),
             notes: BTreeMap::new(),
+            details: BTreeMap::new(),
+            details_bytes: 0,
+            unpaid: Vec::new(),
+            top_up: crate::top_up::TopUp::default(),
             unsettled_sum: 0,
             offline: 0,
             sound: None,
@@ -153,9 +171,10 @@ impl Allowance {
     }
 
     /// How much more may be accepted now.
-    fn room(&self, now: &Now) -> Result<u128, Refusal> {
+    pub(crate) fn room(&self, now: &Now) -> Result<u128, Refusal> {
         let saved = &self.saved;
-        if saved.reservation.is_none() || saved.is_closing || saved.is_superseded {
+        if saved.reservation.is_none() || saved.is_closing || saved.is_superseded || saved.is_paused
+        {
             return Err(Refusal::NoAllowance);
         }
         let limit = self.possible().map(|it| it.amount).min();
@@ -241,8 +260,10 @@ impl Allowance {
     }
 
     /// A payment of so much was refused here for want of funds.
-    pub(crate) fn was_short(&mut self, amount: u128) {
-        self.short = Some(self.short.unwrap_or(0).max(amount));
+    pub(crate) fn was_short(&mut self, amount: u128, now: &Now) {
+        if amount <= self.saved.terms.amount_max && !self.top_up.is_futile(amount, now) {
+            self.short = Some(self.short.unwrap_or(0).max(amount));
+        }
     }
 
     /// Whether most of what is reserved is spent.
@@ -280,6 +301,7 @@ impl Allowance {
         reservation.since.until(now.moment) >= valid_ns / 2
             || self.unsettled.front().is_some_and(is_old)
             || self.hurries()
+            || self.saved.is_paused
     }
 
     /// Begins a turn, or takes up the one that was begun; `None` when there is nothing to do.
@@ -298,18 +320,22 @@ impl Allowance {
     fn plan(&mut self, now: &Now, base: u128) -> Option<Turn> {
         let (since, spent) = std::mem::replace(&mut self.spent, (now.moment, 0));
         let elapsed = Duration::from_nanos(since.until(now.moment));
-        self.saved.demand.note(spent, elapsed);
+        self.saved.demand.note(spent, elapsed, &self.saved.terms);
         let terms = &self.saved.terms;
         let held = self.saved.reservation.map_or(0, |it| it.amount);
-        if let Some(short) = self.short.take() {
-            let needed = held.saturating_add(short);
-            self.saved.demand.was_short(needed, terms);
-        }
+        let lacking = self.short.take().unwrap_or(0).max(self.top_up.waiting);
         let has_reservation = self.saved.reservation.is_some();
+        self.saved.is_paused &= has_reservation || !self.unsettled.is_empty();
+        // Suspense holds are never netted.
+        let most = if self.saved.obstacles.is_empty() {
+            usize::MAX
+        } else {
+            PAYMENTS_MAX
+        };
         // Each payment that is refused costs a turn. With all others in the next one again, whoever makes many of them could keep every
         // turn from being applied until the ledger gives back what is reserved.
         let sound = self.sound.take().filter(|_| has_reservation);
-        let waiting = self.unsettled.iter().take(sound.unwrap_or(usize::MAX));
+        let waiting = self.unsettled.iter().take(sound.unwrap_or(most).min(most));
         let has_keyed = terms.net
             && waiting
                 .clone()
@@ -333,8 +359,13 @@ impl Allowance {
             Kind::Late | Kind::Close => 0,
             // What was accepted stays covered, whoever has the record.
             Kind::Leave => rest,
-            Kind::Renew if self.saved.is_closing => rest,
-            Kind::Renew => self.saved.demand.wanted(terms).max(rest),
+            Kind::Renew if self.saved.is_closing || self.saved.is_paused => rest,
+            Kind::Renew => self
+                .saved
+                .demand
+                .wanted(lacking, terms)
+                .max(rest.saturating_add(lacking).min(terms.amount_max))
+                .max(rest),
         };
         let has_work = match kind {
             Kind::Late => count > 0,
@@ -355,6 +386,8 @@ impl Allowance {
             since: now.moment,
             terms: terms.clone(),
             has_keyed,
+            needed: rest.saturating_add(self.top_up.waiting).min(wanted),
+            is_paused: self.saved.is_paused,
         })
     }
 
@@ -364,6 +397,7 @@ impl Allowance {
             id: self.id,
             versions: &self.saved.versions,
             notes: &self.notes,
+            obstacles: &self.saved.obstacles,
             reservation: self.saved.reservation.map(|it| it.transfer),
             is_limited: self.saved.is_limited,
             code,
@@ -380,6 +414,36 @@ impl Allowance {
             records: turn.records(&place, self.unsettled.iter()),
             transfers: turn.transfers(&place, self.unsettled.iter()).0,
         }
+    }
+
+    /// What precedes those items.
+    pub(crate) fn directives(&self) -> Vec<Directive> {
+        let Some(turn) = &self.saved.turn else {
+            return Vec::new();
+        };
+        let details = self
+            .unsettled
+            .iter()
+            .take(turn.count)
+            .enumerate()
+            .filter_map(|(at, accepted)| {
+                let id = match turn.suspends(&self.saved.obstacles, accepted) {
+                    Some(_) => turn.fresh_id(at),
+                    None if turn.nets() => return None,
+                    None => accepted.sent().id,
+                };
+                accepted.directive(
+                    id,
+                    self.details
+                        .get(&accepted.sequence)
+                        .map_or(&[], Vec::as_slice),
+                )
+            });
+        let settlement = Directive::Settlement {
+            floor: turn.floor.max(turn.terms.amount_min),
+            needed: turn.needed,
+        };
+        std::iter::once(settlement).chain(details).collect()
     }
 
     /// No answer came: the same turn is sent again, later each time.

@@ -1,11 +1,13 @@
 //! Caps, and the payments that count against them although the ledger makes them.
 
+use farthing_client::edge::Cap;
 use farthing_ledger::Transfer;
 use serde::{Deserialize, Serialize};
 
 use crate::allowance::Allowance;
 use crate::answer::Refusal;
 use crate::clock::{NS_PER_S, Now};
+use crate::window::Window;
 
 /// Referrals that an allowance remembers. The retry of an older one counts again.
 const REFERRALS_MAX: usize = 64;
@@ -24,6 +26,26 @@ impl Allowance {
     /// Whether payments must not bypass this edge.
     pub(crate) fn is_capped(&self) -> bool {
         !self.saved.terms.caps.is_empty() && !self.saved.is_closing
+    }
+
+    /// The windows for new caps. Each starts with the spending of the longest old window that fits into it.
+    pub(crate) fn windows_for(&self, caps: &[Cap], now: &Now) -> Vec<Window> {
+        let window = |cap: &Cap| {
+            let old = self.saved.terms.caps.iter().zip(&self.saved.windows);
+            let mut window = Window::default();
+            match old
+                .filter(|(old, _)| old.window_s <= cap.window_s)
+                .max_by_key(|(old, _)| old.window_s)
+            {
+                Some((old, counted)) if old.window_s == cap.window_s => window = counted.clone(),
+                Some((old, counted)) => {
+                    window.add(cap, now.unix_ns, counted.spent(old, now.unix_ns))
+                }
+                None => {}
+            }
+            window
+        };
+        caps.iter().map(window).collect()
     }
 
     pub(crate) fn takes_code(&self, code: u16) -> bool {

@@ -61,7 +61,13 @@ impl Engine {
                 // The next turn takes only claimed payments, so a stream of fallbacks cannot keep it from settling.
                 allowance.sound = Some(turn.count.saturating_sub(paid.len()));
                 allowance.is_asked = true;
-                allowance.parted(&turn, paid, CreateTransferStatus::Exists, &mut astray);
+                allowance.parted(
+                    &turn,
+                    paid,
+                    CreateTransferStatus::Exists,
+                    false,
+                    &mut astray,
+                );
             }
             astray
         })

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use farthing_client::edge::Terms;
 
-/// Spending, smoothed: it is believed quickly when it grows and slowly when it shrinks, since funds that lie idle cost less than
-/// payments that are refused.
+/// Spending, averaged over one validity period. A shorter average would take a single payment for a steady rate.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Demand {
     /// In the ledger's smallest unit, in a thousand seconds.
@@ -15,27 +14,37 @@ pub(crate) struct Demand {
 }
 
 impl Demand {
+    /// As if a thousandth of the maximum had been spent.
+    pub(crate) fn initial(terms: &Terms) -> Self {
+        Self {
+            rate: terms.amount_max.div_ceil(terms.valid_s.max(1).into()),
+        }
+    }
+
     /// Takes in what was spent in a time.
-    pub(crate) fn note(&mut self, spent: u128, elapsed: Duration) {
-        let elapsed_ms = elapsed.as_millis().max(1);
-        let rate = spent.saturating_mul(1_000_000) / elapsed_ms;
-        self.rate = if rate > self.rate {
-            self.rate + (rate - self.rate).div_ceil(2)
+    pub(crate) fn note(&mut self, spent: u128, elapsed: Duration, terms: &Terms) {
+        let valid_s = u128::from(terms.valid_s.max(1));
+        let (valid_ms, elapsed_ms) = (valid_s * 1_000, elapsed.as_millis());
+        let faded = self.rate.saturating_mul(elapsed_ms.min(valid_ms));
+        // Only an idle renewal rounds up, so that the rate reaches zero.
+        let faded = if elapsed_ms >= valid_ms / 4 {
+            faded.div_ceil(valid_ms)
         } else {
-            self.rate - (self.rate - rate).div_ceil(8)
+            faded / valid_ms
         };
+        self.rate =
+            (self.rate - faded).saturating_add(spent.saturating_mul(1_000).div_ceil(valid_s));
     }
 
-    /// Somebody was refused for want of funds: twice as much is reserved next time.
-    pub(crate) fn was_short(&mut self, reserved: u128, terms: &Terms) {
-        let needed = reserved.max(1).saturating_mul(2_000) / u128::from(terms.valid_s);
-        self.rate = self.rate.max(needed);
-    }
-
-    /// What lasts for as long as an allowance is valid, and a quarter more.
-    pub(crate) fn wanted(&self, terms: &Terms) -> u128 {
-        let needed = self.rate.saturating_mul(u128::from(terms.valid_s)) / 800;
-        needed.clamp(terms.amount_min, terms.amount_max)
+    /// What lasts for as long as an allowance is valid, and a quarter more, or twice what is `lacking` now.
+    pub(crate) fn wanted(&self, lacking: u128, terms: &Terms) -> u128 {
+        let needed = self
+            .rate
+            .saturating_mul(u128::from(terms.valid_s))
+            .div_ceil(800);
+        needed
+            .max(lacking.saturating_mul(2))
+            .clamp(terms.amount_min, terms.amount_max)
     }
 }
 
@@ -45,25 +54,23 @@ mod tests {
 
     #[test]
     fn reservations_follow_what_is_spent() {
-        let terms = Terms {
-            amount_min: 10,
-            ..Terms::new(1, 1, 100_000)
-        };
-        let mut demand = Demand::default();
-        assert_eq!(demand.wanted(&terms), 10);
-        for _ in 0..10 {
-            demand.note(100, Duration::from_secs(1));
+        let (terms, second) = (Terms::new(1, 1, 120_000), Duration::from_secs(1));
+        let mut demand = Demand::initial(&terms);
+        assert_eq!(demand.wanted(0, &terms), 150);
+        demand.note(600, Duration::ZERO, &terms);
+        assert_eq!(demand.wanted(0, &terms), 900);
+        for _ in 0..600 {
+            demand.note(100, second, &terms);
         }
         // 100 a second for a minute, and a quarter more.
-        let wanted = demand.wanted(&terms);
-        assert!((7_450..=7_500).contains(&wanted), "{wanted}");
-        for _ in 0..100 {
-            demand.note(0, Duration::from_secs(1));
+        let wanted = demand.wanted(0, &terms);
+        assert!((7_490..=7_510).contains(&wanted), "{wanted}");
+        for _ in 0..20 {
+            demand.note(0, 30 * second, &terms);
         }
-        assert_eq!(demand.wanted(&terms), 10);
-        demand.was_short(1_000, &terms);
-        assert!(demand.wanted(&terms) >= 2_000);
-        demand.note(u128::MAX, Duration::ZERO);
-        assert_eq!(demand.wanted(&terms), 100_000);
+        assert_eq!(demand.wanted(0, &terms), 0);
+        assert_eq!(demand.wanted(1_000, &terms), 2_000);
+        demand.note(u128::MAX, Duration::ZERO, &terms);
+        assert_eq!(demand.wanted(0, &terms), 120_000);
     }
 }

@@ -1,6 +1,11 @@
 //! Decides about payments out of what is reserved here. It does no I/O, knows no clock and draws no numbers: whoever has it keeps
 //! on disk what it says, before anybody is told, and talks to the ledger.
 
+mod listing;
+mod restore;
+mod shortfalls;
+mod terms;
+
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
@@ -9,19 +14,19 @@ use farthing_ledger::{AccountId, Transfer, TransferFlags, TransferId};
 use farthing_risk::Context;
 
 use crate::accepted::Accepted;
-use crate::allowance::{Allowance, Saved};
+use crate::allowance::Allowance;
 use crate::allowances::Allowances;
 use crate::answer::{Answer, Refusal};
 use crate::clock::{NS_PER_S, Now};
-use crate::demand::Demand;
+
 use crate::finish::Astray;
 use crate::lesson::Taught;
 use crate::note::Note;
 use crate::refusals::Refusals;
 use crate::risk::Risk;
 use crate::turn::{Items, Outcome};
-use crate::window::Window;
-use farthing_client::edge::{AllowanceId, Lesson, LessonRow, Terms};
+use crate::unpaid::UnpaidList;
+use farthing_client::edge::{AllowanceId, Lesson, LessonRow};
 
 /// Sizes of an engine, and what it is called.
 #[derive(Debug, Clone)]
@@ -88,6 +93,11 @@ pub struct Engine {
     risk: Option<Risk>,
     referred: BTreeSet<AllowanceId>,
     pub(crate) refusals: Refusals,
+    /// Whether the caller drives the unpaid list.
+    lists: bool,
+    pub(crate) unpaid: UnpaidList,
+    /// Of the unsettled payments.
+    details_bytes: usize,
 }
 
 /// For each so many payments that wait for the ledger, they may wait once longer...
@@ -114,6 +124,9 @@ impl Engine {
             risk,
             referred: BTreeSet::new(),
             refusals: Refusals::default(),
+            lists: false,
+            unpaid: UnpaidList::default(),
+            details_bytes: 0,
         }
     }
 
@@ -148,7 +161,14 @@ impl Engine {
             let (sequence, verdict) = (known.sequence, known.verdict);
             return (Answer::Accepted { sequence, verdict }, None);
         }
-        let places = self.settings.unsettled_max.saturating_sub(self.unsettled);
+        if self.unpaid.waits_for_payee(transfer) {
+            // The ledger says why, and pays once the payee can take it again.
+            return (
+                self.refer(transfer, context, Refusal::NoAllowance, now),
+                None,
+            );
+        }
+        let places = self.places(transfer.debit_account_id);
         let forgets = self.order.len() >= self.settings.remembered_max
             && self.order.front().is_some_and(|(_, accepted_at)| {
                 now.moment.ns.saturating_sub(*accepted_at) < ASKED_AGAIN_NS
@@ -170,7 +190,7 @@ impl Engine {
                 None => {}
                 Some(why) => {
                     if why.wants_funds() {
-                        allowance.was_short(transfer.amount);
+                        allowance.was_short(transfer.amount, now);
                     }
                     refusal.get_or_insert(why);
                 }
@@ -288,6 +308,12 @@ impl Engine {
         Some((taught, note))
     }
 
+    /// The sequence for a change of the baselines that concerns no single transfer.
+    pub(crate) fn next_sequence(&mut self) -> u64 {
+        self.sequence += 1;
+        self.sequence
+    }
+
     fn remember(&mut self, accepted: &Accepted, content: u64, at: u64) {
         let known = Known {
             sequence: accepted.sequence,
@@ -300,111 +326,6 @@ impl Engine {
             let forgotten = self.order.pop_front();
             forgotten.and_then(|(id, _)| self.known.remove(&id));
         }
-    }
-
-    /// Puts an allowance on terms, new ones or other ones. The next turn reserves for it. Returns its epoch as well, which the right to
-    /// pay out of it has to name.
-    ///
-    /// # Errors
-    /// When there are too many.
-    pub fn allow(
-        &mut self,
-        terms: Terms,
-        found: Found,
-        now: &Now,
-    ) -> Result<(AllowanceId, u64), &'static str> {
-        let id = terms.id(&self.settings.edge);
-        let mut epoch = now.unix_ns;
-        let windows = vec![Window::default(); terms.caps.len()];
-        if let Some(allowance) = self.allowances.get_mut(id) {
-            let saved = &mut allowance.saved;
-            if !saved.is_superseded && !saved.is_closed {
-                // Another cap is another window; what was spent is counted from now on.
-                if saved.terms.caps != terms.caps {
-                    saved.windows = windows;
-                    saved.referrals.clear();
-                }
-                saved.terms = terms;
-                if std::mem::take(&mut saved.is_closing) {
-                    saved.epoch = epoch.max(saved.epoch + 1);
-                }
-                let epoch = saved.epoch;
-                allowance.is_asked = true;
-                self.allowances.hurry(id);
-                return Ok((id, epoch));
-            }
-            if !allowance.is_over() {
-                return Err("earlier accepted payments must settle first; try again");
-            }
-            epoch = epoch.max(allowance.saved.epoch + 1);
-        } else if self.allowances.len() >= self.settings.allowances_max {
-            return Err("this edge has reached its allowance limit");
-        }
-        let place = (terms.account, terms.ledger);
-        let mut demand = Demand::default();
-        demand.was_short((terms.amount_max / 16).max(terms.amount_min / 2), &terms);
-        let saved = Saved {
-            is_limited: found.is_limited,
-            reservation: None,
-            turn: None,
-            versions: found.versions,
-            is_superseded: false,
-            is_closing: false,
-            is_closed: false,
-            settled_through: self.sequence,
-            counted_through: self.sequence,
-            windows,
-            referrals: VecDeque::new(),
-            is_listed: false,
-            demand,
-            accepted_count: 0,
-            settled_count: 0,
-            terms,
-            epoch,
-        };
-        let mut allowance = Allowance::new(id, saved, now);
-        allowance.is_asked = true;
-        self.allowances.insert(place, allowance);
-        self.allowances.hurry(id);
-        Ok((id, epoch))
-    }
-
-    /// Whether a right that names this epoch is still one: it ends when its allowance is given back. Where there is no allowance it
-    /// does not matter.
-    #[must_use]
-    pub fn honours(&self, account: AccountId, ledger: u32, epoch: u64) -> bool {
-        let all = self.allowances.of((account.0, ledger));
-        all.is_none_or(|all| {
-            // One that is being given back pays nothing and leaves its payers to the ledger. Beside an open one it would be a right to that.
-            let is_open = all.iter().any(|it| !it.saved.is_closing);
-            let mut all = all.iter();
-            all.any(|it| it.saved.epoch == epoch && it.saved.is_closing != is_open)
-        })
-    }
-
-    /// Gives back what is left of the allowances for an account, or of all; `None` when there are none.
-    pub fn release(&mut self, account: Option<AccountId>) -> Vec<AllowanceId> {
-        self.ask(account, true)
-    }
-
-    /// Has them settled now.
-    pub fn settle(&mut self, account: Option<AccountId>) -> Vec<AllowanceId> {
-        self.ask(account, false)
-    }
-
-    fn ask(&mut self, account: Option<AccountId>, closes: bool) -> Vec<AllowanceId> {
-        let all = self.allowances.iter_mut();
-        let named = all.filter(|((id, _), _)| account.is_none_or(|account| account.0 == *id));
-        let mut asked = Vec::new();
-        for allowance in named.flat_map(|(_, allowances)| allowances) {
-            allowance.is_asked = true;
-            allowance.saved.is_closing |= closes;
-            asked.push(allowance.id);
-        }
-        for id in &asked {
-            self.allowances.hurry(*id);
-        }
-        asked
     }
 
     /// Allowances that have something to tell the ledger, at most so many.
@@ -430,7 +351,7 @@ impl Engine {
     /// The reservation that the turn under way asks for, and whether the answer says by itself how large it is.
     pub fn asked(&self, id: AllowanceId) -> Option<(TransferId, Option<u128>)> {
         let turn = self.get(id)?.saved.turn.as_ref()?;
-        let exact = turn.wanted == turn.floor || !self.get(id)?.saved.is_limited;
+        let exact = turn.wanted == turn.floor || !(self.lists || self.get(id)?.saved.is_limited);
         Some((TransferId(turn.base), exact.then_some(turn.wanted)))
     }
 
@@ -443,8 +364,10 @@ impl Engine {
 
     /// What came of the turn: which payments did not go the usual way.
     pub fn finish(&mut self, id: AllowanceId, outcome: Outcome, now: &Now) -> Astray {
-        let edge = self.settings.edge.clone();
-        self.end_turn(id, now, |allowance| allowance.finish(outcome, &edge, now))
+        let (edge, lists) = (self.settings.edge.clone(), self.lists);
+        self.end_turn(id, now, |allowance| {
+            allowance.finish(outcome, &edge, lists, now)
+        })
     }
 
     pub(crate) fn end_turn(
@@ -453,11 +376,16 @@ impl Engine {
         now: &Now,
         end: impl FnOnce(&mut Allowance) -> Astray,
     ) -> Astray {
-        let Some(allowance) = self.get_mut(id) else {
+        let Some(allowance) = self.allowances.get_mut(id) else {
             return Astray::default();
         };
         let before = allowance.unsettled.len();
+        self.details_bytes -= allowance.details_bytes;
         let astray = end(allowance);
+        self.details_bytes += allowance.details_bytes;
+        for entry in std::mem::take(&mut allowance.unpaid) {
+            self.unpaid.add(entry);
+        }
         let settled = before - allowance.unsettled.len();
         if !allowance.unsettled.is_empty() {
             self.allowances.waits(id, now.unix_ns);
@@ -465,94 +393,6 @@ impl Engine {
         self.allowances.hurry(id);
         self.unsettled -= settled;
         astray
-    }
-
-    /// What has to be on disk of an allowance; `None` when it is over and can be forgotten there.
-    pub fn saved(&self, id: AllowanceId) -> Option<Vec<u8>> {
-        let allowance = self.get(id)?;
-        // Structs of numbers, text and lists, which JSON can hold.
-        (!allowance.is_over()).then(|| serde_json::to_vec(&allowance.saved).unwrap_or_default())
-    }
-
-    /// Forgets an allowance that is over.
-    pub fn forget(&mut self, id: AllowanceId) {
-        self.allowances.remove(id);
-    }
-
-    /// After a restart: an allowance as [`Engine::saved`] had it. All of them come before payments.
-    ///
-    /// # Errors
-    /// When it cannot be read.
-    pub fn restore_allowance(&mut self, saved: &[u8], now: &Now) -> Result<(), serde_json::Error> {
-        let saved: Saved = serde_json::from_slice(saved)?;
-        let id = saved.terms.id(&self.settings.edge);
-        let place = (saved.terms.account, saved.terms.ledger);
-        self.sequence = self.sequence.max(saved.counted_through);
-        self.allowances
-            .insert(place, Allowance::new(id, saved, now));
-        Ok(())
-    }
-
-    /// After a restart: an accepted payment, in order; `is_apart` when it did not go the usual way.
-    pub fn restore_payment(&mut self, accepted: &Accepted, is_apart: bool) {
-        self.restore_noted_payment(accepted, is_apart, None);
-    }
-
-    pub(crate) fn restore_noted_payment(
-        &mut self,
-        accepted: &Accepted,
-        is_apart: bool,
-        note: Option<Note>,
-    ) {
-        self.sequence = self.sequence.max(accepted.sequence);
-        let content = self.hashes.hash_one(accepted.transfer.to_bytes());
-        self.remember(accepted, content, 0);
-        if let Some(risk) = &mut self.risk {
-            risk.restore(accepted, note);
-        }
-        if is_apart {
-            return;
-        }
-        let Some(allowance) = self.get_mut(accepted.allowance) else {
-            return;
-        };
-        let before = allowance.unsettled.len();
-        allowance.restore(*accepted);
-        let waits = allowance.unsettled.len() - before;
-        if waits > 0 {
-            allowance
-                .notes
-                .extend(note.map(|note| (note.sequence, note)));
-        }
-        self.unsettled += waits;
-    }
-
-    /// After a restart: something that the baselines had learned, in order with the payments.
-    pub fn restore_lesson(&mut self, taught: &Taught) {
-        self.restore_noted_lesson(taught, None);
-    }
-
-    pub(crate) fn restore_noted_lesson(&mut self, taught: &Taught, note: Option<Note>) {
-        self.sequence = self.sequence.max(taught.row.sequence);
-        if let Some(risk) = &mut self.risk {
-            risk.restore_lesson(taught, note);
-        }
-    }
-
-    /// Payments up to the first of these are settled, whichever allowance paid them, and not needed to remember ids or habits; nor are
-    /// lessons up to the second.
-    pub fn done_through(&self) -> (u64, u64) {
-        let all = self.allowances.iter();
-        let waiting = all.filter_map(|allowance| Some(allowance.unsettled.front()?.sequence));
-        let oldest = waiting.min().unwrap_or(self.sequence + 1);
-        let remembered = self.order.front().and_then(|(id, _)| self.known.get(id));
-        let remembered = remembered.map_or(oldest, |known| known.sequence);
-        let learned = self.risk.as_ref().map(Risk::done_through);
-        let payments = (oldest - 1).min(remembered - 1);
-        (
-            payments.min(learned.unwrap_or(u64::MAX)),
-            learned.unwrap_or(0),
-        )
     }
 
     /// What is thought of payments, when anybody is asked.

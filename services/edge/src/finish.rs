@@ -5,7 +5,9 @@ use farthing_ledger::CreateTransferStatus;
 use crate::accepted::Accepted;
 use crate::allowance::{Allowance, PAUSE_NS, Reservation};
 use crate::clock::Now;
+use crate::suspense::{self, Obstacle};
 use crate::turn::{Behind, Kind, Outcome, Turn};
+use crate::unpaid::{Entry, Hold, needs_operator};
 
 /// How long accepted payments wait before a frozen payer is tried again.
 const FROZEN_PAUSE_NS: u64 = 30 * farthing_ledger::NS_PER_S;
@@ -20,12 +22,12 @@ pub struct Astray {
 }
 
 /// Whether the ledger has something else under the id of a payment, or has refused that id for ever.
-fn is_taken(status: CreateTransferStatus) -> bool {
+pub(crate) fn is_taken(status: CreateTransferStatus) -> bool {
     status == CreateTransferStatus::IdAlreadyFailed || status.is_of_another()
 }
 
 /// Whether every payment to the same account would be refused like this one, and none can ever have been made.
-fn is_of_payee(status: CreateTransferStatus) -> bool {
+pub(crate) fn is_of_payee(status: CreateTransferStatus) -> bool {
     use CreateTransferStatus as Status;
     matches!(
         status,
@@ -35,9 +37,22 @@ fn is_of_payee(status: CreateTransferStatus) -> bool {
     )
 }
 
+pub(crate) fn is_paid(status: CreateTransferStatus) -> bool {
+    matches!(
+        status,
+        CreateTransferStatus::Created | CreateTransferStatus::Exists
+    )
+}
+
 impl Allowance {
-    /// What came of the turn.
-    pub(crate) fn finish(&mut self, outcome: Outcome, edge: &str, now: &Now) -> Astray {
+    /// What came of the turn. With `lists`, refused payments go to suspense and to the unpaid list.
+    pub(crate) fn finish(
+        &mut self,
+        outcome: Outcome,
+        edge: &str,
+        lists: bool,
+        now: &Now,
+    ) -> Astray {
         self.is_on_its_way = false;
         self.failures = 0;
         self.not_before = now.moment.ns.saturating_add(PAUSE_NS);
@@ -50,6 +65,7 @@ impl Allowance {
             Outcome::Each(each) => each.contains(&frozen),
             Outcome::Applied { .. } | Outcome::Superseded => false,
         };
+        let before = (self.unsettled.len(), self.saved.obstacles.len());
         let astray = match outcome {
             Outcome::Applied { reserved } => {
                 let records = turn.records(&self.place(edge, 0), self.unsettled.iter());
@@ -69,8 +85,10 @@ impl Allowance {
                 // Unless it was allowed again meanwhile.
                 self.saved.is_closed = turn.kind == Kind::Close && self.saved.is_closing;
                 self.offline = 0;
-                self.settled(turn.count);
-                Astray::default()
+                if reserved < turn.needed {
+                    self.top_up.deny(turn.needed, now);
+                }
+                self.settled(&turn)
             }
             Outcome::Superseded => {
                 // The reservation is this edge's own, whoever has the record: it still pays for what was accepted.
@@ -78,7 +96,7 @@ impl Allowance {
                 self.not_before = 0;
                 Astray::default()
             }
-            Outcome::Refused(item, status) => self.refused(&turn, item, status, edge),
+            Outcome::Refused(item, status) => self.refused(&turn, item, status, edge, lists),
             Outcome::Each(each) => {
                 // One payment each, from the newest on, so that places stay what they are.
                 let mut astray = Astray::default();
@@ -87,26 +105,67 @@ impl Allowance {
                     .1;
                 for (behind, status) in behind.into_iter().zip(each).rev() {
                     if let Behind::Payments(of) = behind {
-                        self.parted(&turn, of, status, &mut astray);
+                        self.parted(&turn, of, status, lists, &mut astray);
                     }
                 }
                 astray
             }
         };
-        if is_frozen && !self.unsettled.is_empty() {
-            self.not_before = now.moment.ns.saturating_add(FROZEN_PAUSE_NS);
+        let oldest = self
+            .unsettled
+            .front()
+            .map_or(u64::MAX, |accepted| accepted.sequence);
+        self.saved
+            .obstacles
+            .retain(|obstacle| obstacle.last >= oldest);
+        let has_progressed =
+            self.unsettled.len() < before.0 || self.saved.obstacles.len() > before.1;
+        let is_stuck = is_frozen && !has_progressed && (turn.is_paused || !lists);
+        if self.saved.is_paused {
+            self.top_up.deny(0, now);
+            let waits = if self.unsettled.is_empty() {
+                self.saved.reservation.is_none()
+            } else {
+                is_stuck
+            };
+            if waits {
+                self.not_before = now.moment.ns.saturating_add(FROZEN_PAUSE_NS);
+            }
         }
         astray
     }
 
-    /// The oldest so many are settled.
-    fn settled(&mut self, count: usize) {
-        for accepted in self.unsettled.drain(..count.min(self.unsettled.len())) {
-            self.notes.remove(&accepted.sequence);
-            self.unsettled_sum -= accepted.transfer.amount;
+    /// Removes an unsettled payment, and returns it with its details.
+    fn take(&mut self, at: usize) -> Option<(Accepted, Vec<u8>)> {
+        let accepted = self.unsettled.remove(at)?;
+        let details = self.details.remove(&accepted.sequence).unwrap_or_default();
+        self.notes.remove(&accepted.sequence);
+        self.details_bytes -= details.len();
+        self.unsettled_sum -= accepted.transfer.amount;
+        Some((accepted, details))
+    }
+
+    /// The turn's payments are booked or in suspense.
+    fn settled(&mut self, turn: &Turn) -> Astray {
+        let mut astray = Astray::default();
+        for at in 0..turn.count {
+            let Some((accepted, details)) = self.take(0) else {
+                break;
+            };
             self.saved.settled_through = accepted.sequence;
-            self.saved.settled_count += 1;
+            if let Some(status) = turn.suspends(&self.saved.obstacles, &accepted) {
+                self.unpaid.push(Entry::new(
+                    accepted,
+                    details,
+                    status,
+                    Hold::Open(turn.fresh_id(at).0),
+                ));
+                astray.apart.push((accepted, status));
+            } else {
+                self.saved.settled_count += 1;
+            }
         }
+        astray
     }
 
     fn refused(
@@ -115,6 +174,7 @@ impl Allowance {
         item: usize,
         status: CreateTransferStatus,
         edge: &str,
+        lists: bool,
     ) -> Astray {
         self.not_before = 0;
         let mut astray = Astray::default();
@@ -134,16 +194,20 @@ impl Allowance {
                 .take_while(|(place, at)| place == at);
             let sound = sound.count();
             match behind.swap_remove(item) {
+                // An earlier copy of the turn failed. The next turn finds out why.
+                Behind::Void if status == CreateTransferStatus::IdAlreadyFailed => {
+                    self.is_asked = true
+                }
                 // It has lapsed, or somebody gave it back.
                 Behind::Void => self.saved.reservation = None,
                 // The account takes no more, not even what it gets back: what there is is paid, and that is all.
-                Behind::Reserve => self.saved.is_closing = true,
+                Behind::Reserve => self.saved.is_paused = true,
                 Behind::Payments(mut of) => {
                     self.sound = Some(sound);
                     if is_of_payee(status) {
                         of = self.to_the_same(&of, turn.count);
                     }
-                    self.parted(turn, of, status, &mut astray);
+                    self.parted(turn, of, status, lists, &mut astray);
                 }
             }
         }
@@ -165,31 +229,49 @@ impl Allowance {
         turn: &Turn,
         of: Vec<usize>,
         status: CreateTransferStatus,
+        lists: bool,
         astray: &mut Astray,
     ) {
-        // The payees were promised these payments, and the funds cannot leave a frozen account. They wait for it.
+        let Some(first) = of.first().and_then(|at| self.unsettled.get(*at)).copied() else {
+            return;
+        };
+        let was_hold = turn.suspends(&self.saved.obstacles, &first).is_some();
+        let renames = is_taken(status) && !(lists && needs_operator(&first, status));
         if status == CreateTransferStatus::DebitAccountAlreadyClosed {
-            self.saved.is_closing = true;
+            self.saved.is_paused = true;
+            // Below feature level 4 a frozen account takes no hold, so the payments wait under their reservation.
+            if was_hold || !lists {
+                self.saved.obstacles.clear();
+                return;
+            }
+        }
+        if was_hold && is_taken(status) {
             return;
         }
-        let is_paid = matches!(
-            status,
-            CreateTransferStatus::Created | CreateTransferStatus::Exists
-        );
+        if lists && turn.kind != Kind::Late && !was_hold && !renames && !is_paid(status) {
+            self.saved
+                .obstacles
+                .push(Obstacle::new(&first, status, self.unsettled.iter()));
+            self.sound = self.sound.map(|sound| sound + 1);
+            self.is_asked = true;
+            return;
+        }
         for at in of.into_iter().rev() {
-            let Some(accepted) = self.unsettled.get_mut(at) else {
-                continue;
-            };
-            if is_taken(status) {
+            if renames && let Some(accepted) = self.unsettled.get_mut(at) {
                 accepted.rename(turn.fresh_id(at));
                 astray.renamed.push(*accepted);
-                continue;
-            }
-            if let Some(accepted) = self.unsettled.remove(at) {
-                self.notes.remove(&accepted.sequence);
-                self.unsettled_sum -= accepted.transfer.amount;
-                self.saved.settled_count += u64::from(is_paid);
+            } else if let Some((accepted, details)) = self.take(at) {
+                self.saved.settled_count += u64::from(is_paid(status));
                 astray.apart.push((accepted, status));
+                if lists && !is_paid(status) {
+                    let hold = if suspense::may_be_covered(status) {
+                        Hold::Planned(turn.fresh_id(at).0)
+                    } else {
+                        Hold::None
+                    };
+                    self.unpaid
+                        .push(Entry::new(accepted, details, status, hold));
+                }
             }
         }
     }

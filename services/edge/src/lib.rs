@@ -26,10 +26,14 @@ mod note;
 mod refusals;
 mod replay;
 mod risk;
+mod scorer;
 mod server;
 mod service;
 mod store;
+mod suspense;
+mod top_up;
 mod turn;
+mod unpaid;
 mod warm_start;
 mod window;
 
@@ -40,13 +44,16 @@ pub use engine::{Engine, Found, Settings};
 pub use error::Error;
 pub use farthing_client::edge::{AllowanceId, Cap, Right, RightLimits, Terms};
 pub use finish::Astray;
-pub use history::find_baselines;
+
 pub use lesson::Taught;
 pub use metrics::{registry as metrics_registry, serve as serve_metrics};
-pub use replay::{Replayed, replay};
+pub use replay::{Replayed, replay, replay_any};
 pub use risk::{PaymentTime, Risk};
+pub use scorer::{Export, ExportedPayment, ScorerOptions, find_baselines};
 pub use server::{Access, listen, serve};
 pub use service::{Config, Handle, Labelled, Service, Settled};
 pub use store::{Lost, StoreError};
 pub use turn::{Items, Outcome, Record};
+#[doc(hidden)]
+pub use unpaid::{Attempt, UnpaidList};
 pub use warm_start::{WarmStart, load_history};

@@ -58,6 +58,11 @@ impl Collector for EdgeMetrics {
             stranded = stranded.saturating_add(allowance.stranded(&now));
         }
         let waiting = engine.unsettled_count();
+        let listed = engine.unpaid.len();
+        let oldest = engine
+            .allowances()
+            .filter_map(|allowance| Some(allowance.unsettled.front()?.decided_at))
+            .min();
         drop(engine);
         let mut encoder = Encoder(encoder);
         let load = |count: &std::sync::atomic::AtomicU64| count.load(Ordering::Relaxed);
@@ -85,6 +90,19 @@ impl Collector for EdgeMetrics {
             "unsettled",
             "Accepted payments awaiting settlement.",
             one(waiting as f64),
+        )?;
+        encoder.gauge(
+            "unsettled_age_seconds",
+            "Age of the oldest payment awaiting settlement.",
+            one(oldest.map_or(0, |time| now.unix_ns.saturating_sub(time)) as f64 / 1e9),
+        )?;
+        encoder.gauge("listed", "Accepted payments that the ledger refused and that are neither booked nor cancelled yet.", one(listed as f64))?;
+        encoder.gauge(
+            "risk_sharing_failing",
+            "1 if this scorer cannot import the history of other scorers.",
+            one(f64::from(u8::from(
+                shared.sharing.is_failing.load(Ordering::Relaxed),
+            ))),
         )?;
         encoder.gauge(
             "allowances",

@@ -2,6 +2,8 @@
 //! the next transaction, so that one sync is enough for many payments.
 
 mod lookups;
+pub(crate) mod scorer;
+mod unpaid;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -85,8 +87,15 @@ pub(crate) enum Write {
     Apart(u64, CreateTransferStatus),
     Lesson(Taught),
     Note(Note),
+    Scorer(scorer::Change),
     Account(Account),
     Key(UsedKey),
+    /// The encoded key and metadata of the payment with this sequence.
+    Details(u64, Vec<u8>),
+    /// The hash of the metadata that the key with this id was used with.
+    Metadata(u128, u64),
+    /// `None`: it is booked or cancelled.
+    Unpaid(u64, Option<Vec<u8>>),
     /// Payments up to the first, and lessons up to the second, are needed no more.
     Forget(u64, u64),
 }
@@ -152,6 +161,8 @@ impl Store {
             transaction.open_table(NOTES)?;
             transaction.open_table(ALLOWANCES)?;
             lookups::create(&transaction)?;
+            unpaid::create(&transaction)?;
+            scorer::create(&transaction)?;
         }
         transaction.commit()?;
         let database = Arc::new(database);
@@ -233,6 +244,7 @@ fn write(database: &Database, jobs: &[Job]) -> Result<(), StoreError> {
         let mut lessons = transaction.open_table(LESSONS)?;
         let mut notes = transaction.open_table(NOTES)?;
         let mut allowances = transaction.open_table(ALLOWANCES)?;
+        let mut details = transaction.open_table(unpaid::DETAILS)?;
         for write in jobs.iter().flat_map(|job| &job.writes) {
             match write {
                 Write::Payment(accepted) => {
@@ -255,14 +267,24 @@ fn write(database: &Database, jobs: &[Job]) -> Result<(), StoreError> {
                 }
                 Write::Account(account) => lookups::put_account(&transaction, account)?,
                 Write::Key(used) => lookups::put_key(&transaction, used, lookups::KEYS_MAX)?,
+                Write::Details(sequence, bytes) => {
+                    details.insert(*sequence, bytes.as_slice())?;
+                }
+                Write::Metadata(id, hash) => lookups::put_metadata(&transaction, *id, *hash)?,
+                Write::Unpaid(sequence, row) => {
+                    unpaid::put(&transaction, *sequence, row.as_deref())?
+                }
                 Write::Note(note) => {
                     notes.insert(note.sequence, note.to_bytes().as_slice())?;
                 }
+                Write::Scorer(change) => change.put(&transaction)?,
                 Write::Forget(paid, learned) => {
+                    scorer::forget(&transaction, *learned)?;
                     notes.retain_in(..=u64::min(*paid, *learned), |_, _| false)?;
                     lessons.retain_in(..=*learned, |_, _| false)?;
                     payments.retain_in(..=*paid, |_, _| false)?;
                     apart.retain_in(..=*paid, |_, _| false)?;
+                    details.retain_in(..=*paid, |_, _| false)?;
                 }
             }
         }

@@ -15,6 +15,8 @@ use std::collections::BTreeMap;
 use farthing_client::edge::{
     AllowanceId, RecordValue, State, Terms, VerdictRow, record_key, reserve_account, verdict_values,
 };
+use farthing_ledger::billing::wallet::SUSPENSE_CODE;
+use farthing_ledger::edge::RESERVATION_MARK;
 use farthing_ledger::{
     AccountId, CreateTransferStatus, Transfer, TransferFlags, TransferId, WriteRecordStatus,
 };
@@ -23,9 +25,10 @@ use serde::{Deserialize, Serialize};
 use crate::accepted::Accepted;
 use crate::clock::Moment;
 use crate::note::{self, Note};
+use crate::suspense::{self, Obstacle};
 
 /// Payments of one turn, when each becomes a transfer: their verdicts fit into sixteen records, and their notes into eight.
-const PAYMENTS_MAX: usize = 1_000;
+pub(crate) const PAYMENTS_MAX: usize = 1_000;
 /// The same when there is a transfer for each payee.
 pub(crate) const NET_PAYMENTS_MAX: usize = 50_000;
 /// Payees of such a turn: with its records it fills a request.
@@ -68,6 +71,12 @@ pub(crate) struct Turn {
     /// It has a keyed payment and does not net. Only a transfer under the key's id keeps another edge from paying that key again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_keyed: bool,
+    /// What it must reserve for the callers that wait for it.
+    #[serde(default)]
+    pub(crate) needed: u128,
+    /// Its reservation only covers the rest of the accepted payments, so a frozen account permits it.
+    #[serde(default)]
+    pub(crate) is_paused: bool,
 }
 
 /// What a turn sends.
@@ -125,6 +134,7 @@ pub(crate) struct Place<'a> {
     pub(crate) versions: &'a [u64],
     /// Notes of its unsettled payments, by sequence.
     pub(crate) notes: &'a BTreeMap<u64, Note>,
+    pub(crate) obstacles: &'a [Obstacle],
     /// Its reservation.
     pub(crate) reservation: Option<u128>,
     /// Whether the account cannot be overdrawn, so that the ledger itself can give as much as there is.
@@ -220,7 +230,14 @@ impl Items {
             let sent = self.transfers.get(at);
             sent.is_some_and(|sent| found.iter().any(|found| is_same_payment(sent, found)))
         };
+        let is_void = |transfer: &Transfer| transfer.flags.resolves_pending();
         match outcome {
+            // Feature level 4 stores other flags, so a turn that was applied before it seems to differ.
+            Outcome::Refused(0, _)
+                if self.transfers.first().is_some_and(is_void) && !found.is_empty() =>
+            {
+                Outcome::Applied { reserved: 0 }
+            }
             Outcome::Refused(at, _) if is_there(at) => {
                 Outcome::Refused(at, CreateTransferStatus::Exists)
             }
@@ -269,6 +286,15 @@ impl Turn {
         self.terms.net && !self.has_keyed && self.kind != Kind::Late
     }
 
+    /// Why it sends a hold in place of this payment, if it does.
+    pub(crate) fn suspends(
+        &self,
+        obstacles: &[Obstacle],
+        accepted: &Accepted,
+    ) -> Option<CreateTransferStatus> {
+        suspense::reason(obstacles, accepted).filter(|_| self.kind != Kind::Late)
+    }
+
     /// The transfers, and what stands behind each.
     pub(crate) fn transfers<'a>(
         &self,
@@ -288,32 +314,32 @@ impl Turn {
             });
             behind.push(Behind::Void);
         }
-        let accepted = accepted.take(self.count).enumerate();
-        if self.nets() {
-            let mut payees = std::collections::BTreeMap::<_, (u128, Vec<usize>)>::new();
-            for (at, accepted) in accepted {
+        let mut payees = BTreeMap::<_, (u128, Vec<usize>)>::new();
+        for (at, accepted) in accepted.take(self.count).enumerate() {
+            if self.suspends(place.obstacles, accepted).is_some() {
+                transfers.push(suspense::hold(place.edge, accepted, self.fresh_id(at)));
+            } else if self.nets() {
                 let of = payees.entry(payee(&accepted.transfer)).or_default();
                 of.0 += accepted.transfer.amount;
                 of.1.push(at);
-            }
-            for (number, ((payee, code), (amount, of))) in payees.into_iter().enumerate() {
-                transfers.push(Transfer {
-                    id: TransferId(self.id(2 + number)),
-                    debit_account_id: AccountId(terms.account),
-                    credit_account_id: AccountId(payee),
-                    amount,
-                    user_data_64: of.len() as u64,
-                    ledger: terms.ledger,
-                    code,
-                    ..Transfer::default()
-                });
-                behind.push(Behind::Payments(of));
-            }
-        } else {
-            for (at, accepted) in accepted {
+                continue;
+            } else {
                 transfers.push(accepted.sent());
-                behind.push(Behind::Payments(vec![at]));
             }
+            behind.push(Behind::Payments(vec![at]));
+        }
+        for (number, ((payee, code), (amount, of))) in payees.into_iter().enumerate() {
+            transfers.push(Transfer {
+                id: TransferId(self.id(2 + number)),
+                debit_account_id: AccountId(terms.account),
+                credit_account_id: AccountId(payee),
+                amount,
+                user_data_64: of.len() as u64,
+                ledger: terms.ledger,
+                code,
+                ..Transfer::default()
+            });
+            behind.push(Behind::Payments(of));
         }
         if self.wanted > 0 {
             let mut flags = TransferFlags::PENDING;
@@ -326,9 +352,14 @@ impl Turn {
                 credit_account_id: AccountId(reserve_account(place.edge, terms.ledger)),
                 amount: self.wanted,
                 user_data_128: place.id.0,
+                user_data_32: RESERVATION_MARK,
                 timeout: terms.valid_s + terms.grace_s,
                 ledger: terms.ledger,
-                code: place.code,
+                code: if self.is_paused {
+                    SUSPENSE_CODE
+                } else {
+                    place.code
+                },
                 flags,
                 ..Transfer::default()
             });

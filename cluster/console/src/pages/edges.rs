@@ -88,8 +88,8 @@ async fn rows(shared: &Shared, looks: &[EdgeLook]) -> Markup {
                     td.number { (sums(status, |it| &it.reserved)) }
                     td.number { (sums(status, |it| &it.stranded)) }
                 }
-                @if status.refused_count > 0 {
-                    tr.alarm { td {} td colspan="8" { "The ledger refused " (count(status.refused_count)) " payments that were accepted here." } }
+                @if status.listed_count > 0 {
+                    tr.alarm { td {} td colspan="8" { (count(status.listed_count)) " accepted payments are unpaid. See " code { "farthing edge unpaid" } "." } }
                 }
                 @if status.ledger_silent_ms > 5_000 {
                     tr.alarm { td {} td colspan="8" { "No response from the ledger for " (count(status.ledger_silent_ms / 1_000)) " s." } }

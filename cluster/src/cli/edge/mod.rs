@@ -3,6 +3,7 @@
 mod allow;
 mod pay;
 mod rows;
+mod unpaid;
 
 use std::process::ExitCode;
 
@@ -38,6 +39,10 @@ pub(super) enum EdgeCommand {
     Settle(Named),
     /// Settle, then release the remaining funds.
     Release(Named),
+    /// List accepted payments that the ledger has not booked.
+    Unpaid(unpaid::List),
+    /// Book or cancel unpaid payments.
+    Resolve(Box<unpaid::Resolve>),
     /// Label payments as fraud or genuine, as feedback for an edge that runs with --risk.
     Label(Label),
     /// Restrict a payment token for delegation. Works offline.
@@ -137,8 +142,19 @@ impl EdgeCommand {
         if let Self::Narrow(narrow) = &self {
             return narrow.run(globals, printer).await;
         }
-        let client = globals.connect().await?;
+        let client = match &self {
+            // An edge serves these without the cluster.
+            Self::Pay(_) | Self::Unpaid(_) => globals
+                .way()?
+                .client()
+                .deadline(globals.deadline)
+                .build()
+                .map_err(failure)?,
+            _ => globals.connect().await?,
+        };
         let at = match &self {
+            Self::Unpaid(list) => &list.at,
+            Self::Resolve(resolve) => &resolve.at,
             Self::Status(at) | Self::List(at) => at,
             Self::Allow(allow) => &allow.at,
             Self::Pay(pay) => &pay.at,
@@ -149,6 +165,8 @@ impl EdgeCommand {
         let edge = client.edge(&at.edge).map_err(failure)?;
         let settled = match &self {
             Self::Pay(pay) => return pay.run(&client, edge, printer).await,
+            Self::Unpaid(list) => return list.run(&edge, printer).await,
+            Self::Resolve(resolve) => return resolve.run(&edge, printer).await,
             Self::Status(_) => {
                 let found = edge.status().await.map_err(failure)?;
                 printer.print(&status(&client, found).await?)?;
@@ -218,6 +236,13 @@ impl EdgeCommand {
             count(settled.settled_count),
             count(settled.refused_count)
         ))?;
+        let listed = edge.status().await.map_or(0, |status| status.listed_count);
+        if listed > 0 {
+            crate::output::tell(format!(
+                "warning: {} accepted payments are unpaid; keep this edge running and see `farthing edge unpaid`",
+                count(listed)
+            ));
+        }
         if settled.left_count > 0 {
             let what = format!(
                 "{} allowances could not be settled",

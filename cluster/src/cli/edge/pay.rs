@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::{At, rows};
 use crate::cli::keyed::{declined, key_or_new, keyed_failure};
+use crate::cli::notes;
 use crate::cli::risk::payment::PaymentFlags;
 use crate::cli::wallet::cause;
 use crate::failure::{Code, Failure};
@@ -22,6 +23,9 @@ pub(in crate::cli) struct Pay {
     /// printed before sending].
     #[arg(long, value_name = "KEY")]
     key: Option<String>,
+    /// Set a searchable metadata pair; repeatable.
+    #[arg(long, value_parser = notes::pair, value_name = "KEY=VALUE")]
+    metadata: Vec<(String, String)>,
     /// Payment token from `farthing edge allow`. Callers in the edge's --trust need none.
     #[arg(
         long,
@@ -47,9 +51,14 @@ impl Pay {
                 .map_err(|error| Failure::new(Code::Usage, format!("--token: {error}")))?;
             edge = edge.with_right(&token);
         }
+        let payment = notes::distinct(&self.metadata)?
+            .into_iter()
+            .fold(self.payment.payment(), |payment, (key, value)| {
+                payment.metadata(key, value)
+            });
         let key = key_or_new(self.key.clone());
         let receipt = edge
-            .pay_keyed(&key, &self.payment.payment())
+            .pay_keyed(&key, &payment)
             .await
             .map_err(|error| keyed_failure("payment", &key, error))?;
         if receipt.is_key_conflict() {

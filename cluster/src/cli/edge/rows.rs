@@ -104,6 +104,8 @@ pub(super) struct Status {
     settled: u64,
     /// Accepted payments that the ledger refused.
     unpaid: u64,
+    /// Those that are neither booked nor cancelled yet.
+    listed: u64,
     transfers: u64,
     ledger_silent_ms: u64,
     decision_us: [u64; 2],
@@ -124,6 +126,7 @@ impl Report for Status {
             ("settled", count(self.settled)),
             ("not settled yet", count(self.unsettled)),
             ("refused by the ledger", count(self.unpaid)),
+            ("listed as unpaid", count(self.listed)),
             ("transfers for that", count(self.transfers)),
             (
                 "ledger last heard",
@@ -165,6 +168,7 @@ pub(super) async fn status(client: &Client, found: StatusReply) -> Result<Status
         unsettled: found.unsettled_count,
         settled: found.settled_count,
         unpaid: found.refused_count,
+        listed: found.listed_count,
         transfers: found.transfer_count,
         ledger_silent_ms: found.ledger_silent_ms,
         decision_us: [found.decision_us_p50, found.decision_us_p99],

@@ -169,6 +169,12 @@ fn only_its_edge_may_end_a_reservation() {
         let paying = admin.edge(&edge.address).unwrap().with_right(&right);
         paying.authorise(&[stray, payment(50)]).await.unwrap();
         paying.release(None).await.unwrap();
+        assert_eq!(
+            spent(&admin).await,
+            (50, 1),
+            "the stray payment waits in suspense"
+        );
+        paying.cancel_unpaid(&[stray.id]).await.unwrap();
         assert_eq!(spent(&admin).await, (50, 0));
     });
 }

@@ -4,7 +4,8 @@ use std::time::Instant;
 
 use farthing_ledger::billing::{BillingEvent, TransactionDetails};
 use farthing_ledger::{Event, Order, RecordKey, Transfer, TransferId, TransferRow, edge};
-use farthing_proto::services::{account, second_id};
+use farthing_proto::services::account;
+use farthing_proto::services::second_id;
 
 use super::Paging;
 use crate::storage::rows::billing::{Term, is_edge_payment};

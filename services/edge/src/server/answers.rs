@@ -120,5 +120,6 @@ pub(super) fn status(shared: &Shared) -> wire::StatusReply {
         decision_us_p99: decision[1],
         durable_us_p50: durable[0],
         durable_us_p99: durable[1],
+        listed_count: engine.unpaid.len() as u64,
     }
 }

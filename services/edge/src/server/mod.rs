@@ -7,6 +7,8 @@ mod named;
 mod pay;
 mod payments;
 mod risk;
+mod scoring;
+mod unpaid;
 
 use std::path::Path;
 use std::time::Duration;
@@ -20,6 +22,7 @@ use farthing_proto::edge::v1 as wire;
 use farthing_proto::edge::v1::edge_server::{Edge, EdgeServer};
 use farthing_proto::edge::v1::payments_server::PaymentsServer;
 use farthing_proto::edge::v1::risk_server::RiskServer;
+use farthing_proto::edge::v1::unpaid_server::UnpaidServer;
 use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::limits::{ITEMS_MAX, MESSAGE_BYTES_MAX};
 use farthing_tls::{Acceptor, Whom};
@@ -113,6 +116,8 @@ pub async fn serve(
         refused.with_retry_after(RETRY_AFTER).into()
     };
     let service = EdgeService { handle, access };
+    let unpaid = UnpaidServer::new(service.clone());
+    let scoring = wire::scoring_server::ScoringServer::new(service.clone());
     let payments =
         PaymentsServer::new(service.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let risk = RiskServer::new(service.clone())
@@ -128,7 +133,9 @@ pub async fn serve(
         })
         .add_service(service)
         .add_service(risk)
+        .add_service(scoring)
         .add_service(payments)
+        .add_service(unpaid)
         .serve_with_incoming_shutdown(incoming, stop)
         .await
         .map_err(|error| failed(error.to_string()))

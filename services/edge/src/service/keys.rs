@@ -42,9 +42,19 @@ impl Locks {
     }
 }
 
+/// What a keyed payment has beside its transfer.
+#[derive(PartialEq, Eq)]
+pub(crate) struct Keyed {
+    /// Encoded as the ledger stores them.
+    pub(crate) details: Vec<u8>,
+    pub(crate) metadata_hash: Option<u64>,
+}
+
 pub(crate) struct Decided {
     pub(crate) answer: Answer,
     pub(crate) replayed: bool,
+    /// Only the metadata differs from the first use, so the booked transfer is not this payment.
+    pub(crate) differs: bool,
 }
 
 impl Handle {
@@ -53,28 +63,44 @@ impl Handle {
         &self,
         transfer: Transfer,
         context: PaymentContext,
+        keyed: Keyed,
         is_permitted: bool,
     ) -> Result<Decided, Error> {
         let handle = self.clone();
         let work = async move {
             let (answer, replayed) = match handle.shared.lookups.key(&transfer)? {
-                Some(used) if used.transfer == transfer => (used.answer, true),
+                Some(used)
+                    if used.transfer == transfer
+                        && handle.shared.lookups.metadata(transfer.id)? == keyed.metadata_hash =>
+                {
+                    (used.answer, true)
+                }
                 _ if !is_permitted => (Answer::refused(Refusal::NotPermitted), false),
-                Some(_) => (Answer::refused(Refusal::IdTaken), false),
+                Some(used) => {
+                    return Ok(Decided {
+                        answer: Answer::refused(Refusal::IdTaken),
+                        replayed: false,
+                        differs: used.transfer == transfer,
+                    });
+                }
                 None => {
                     let (answers, _) = handle
-                        .decide(&[transfer], &[context], Remember::Keys)
+                        .decide(&[transfer], &[context], Remember::Key(&keyed))
                         .await?;
                     (answers[0], false)
                 }
             };
-            Ok(Decided { answer, replayed })
+            Ok(Decided {
+                answer,
+                replayed,
+                differs: false,
+            })
         };
         self.shared.locks.run(transfer.id, work).await
     }
 
-    /// When the ledger booked this payment: as a fallback, for another edge, or before this edge lost its disk.
-    pub(crate) async fn booked_at(&self, payment: &Transfer) -> Option<u64> {
+    /// The payment, with the id that refunds it, if the ledger has booked it: as a fallback, for another edge, or before this edge lost its disk.
+    pub(crate) async fn booked(&self, payment: &Transfer) -> Option<Transfer> {
         let client = self.shared.client.with_deadline(LOOKUP_TIMEOUT);
         let found = client
             .lookup_transfers(&[payment.id, second_id(payment.id)])
@@ -89,10 +115,11 @@ impl Handle {
                 },
             )
         };
-        found
-            .into_iter()
-            .flatten()
-            .find(is_same)
-            .map(|found| found.timestamp)
+        let is_taken = found.first()?.is_some();
+        let booked = found.into_iter().flatten().find(is_same)?;
+        Some(Transfer {
+            id: if is_taken { booked.id } else { payment.id },
+            ..booked
+        })
     }
 }

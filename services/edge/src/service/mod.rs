@@ -1,11 +1,15 @@
 //! An edge at work: decisions under one lock, on disk before they are told, and turns that bring them to the ledger.
 
 mod accounts;
+mod doubt;
 mod fallback;
-mod feedback;
+pub(crate) mod feedback;
 mod keys;
 mod lessons;
+mod prepare;
+mod sharing;
 mod turns;
+mod unpaid;
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
@@ -21,7 +25,7 @@ use farthing_client::{
 };
 use farthing_risk::{Baselines, Frozen, Model, Policy};
 
-use crate::answer::Answer;
+use crate::answer::{Answer, Refusal};
 use crate::clock::Clock;
 use crate::counts::Counts;
 use crate::engine::{Engine, Found, Settings};
@@ -29,6 +33,7 @@ use crate::error::Error;
 use crate::risk::{PaymentTime, Risk};
 use crate::store::{Lookups, Store, UsedKey, Write, Writer};
 
+pub(crate) use self::keys::Keyed;
 pub use self::lessons::Labelled;
 
 /// Records that an allowance has at most: its terms, verdicts and notes.
@@ -58,6 +63,10 @@ pub(crate) struct Shared {
     writer: Writer,
     pub(crate) lookups: Lookups,
     locks: keys::Locks,
+    doubts: doubt::Doubts,
+    /// Held while listed payments are retried.
+    retrying: tokio::sync::Mutex<()>,
+    pub(crate) sharing: sharing::State,
     pub(crate) clock: Clock,
     pub(crate) counts: Counts,
     pub(crate) key: SigningKey,
@@ -76,12 +85,12 @@ pub struct Handle {
 
 /// Which answers are repeated, besides acceptances.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Remember {
+pub(crate) enum Remember<'a> {
     Nothing,
     /// In memory, because an earlier request may still arrive.
     Refusals,
     /// Every answer, on disk.
-    Keys,
+    Key(&'a Keyed),
 }
 
 /// What settling has done.
@@ -125,12 +134,13 @@ impl Service {
                 let (baselines, learned) = read_baselines(&dir)?;
                 let mut risk = Risk::new(baselines, learned, model, policy).with_time(time);
                 risk.label_delay_s = Self::LABEL_DELAY_DAYS * DAY_S;
+                risk.restore_sharing(store.progress()?, store.marks()?);
                 Some(risk)
             }
         };
         let clock = Clock::new();
         let now = clock.now();
-        let mut engine = Engine::new(settings, risk);
+        let mut engine = Engine::new(settings, risk).with_unpaid_list();
         let kept = store.read()?;
         for saved in &kept.allowances {
             let restored = engine.restore_allowance(saved, &now);
@@ -145,6 +155,8 @@ impl Service {
             engine.restore_noted_payment(accepted, *is_apart, note(accepted.sequence));
         }
         lessons.for_each(|taught| engine.restore_noted_lesson(taught, note(taught.row.sequence)));
+        sharing::resume(&mut engine, &store)?;
+        store.restore_unpaid(&kept, &mut engine)?;
         let lookups = store.lookups();
         let writer = store.start().map_err(crate::store::StoreError::Io)?;
         tracing::info!(
@@ -160,6 +172,9 @@ impl Service {
                 writer,
                 lookups,
                 locks: keys::Locks::new(),
+                doubts: doubt::Doubts::default(),
+                retrying: tokio::sync::Mutex::default(),
+                sharing: sharing::State::default(),
                 clock,
                 counts: Counts::new(),
                 key: SigningKey::from_bytes(&seed),
@@ -206,6 +221,7 @@ impl Service {
         let ended = tokio::select! {
             ended = turns::run(Arc::clone(shared)) => ended,
             ended = housekeeping => ended,
+            ended = unpaid::run(shared) => ended,
             ended = lessons::run(shared) => ended,
             () = stop => Ok(()),
         };
@@ -248,6 +264,8 @@ async fn save_baselines(shared: &Arc<Shared>) -> Result<(), Error> {
     let Some((baselines, through)) = to_save else {
         return Ok(());
     };
+    // The store holds the import cursor, so it must not be older than the file.
+    shared.writer.write(Vec::new()).await?;
     let dir = shared.dir.clone();
     let written = tokio::task::spawn_blocking(move || keep_baselines(&dir, &baselines, through));
     match written.await {
@@ -297,29 +315,48 @@ impl Handle {
         &self,
         transfers: &[Transfer],
         contexts: &[PaymentContext],
-        remember: Remember,
+        remember: Remember<'_>,
     ) -> Result<(Vec<Answer>, bool), Error> {
         let shared = &self.shared;
         let began = Instant::now();
-        let place = shared.writer.place().await?;
-        let mut before = Instant::now();
-        let now = shared.clock.now();
+        let mut preparation = prepare::Preparation::new(shared);
         let mut writes = Vec::with_capacity(transfers.len());
         let mut times = Vec::with_capacity(transfers.len());
         let (mut has_room, mut has_repeat) = (true, false);
         let (answers, is_counted, written) = {
-            let mut engine = shared.engine();
+            let prepare::Ready {
+                place,
+                mut engine,
+                now,
+                asked_at: mut before,
+            } = preparation.run(transfers).await?;
             let decided = transfers.iter().enumerate().map(|(at, transfer)| {
                 let context = engine.risk_mut().zip(contexts.get(at));
-                let context = context.map(|(risk, it)| risk.hash(it)).unwrap_or_default();
+                let context = context
+                    .map(|(risk, it)| risk.hash(transfer, it))
+                    .unwrap_or_default();
                 let (answer, accepted) = match engine.refusals.get(transfer, now.moment.ns) {
                     Some(answer) => {
                         has_repeat = true;
                         (answer, None)
                     }
+                    None if preparation.is_capped_elsewhere(transfer)
+                        && engine.is_new_payment(transfer) =>
+                    {
+                        (Answer::refused(Refusal::OverCap), None)
+                    }
                     None => engine.decide_with_context(transfer, context, &now),
                 };
-                if remember == Remember::Keys {
+                if let Remember::Key(keyed) = remember {
+                    writes.extend(
+                        keyed
+                            .metadata_hash
+                            .map(|hash| Write::Metadata(transfer.id.0, hash)),
+                    );
+                    if let Some((accepted, _)) = &accepted {
+                        engine.describe(accepted, keyed.details.clone());
+                        writes.push(Write::Details(accepted.sequence, keyed.details.clone()));
+                    }
                     writes.push(Write::Key(UsedKey {
                         transfer: *transfer,
                         answer,
@@ -347,7 +384,8 @@ impl Handle {
             // before the first answer could be.
             (answers, !referred.is_empty(), place.write(writes))
         };
-        if remember == Remember::Keys
+        drop(preparation);
+        if matches!(remember, Remember::Key(_))
             || is_counted
             || has_repeat
             || answers.iter().any(Answer::is_accepted)

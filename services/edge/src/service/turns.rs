@@ -9,11 +9,12 @@ use farthing_client::{
     CreateTransferStatus, Reason, RecordFlags, RecordItem, Request, SectionOutcomes, Transfer,
     WriteRecordStatus, ids,
 };
+use farthing_ledger::edge::Directive;
 use tokio::task::JoinSet;
 
-use super::{Shared, fallback};
+use super::{Shared, fallback, unpaid};
 use crate::error::Error;
-use crate::finish::Astray;
+use crate::finish::{Astray, is_paid};
 use crate::store::Write;
 use crate::turn::{Items, Outcome};
 
@@ -117,6 +118,25 @@ pub(super) async fn renew(shared: &Arc<Shared>, id: AllowanceId) -> Result<(), E
     Ok(())
 }
 
+/// Runs one turn, or waits for the one in flight.
+pub(super) async fn top_up(shared: &Arc<Shared>, id: AllowanceId) -> Result<(), Error> {
+    let in_flight = || {
+        shared
+            .engine()
+            .get(id)
+            .filter(|allowance| allowance.is_on_its_way)
+            .and_then(|allowance| Some(allowance.saved.turn.as_ref()?.base))
+    };
+    if !turn(shared, id).await?
+        && let Some(base) = in_flight()
+    {
+        while in_flight() == Some(base) {
+            tokio::time::sleep(LOOK_PERIOD).await;
+        }
+    }
+    Ok(())
+}
+
 /// A turn that was begun. Whoever asked for it may go away at any moment: unless its outcome was heard it is sent again.
 struct OnItsWay<'a> {
     shared: &'a Shared,
@@ -194,10 +214,11 @@ pub(super) async fn turn(shared: &Arc<Shared>, id: AllowanceId) -> Result<bool, 
                 .fetch_add(items.transfers.len() as u64, Ordering::Relaxed);
         }
         let mut writes: Vec<Write> = renamed.into_iter().map(Write::Payment).collect();
+        writes.extend(unpaid::writes(&mut engine));
         for (accepted, status) in apart {
             if !is_paid(status) {
                 let transfer = farthing_client::format_id(accepted.transfer.id.0);
-                tracing::warn!(%transfer, %status, "the ledger rejected a payment that this edge accepted");
+                tracing::warn!(%transfer, %status, "the ledger rejected an accepted payment; see `farthing edge unpaid`");
             }
             writes.push(Write::Apart(accepted.sequence, status));
         }
@@ -212,11 +233,39 @@ pub(super) async fn turn(shared: &Arc<Shared>, id: AllowanceId) -> Result<bool, 
     Ok(true)
 }
 
-const fn is_paid(status: CreateTransferStatus) -> bool {
-    matches!(
-        status,
-        CreateTransferStatus::Created | CreateTransferStatus::Exists
-    )
+/// Sends one request. Returns the statuses of the records and of the transfers.
+pub(super) async fn submit(
+    shared: &Shared,
+    directives: &[Directive],
+    records: &[RecordItem<'_>],
+    transfers: &[Transfer],
+) -> Result<(Vec<WriteRecordStatus>, Vec<CreateTransferStatus>), farthing_client::Error> {
+    let mut buffers = vec![Vec::new(); directives.len()];
+    let items = directives
+        .iter()
+        .zip(&mut buffers)
+        .map(|(directive, buffer)| directive.item(buffer));
+    let items: Vec<_> = items.chain(records.iter().copied()).collect();
+    let response = shared
+        .client
+        .submit(Request::new().records(&items).transfers(transfers))
+        .await?;
+    let (mut written, mut paid) = (Vec::new(), Vec::new());
+    for section in response.sections {
+        match section {
+            SectionOutcomes::Records(outcomes) => written.extend(
+                outcomes
+                    .iter()
+                    .skip(directives.len())
+                    .map(|outcome| outcome.status),
+            ),
+            SectionOutcomes::Transfers(outcomes) => {
+                paid.extend(outcomes.iter().map(|outcome| outcome.status))
+            }
+            SectionOutcomes::Accounts(_) | SectionOutcomes::Ledgers(_) => {}
+        }
+    }
+    Ok((written, paid))
 }
 
 /// Sends the items of a turn and says what came of them.
@@ -243,18 +292,8 @@ async fn send(
         }
     });
     let records: Vec<RecordItem<'_>> = records.collect();
-    let request = Request::new().records(&records).transfers(&items.transfers);
-    let response = shared.client.submit(request).await?;
-    let (mut written, mut paid) = (Vec::new(), Vec::new());
-    for section in response.sections {
-        match section {
-            SectionOutcomes::Records(outcomes) => written = outcomes,
-            SectionOutcomes::Transfers(outcomes) => paid = outcomes,
-            SectionOutcomes::Accounts(_) | SectionOutcomes::Ledgers(_) => {}
-        }
-    }
-    let written: Vec<WriteRecordStatus> = written.iter().map(|it| it.status).collect();
-    let paid: Vec<CreateTransferStatus> = paid.iter().map(|it| it.status).collect();
+    let directives = shared.engine().directives(id);
+    let (written, paid) = submit(shared, &directives, &records, &items.transfers).await?;
     let mut outcome = items.outcome(&written, &paid).unwrap_or_else(|status| {
         tracing::warn!(allowance = id.0, %status, "cannot write an allowance record");
         Outcome::Superseded

@@ -29,7 +29,9 @@ type KeyRow = (
 const KEYS: TableDefinition<'_, u128, KeyRow> = TableDefinition::new("keys");
 /// The ids in `keys`, oldest first.
 const KEY_ORDER: TableDefinition<'_, u64, u128> = TableDefinition::new("key_order");
-const REPORTS: TableDefinition<'_, u128, ()> = TableDefinition::new("reports");
+/// For the ids in `keys` that have metadata, its hash.
+const METADATA: TableDefinition<'_, u128, u64> = TableDefinition::new("key_metadata");
+pub(super) const REPORTS: TableDefinition<'_, u128, ()> = TableDefinition::new("reports");
 
 /// Older keys are forgotten. The ledger still has the ids of those that were paid.
 pub(super) const KEYS_MAX: u64 = 10_000_000;
@@ -55,6 +57,7 @@ pub(super) fn create(transaction: &WriteTransaction) -> Result<(), StoreError> {
     transaction.open_table(ACCOUNTS)?;
     transaction.open_table(NAMES)?;
     transaction.open_table(KEYS)?;
+    transaction.open_table(METADATA)?;
     transaction.open_table(REPORTS)?;
     Ok(())
 }
@@ -108,7 +111,17 @@ pub(super) fn put_key(
         && let Some((_, oldest)) = order.pop_first()?
     {
         keys.remove(oldest.value())?;
+        transaction.open_table(METADATA)?.remove(oldest.value())?;
     }
+    Ok(())
+}
+
+pub(super) fn put_metadata(
+    transaction: &WriteTransaction,
+    id: u128,
+    hash: u64,
+) -> Result<(), StoreError> {
+    transaction.open_table(METADATA)?.insert(id, hash)?;
     Ok(())
 }
 
@@ -133,7 +146,7 @@ impl Store {
 }
 
 /// Reads what is durable.
-pub(crate) struct Lookups(Arc<Database>);
+pub(crate) struct Lookups(pub(super) Arc<Database>);
 
 impl Lookups {
     pub(crate) fn account(&self, id_or_name: &str) -> Result<Option<Account>, StoreError> {
@@ -176,6 +189,15 @@ impl Lookups {
             ..*payment
         };
         Ok(Some(UsedKey { transfer, answer }))
+    }
+
+    pub(crate) fn metadata(&self, id: TransferId) -> Result<Option<u64>, StoreError> {
+        Ok(self
+            .0
+            .begin_read()?
+            .open_table(METADATA)?
+            .get(id.0)?
+            .map(|hash| hash.value()))
     }
 
     pub(crate) fn is_reported(&self, transfer: TransferId) -> Result<bool, StoreError> {

@@ -2,16 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use farthing_edge::{AllowanceId, Items, Outcome};
+use farthing_edge::{Accepted, AllowanceId, Attempt, Items, Outcome};
+use farthing_ledger::billing::wallet::SUSPENSE_CODE;
+use farthing_ledger::edge::{Directive, has_reservation_mark};
 use farthing_ledger::{
     Account, AccountFlags, AccountId, CreateTransferStatus, EntryBuilder, EntryReader, MemoryState,
-    PendingStatus, RecordFlags, RecordItem, RequestBuilder, Transfer, TransferFlags, TransferId,
-    View as _, WriteRecordStatus, apply,
+    PendingStatus, RecordFlags, RecordItem, RequestBuilder, SETTING_FEATURE_LEVEL, Setting,
+    Transfer, TransferFlags, TransferId, View as _, WriteRecordStatus, apply,
 };
 
 pub(crate) const LEDGER: u32 = 840;
 /// Gives payers their money.
-const SOURCE: u128 = 1_000;
+pub(crate) const SOURCE: u128 = 1_000;
 pub(crate) const SHOPS: [u128; 3] = [2_001, 2_002, 2_003];
 /// Takes what is paid without an edge.
 pub(crate) const ELSEWHERE: u128 = 2_004;
@@ -24,6 +26,16 @@ pub(crate) struct Books {
     /// How often each `user_data_128` was paid.
     paid: BTreeMap<u128, usize>,
     seen: usize,
+    /// The closing hold of each frozen account.
+    frozen: BTreeMap<u128, TransferId>,
+}
+
+fn directed(directives: &[Directive]) -> RequestBuilder {
+    directives
+        .iter()
+        .fold(RequestBuilder::new(b""), |request, directive| {
+            request.records(&[directive.item(&mut Vec::new())])
+        })
 }
 
 impl Books {
@@ -34,6 +46,7 @@ impl Books {
             ids: 1 << 100,
             paid: BTreeMap::new(),
             seen: 0,
+            frozen: BTreeMap::new(),
         };
         let account = |id, flags| Account {
             id: AccountId(id),
@@ -137,8 +150,99 @@ impl Books {
         });
     }
 
+    pub(crate) fn raise_level(&mut self) {
+        let level = Setting {
+            setting: SETTING_FEATURE_LEVEL,
+            reserved: 0,
+            value: 4,
+        };
+        self.apply(
+            &RequestBuilder::new(b"")
+                .settings(&[level])
+                .finish()
+                .unwrap(),
+        );
+    }
+
+    pub(crate) fn set_frozen(&mut self, account: u128, is_frozen: bool) {
+        if let Some(hold) = self.frozen.remove(&account) {
+            self.void(hold);
+        }
+        if is_frozen {
+            self.ids += 1;
+            let hold = Transfer {
+                id: TransferId(self.ids),
+                debit_account_id: AccountId(SOURCE),
+                credit_account_id: AccountId(account),
+                ledger: LEDGER,
+                code: 1,
+                flags: TransferFlags::PENDING.with(TransferFlags::CLOSING_CREDIT),
+                ..Transfer::default()
+            };
+            assert_eq!(self.create(hold), CreateTransferStatus::Created);
+            self.frozen.insert(account, hold.id);
+        }
+    }
+
+    pub(crate) fn attempt(
+        &mut self,
+        attempt: &Attempt,
+    ) -> (Vec<CreateTransferStatus>, Option<Transfer>) {
+        let request = directed(&attempt.directives)
+            .transfers(&attempt.transfers)
+            .finish()
+            .unwrap();
+        let statuses = self
+            .apply(&request)
+            .pop()
+            .unwrap()
+            .into_iter()
+            .filter_map(CreateTransferStatus::from_code);
+        (
+            statuses.collect(),
+            self.state
+                .transfers()
+                .iter()
+                .map(|row| row.transfer)
+                .find(|found| found.id == attempt.payment),
+        )
+    }
+
+    pub(crate) fn is_used(&self, id: TransferId) -> bool {
+        self.state.transfer(id).is_some()
+    }
+
+    pub(crate) fn suspends(&self, accepted: &Accepted) -> bool {
+        self.state.pendings().iter().any(|hold| {
+            hold.status == PendingStatus::Pending
+                && (
+                    hold.transfer.code,
+                    hold.transfer.user_data_64,
+                    hold.transfer.amount,
+                ) == (SUSPENSE_CODE, accepted.sequence, accepted.transfer.amount)
+        })
+    }
+
+    /// The amounts of the open suspense holds.
+    pub(crate) fn suspended(&self) -> Vec<u128> {
+        let open = self
+            .state
+            .pendings()
+            .iter()
+            .filter(|hold| hold.status == PendingStatus::Pending)
+            .map(|hold| hold.transfer);
+        open.filter(|hold| hold.code == SUSPENSE_CODE && !has_reservation_mark(hold))
+            .map(|hold| hold.amount)
+            .collect()
+    }
+
     /// What an edge's turn comes to; `base` is its reservation.
-    pub(crate) fn turn(&mut self, items: &Items, base: Option<TransferId>) -> Outcome {
+    pub(crate) fn turn(
+        &mut self,
+        items: &Items,
+        base: Option<TransferId>,
+        directives: &[Directive],
+    ) -> Outcome {
         let last = items.records.len().saturating_sub(1);
         let records = items
             .records
@@ -158,14 +262,17 @@ impl Books {
                 value: &record.value,
             });
         let records: Vec<RecordItem<'_>> = records.collect();
-        let mut builder = RequestBuilder::new(b"");
+        let mut builder = directed(directives);
         if !records.is_empty() {
             builder = builder.records(&records);
         }
         if !items.transfers.is_empty() {
             builder = builder.transfers(&items.transfers);
         }
-        let mut sections = self.apply(&builder.finish().unwrap()).into_iter();
+        let mut sections = self
+            .apply(&builder.finish().unwrap())
+            .into_iter()
+            .skip(directives.len());
         let written = if records.is_empty() {
             Vec::new()
         } else {

@@ -26,6 +26,7 @@ fn nothing_is_promised_that_is_not_reserved_and_nothing_is_paid_twice() {
         None => 0..number("FARTHING_SCHEDULES").unwrap_or(1_000),
     };
     let (mut accepted, mut lapsed, mut crashes) = (0, 0, 0);
+    let (mut uncovered, mut suspended) = (0, 0);
     for seed in seeds.clone() {
         let ran = std::panic::catch_unwind(|| {
             let mut world = World::new(seed);
@@ -33,7 +34,12 @@ fn nothing_is_promised_that_is_not_reserved_and_nothing_is_paid_twice() {
                 world.step();
             }
             world.heal();
-            (world.accepted, usize::from(world.lapsed > 0), world.crashes)
+            (
+                world.accepted,
+                usize::from(world.lapsed > 0),
+                world.crashes,
+                world.listed,
+            )
         });
         let Ok(counts) = ran else {
             panic!("schedule {seed} failed: FARTHING_SCHEDULE={seed} repeats it");
@@ -41,11 +47,17 @@ fn nothing_is_promised_that_is_not_reserved_and_nothing_is_paid_twice() {
         accepted += counts.0;
         lapsed += counts.1;
         crashes += counts.2;
+        uncovered += counts.3[0];
+        suspended += counts.3[1];
     }
     println!(
         "{accepted} payments accepted, {crashes} crashes, {lapsed} schedules in which funds went back before they were used"
     );
     if seeds.end - seeds.start > 100 {
         assert!(accepted > 1_000 && lapsed > 10 && crashes > 100);
+        assert!(
+            uncovered > 100 && suspended > 100,
+            "{uncovered} {suspended}"
+        );
     }
 }

@@ -1,12 +1,15 @@
 //! Edges, what they promised, and everything that goes wrong between them and the ledger.
 
-use std::collections::BTreeMap;
+mod unpaid;
 
-use farthing_client::edge::{reserve_account, second_id};
+use std::collections::{BTreeMap, BTreeSet};
+
+use farthing_client::edge::{is_keyed_id, reserve_account, second_id};
 use farthing_edge::{
-    Accepted, AllowanceId, Answer, Astray, Engine, Found, Items, Moment, Now, Outcome, Settings,
-    Terms,
+    Accepted, AllowanceId, Answer, Astray, Attempt, Engine, Found, Items, Moment, Now, Outcome,
+    Settings, Terms,
 };
+use farthing_ledger::edge::{Directive, KEYED_MARK};
 use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferId};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
@@ -22,6 +25,7 @@ const BEGIN: u64 = 1_700_000_000 * S;
 struct Disk {
     allowances: BTreeMap<AllowanceId, Vec<u8>>,
     payments: BTreeMap<u64, (Accepted, bool)>,
+    unpaid: BTreeMap<u64, Vec<u8>>,
 }
 
 struct Edge {
@@ -35,7 +39,9 @@ struct Edge {
     /// Did not go the usual way.
     apart: BTreeMap<u128, CreateTransferStatus>,
     /// Turns that were sent: what the network may deliver again.
-    sent: Vec<(Items, Option<TransferId>)>,
+    sent: Vec<(Items, Option<TransferId>, Vec<Directive>)>,
+    /// False for a program that embeds the engine without the unpaid list.
+    lists: bool,
     /// How far its clocks are off, and how fast they run, in millionths.
     boot: u64,
     booted: u64,
@@ -55,6 +61,11 @@ pub(crate) struct World {
     ids: u128,
     /// Somebody has taken reserved funds away by hand.
     is_robbed: bool,
+    /// Retries that were sent.
+    attempts: Vec<Attempt>,
+    cancelled: BTreeSet<u128>,
+    /// Listed payments at the end, without and with funds in suspense.
+    pub(crate) listed: [usize; 2],
     pub(crate) accepted: usize,
     pub(crate) lapsed: usize,
     pub(crate) crashes: usize,
@@ -65,15 +76,21 @@ fn mark(accepted: &Accepted) -> u128 {
     accepted.transfer.user_data_128
 }
 
-fn settings(name: &str) -> Settings {
-    Settings::new(name)
+fn engine(name: &str, lists: bool) -> Engine {
+    let engine = Engine::new(Settings::new(name), None);
+    if lists {
+        engine.with_unpaid_list()
+    } else {
+        engine
+    }
 }
 
 impl Edge {
-    fn new(name: &'static str, random: &mut StdRng, time: u64) -> Self {
+    fn new(name: &'static str, random: &mut StdRng, time: u64, lists: bool) -> Self {
         Self {
             name,
-            engine: Engine::new(settings(name), None),
+            lists,
+            engine: engine(name, lists),
             disk: Disk::default(),
             unwritten: Vec::new(),
             promised: BTreeMap::new(),
@@ -110,6 +127,7 @@ impl Edge {
     }
 
     fn save(&mut self, id: AllowanceId) {
+        self.save_list();
         match self.engine.saved(id) {
             Some(saved) => self.disk.allowances.insert(id, saved),
             None => {
@@ -122,7 +140,10 @@ impl Edge {
     /// The process dies and comes back with what is on disk.
     fn crash(&mut self, time: u64) {
         self.unwritten.clear();
-        self.engine = Engine::new(settings(self.name), None);
+        self.engine = engine(self.name, self.lists);
+        for (sequence, row) in &self.disk.unpaid {
+            assert!(self.engine.restore_unpaid(*sequence, row));
+        }
         let now = self.now(time);
         for saved in self.disk.allowances.values() {
             self.engine.restore_allowance(saved, &now).unwrap();
@@ -139,11 +160,18 @@ impl World {
         let time = BEGIN;
         let reserves = ["berlin", "paris"].map(|name| reserve_account(name, LEDGER));
         let payers = PAYERS.map(|payer| (payer, random.random_range(0..3_000)));
-        let books = Books::new(time, &payers, &reserves);
+        let mut books = Books::new(time, &payers, &reserves);
+        // The others reach feature level 4 at some point, or never.
+        if seed % 2 == 1 {
+            books.raise_level();
+        }
         // The third is a copy of the first under the same name, with a disk of its own.
-        let edges = ["berlin", "paris", "berlin"].map(|name| Edge::new(name, &mut random, time));
+        let edges = ["berlin", "paris", "berlin"]
+            .map(|name| Edge::new(name, &mut random, time, !seed.is_multiple_of(8)));
+        let amount_max = random.random_range(1..2_000);
         let terms = Terms {
-            amount_max: random.random_range(1..2_000),
+            amount_max,
+            amount_min: amount_max * random.random_range(0..3) / 4,
             valid_s: 10,
             grace_s: 40,
             net: random.random_bool(0.3),
@@ -158,6 +186,9 @@ impl World {
             terms,
             ids: 1 << 90,
             is_robbed: false,
+            attempts: Vec::new(),
+            cancelled: BTreeSet::new(),
+            listed: [0; 2],
             accepted: 0,
             lapsed: 0,
             crashes: 0,
@@ -187,6 +218,9 @@ impl World {
     pub(crate) fn step(&mut self) {
         let edge = self.random.random_range(0..self.edges.len());
         let payer = PAYERS[self.random.random_range(0..PAYERS.len())];
+        if self.edges[edge].lists {
+            self.trouble(edge);
+        }
         match self.random.random_range(0..100) {
             0..45 => self.pay(edge, payer),
             45..70 => self.take_turns(edge),
@@ -278,7 +312,7 @@ impl World {
 
     /// What an edge has reserved for an allowance; another one of its name has reservations of its own.
     fn reserved(&self, allowance: AllowanceId, edge: &Edge) -> u128 {
-        let own = |id| edge.sent.iter().any(|(_, base)| *base == Some(id));
+        let own = |id| edge.sent.iter().any(|(_, base, _)| *base == Some(id));
         let live = self.books.live(allowance);
         live.filter(|(id, _)| own(*id))
             .map(|(_, amount)| amount)
@@ -311,8 +345,16 @@ impl World {
         let used = self.edges[(edge + 1) % 3].promised.values().next_back();
         let used = used.map(|accepted| accepted.transfer.id);
         let id = used.filter(|_| self.random.random_bool(0.05));
+        let is_keyed = self.edges[edge].lists
+            && self
+                .random
+                .random_bool(if self.terms.net { 0.05 } else { 0.5 });
         let transfer = Transfer {
-            id: id.unwrap_or(TransferId(mark)),
+            id: id.unwrap_or(TransferId(if is_keyed {
+                KEYED_MARK << 96 | mark
+            } else {
+                mark
+            })),
             user_data_128: mark,
             debit_account_id: AccountId(payer),
             credit_account_id: AccountId(SHOPS[self.random.random_range(0..SHOPS.len())]),
@@ -321,9 +363,17 @@ impl World {
             code: 1,
             ..Transfer::default()
         };
+        // A caller repeats its key at another edge.
+        let repeated = self.edges[(edge + 1) % 3]
+            .promised
+            .values()
+            .next_back()
+            .map(|accepted| accepted.transfer)
+            .filter(|earlier| is_keyed_id(earlier.id) && self.random.random_bool(0.1));
+        let transfer = repeated.unwrap_or(transfer);
         let now = self.edges[edge].now(self.time);
         let (answer, accepted) = self.edges[edge].engine.decide(&transfer, &now);
-        assert_eq!(answer.is_accepted(), accepted.is_some());
+        assert!(repeated.is_some() || answer.is_accepted() == accepted.is_some());
         let Some(accepted) = accepted else { return };
         self.edges[edge].unwritten.push(accepted);
         self.tell(format_args!(
@@ -368,12 +418,16 @@ impl World {
                 .edges
                 .iter()
                 .any(|edge| edge.apart.contains_key(&mark(accepted)));
-            accepted.allowance == allowance && !is_apart && !self.has(accepted)
+            accepted.allowance == allowance
+                && !is_apart
+                && !self.has(accepted)
+                && !self.books.suspends(accepted)
         });
         waits.map(|accepted| accepted.transfer.amount).sum()
     }
 
     fn take_turns(&mut self, edge: usize) {
+        self.retry(edge);
         let now = self.edges[edge].now(self.time);
         for id in self.edges[edge].engine.due(&now, 10) {
             let base = self.new_id();
@@ -403,7 +457,11 @@ impl World {
                 self.keep(edge, id, astray);
                 continue;
             }
-            self.edges[edge].sent.push((items.clone(), reservation));
+            let mut directives = engine.directives(id);
+            directives.retain(|_| self.edges[edge].lists);
+            self.edges[edge]
+                .sent
+                .push((items.clone(), reservation, directives.clone()));
             let sent: Vec<_> = items
                 .transfers
                 .iter()
@@ -417,10 +475,10 @@ impl World {
                 _ if is_cut_off => None,
                 0 => None,
                 1 => {
-                    self.books.turn(&items, reservation);
+                    self.books.turn(&items, reservation, &directives);
                     None
                 }
-                _ => Some(self.books.turn(&items, reservation)),
+                _ => Some(self.books.turn(&items, reservation, &directives)),
             };
             match outcome {
                 None => self.edges[edge].engine.unanswered(id, &now),
@@ -456,8 +514,9 @@ impl World {
     fn deliver_again(&mut self, edge: usize) {
         let count = self.edges[edge].sent.len();
         if count > 0 {
-            let (items, base) = self.edges[edge].sent[self.random.random_range(0..count)].clone();
-            self.books.turn(&items, base);
+            let (items, base, directives) =
+                self.edges[edge].sent[self.random.random_range(0..count)].clone();
+            self.books.turn(&items, base, &directives);
         }
     }
 
@@ -468,42 +527,9 @@ impl World {
             edge.sync();
             edge.engine.release(None);
         }
-        for _ in 0..200 {
-            for edge in 0..self.edges.len() {
-                self.take_turns(edge);
-            }
-            self.pass(S);
-        }
-        let mut owed = BTreeMap::<u128, u128>::new();
-        for edge in &self.edges {
-            assert_eq!(
-                edge.engine.unsettled_count(),
-                0,
-                "payments are left at {}",
-                edge.name
-            );
-            for (id, accepted) in &edge.promised {
-                let status = edge.apart.get(id);
-                let paid = [CreateTransferStatus::Created, CreateTransferStatus::Exists];
-                let is_paid = status.is_none_or(|status| paid.contains(status));
-                if is_paid {
-                    let payee = accepted.transfer.credit_account_id.0;
-                    *owed.entry(payee).or_default() += accepted.transfer.amount;
-                }
-                if !self.terms.net {
-                    assert_eq!(is_paid, self.has(accepted), "{accepted:?} {status:?}");
-                }
-                // Nobody is left without his money but by force, or when an edge was away for longer than was agreed.
-                assert!(
-                    is_paid || self.is_robbed || self.lapsed > 0,
-                    "{accepted:?} {status:?}"
-                );
-            }
-        }
-        for shop in SHOPS {
-            let owed = owed.get(&shop).copied().unwrap_or_default();
-            assert_eq!(self.books.received(shop), owed, "what shop {shop} got");
-        }
+        self.run_for(200);
+        self.check_books();
+        self.resolve();
         for payer in PAYERS {
             for name in ["berlin", "paris"] {
                 let id = self.terms(payer).id(name);

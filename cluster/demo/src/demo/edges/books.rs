@@ -93,7 +93,11 @@ impl Accounts {
         for number in customers {
             // As much as there may ever be: how much of it is reserved follows from what is spent.
             let max = u128::from(self.spends[number] + SPARE);
-            let terms = Terms::new(customer(number).0, LEDGER, max);
+            // Card holders pay too seldom for a reservation to follow, and they must be able to pay during the partition.
+            let terms = Terms {
+                amount_min: max / 4,
+                ..Terms::new(customer(number).0, LEDGER, max)
+            };
             let edge = edge.clone();
             asked.spawn(async move { edge.allow(&terms).await.map(drop) });
             if asked.len() >= AT_A_TIME {
