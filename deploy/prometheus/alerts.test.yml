@@ -82,6 +82,30 @@ tests:
             exp_annotations: {summary: "The ledger refused payments that e had accepted"}
   - interval: 1m
     input_series:
+      - {series: 'farthing_edge_listed{job="farthing-edge", instance="e"}', values: "2x60 0x5"}
+      - {series: 'farthing_edge_unsettled_age_seconds{job="farthing-edge", instance="e"}', values: "0+60x5"}
+      - {series: 'farthing_edge_risk_sharing_failing{job="farthing-edge", instance="e"}', values: "1x10"}
+    alert_rule_test:
+      - eval_time: 1h
+        alertname: FarthingEdgeUnpaid
+        exp_alerts:
+          - exp_labels: {severity: critical, job: farthing-edge, instance: e}
+            exp_annotations: {summary: "The ledger refused payments that e had accepted"}
+      - {eval_time: 63m, alertname: FarthingEdgeUnpaid, exp_alerts: []}
+      - {eval_time: 1m, alertname: FarthingEdgeSettlementStalled, exp_alerts: []}
+      - eval_time: 4m
+        alertname: FarthingEdgeSettlementStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, job: farthing-edge, instance: e}
+            exp_annotations: {summary: "Edge e cannot settle accepted payments"}
+      - {eval_time: 3m, alertname: FarthingScorerNotSharing, exp_alerts: []}
+      - eval_time: 7m
+        alertname: FarthingScorerNotSharing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: farthing-edge, instance: e}
+            exp_annotations: {summary: "Edge e cannot import the history of other scorers"}
+  - interval: 1m
+    input_series:
       - {series: 'up{job="farthing-payments", instance="a"}', values: "1 0x60"}
       - {series: 'up{job="farthing-payments", instance="b"}', values: "1x20 0x40"}
       - {series: 'farthing_payments_overdue_seconds{job="farthing-payments", instance="a"}', values: "0x5 60+60x60"}

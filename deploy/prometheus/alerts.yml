@@ -168,10 +168,21 @@ groups:
         annotations:
           summary: "Edge {{ $labels.instance }} cannot reach the ledger: it will refuse payments when its allowances expire"
       - alert: FarthingEdgeUnpaid
-        expr: increase(farthing_edge_unpaid_total[15m]) > 0
+        expr: farthing_edge_listed > 0 or increase(farthing_edge_unpaid_total[15m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "The ledger refused payments that {{ $labels.instance }} had accepted"
+      - alert: FarthingEdgeSettlementStalled
+        expr: farthing_edge_unsettled_age_seconds > 120
+        labels: {severity: critical}
+        annotations:
+          summary: "Edge {{ $labels.instance }} cannot settle accepted payments"
+      - alert: FarthingScorerNotSharing
+        expr: farthing_edge_risk_sharing_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Edge {{ $labels.instance }} cannot import the history of other scorers"
   # Whoever works on payments out of the ledger is a job of its own, `farthing-payments`, which asks each at its --metrics. All say the
   # same of what is open.
   - name: farthing-payments
