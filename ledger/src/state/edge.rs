@@ -54,6 +54,7 @@ impl Settlement {
             .remove(&item.id)
             .filter(|_| is_payment || is_hold);
         policy.keeps_id = is_payment;
+        policy.wallet.counts_now = is_payment;
         policy.wallet.spends_credit = is_payment
             && details
                 .as_deref()

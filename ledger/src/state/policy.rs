@@ -110,6 +110,8 @@ pub(super) struct WalletTerms<'a> {
     /// The next leg takes any shortfall.
     pub(super) has_fallback: bool,
     pub(super) limits: Limiting,
+    /// It counts in the current windows, even if it continues a hold from before them.
+    pub(super) counts_now: bool,
     /// The sold grant that the leg refunds. It takes that credit first, and no other.
     pub(super) reverses: Option<u128>,
     /// The stream that the leg funds.

@@ -229,7 +229,8 @@ class Run:
         assert self.edge.pay(books(wallet), unique(), str(amount))["paid_by"] == "edge"
         self.edge.run("edge", "settle")
         self.edge.run("edge", "release")
-        self.pay_shop(wallet, amount)
+        wallet.charge(amount)
+        self.others["shop"] += amount
 
     def import_file(self, wallet, amount):
         self.provide(wallet, amount)

@@ -72,3 +72,12 @@ def test_the_guides_allowance_leaves_the_wallet_usable(cluster, api, books):
         marks = [f"--user-data-{bits}={reservation[f'user_data_{bits}']}" for bits in (32, 128)]
         cluster.run("transfer", "create", *payment(books, "1"), "--pending", *marks)
         assert len(cluster.json("account", "statement", books.wallet)["lines"]) == 5
+
+
+def test_a_new_limit_counts_payments_from_an_older_reservation(cluster, api, books):
+    with Edge(cluster) as edge:
+        edge.allow(books)
+        limit(api, books, "5")
+        edge.pay(books, "order", "4")
+        edge.run("edge", "release")
+    assert api.get(f"accounts/{books.wallet}/wallet")["limits"][0]["spent"] == "4.00"

@@ -91,7 +91,7 @@ impl Limits {
         Self {
             account,
             groups,
-            admitted_at: (!is_hold).then_some(carry.admitted_at),
+            admitted_at: (!is_hold && !policy.wallet.counts_now).then_some(carry.admitted_at),
             cap,
             admits_all: policy.wallet.limits == Limiting::Count,
         }
