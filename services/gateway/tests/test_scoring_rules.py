@@ -89,7 +89,8 @@ def test_every_debit_of_a_customer_needs_a_score(api: Api, required: Api, books:
     ]
     for path, body, status in requests:
         key, before = unique(), api.funds(books.wallet)
-        assert required.post(path, body, 422, key)["code"] == "risk_context_required", path
+        for context in [{}, {"risk_context": {}}, {"risk_context": {"country": "DE"}}]:
+            assert required.post(path, body | context, 422, key)["code"] == "risk_context_required", path
         for denied_key in [unique()] * 2:
             assert required.post(path, body | STOLEN, 409, denied_key)["code"] == "risk_denied", path
         assert api.funds(books.wallet) == before, path

@@ -45,6 +45,10 @@ impl Order {
                 "risk_context.approved: this client is not a --reviewer of the gateway",
             ));
         }
+        // A payment without a device counts as familiar, so a stolen key could hide by sending none.
+        let context = context.filter(|context| {
+            !rules.is_required || context.is_approved || !context.fields.device_id.is_empty()
+        });
         let is_screened = (context.is_some() || rules.is_required)
             && transaction
                 .legs
@@ -93,7 +97,7 @@ impl Order {
         self.withheld = Some(Problem::new(
             StatusCode::UNPROCESSABLE_ENTITY,
             "risk_context_required",
-            "this gateway scores every payment of a customer; add risk_context and retry with the same key",
+            "this gateway scores every payment of a customer; add risk_context with a device_id and retry with the same key",
         ));
     }
 
