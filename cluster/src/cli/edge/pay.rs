@@ -63,7 +63,7 @@ impl Pay {
             .map_err(|error| keyed_failure("payment", &key, error))?;
         if receipt.is_key_conflict() {
             return Err(declined("payment", "key_conflict", None).advise(
-"the key's first use may have paid; repeat that payment unchanged to get its result",
+"the key's first use may have paid; repeat that payment unchanged to get its result. If two edges accepted the key, see `farthing edge unpaid`",
 ));
         }
         let paid_by = match &receipt.paid {

@@ -45,5 +45,14 @@ pub(super) fn original(views: &mut Views<'_>, id: &str) -> Result<Option<Transfe
             "that edge payment is not booked yet; send this request again in a second, or see `farthing edge unpaid`",
         ));
     }
+    if let Some(row) = &found
+        && edge::is_keyed(row.transfer.id.0)
+        && views.reader.has_rival(&row.transfer, views.call.until)?
+    {
+        return Err(invalid(
+            "original_id",
+            "two edges accepted that key for different payments; resolve the conflict in `farthing edge unpaid` first",
+        ));
+    }
     Ok(found)
 }

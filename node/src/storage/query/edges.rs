@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use farthing_ledger::billing::wallet::SUSPENSE_CODE;
 use farthing_ledger::billing::{BillingEvent, TransactionDetails};
 use farthing_ledger::{Event, Order, RecordKey, Transfer, TransferId, TransferRow, edge};
 use farthing_proto::services::account;
@@ -72,6 +73,26 @@ impl Reader {
         Ok(TransactionDetails::from_bytes(&details.value)
             .filter(|details| details.fingerprint == id.0)
             .map(|_| row))
+    }
+
+    /// Whether another payment with this one's receipt is in suspense, among the payer's newest holds.
+    pub(crate) fn has_rival(&self, payment: &Transfer, until: Instant) -> Result<bool, Error> {
+        let paging = Paging {
+            order: Order::Reversed,
+            after: None,
+            limit: 1_000,
+            until,
+        };
+        for row in self.open_holds(payment.debit_account_id, &paging)?.rows {
+            if row.transfer.code == SUSPENSE_CODE
+                && let Some((details, _)) = self.transaction_of(row.transfer.id, row.sequence)?
+                && TransactionDetails::from_bytes(&details.value)
+                    .is_some_and(|details| details.fingerprint == payment.id.0)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Whether this is an edge's reservation or its void. Only that edge may use its reserve account, so no client can hide a hold.
