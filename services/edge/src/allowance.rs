@@ -373,6 +373,11 @@ impl Allowance {
             Kind::Close => !self.saved.is_closed,
             Kind::Renew => wanted > 0 || has_reservation || count > 0,
         };
+        let left = held.saturating_sub(sum);
+        let kept = left
+            .saturating_sub(std::mem::take(&mut self.top_up.unused))
+            .max(rest)
+            .max(terms.amount_min.min(left));
         if !has_work {
             return None;
         }
@@ -382,7 +387,7 @@ impl Allowance {
             count,
             sum,
             wanted,
-            floor: wanted.min(held.saturating_sub(sum)),
+            floor: wanted.min(kept),
             since: now.moment,
             terms: terms.clone(),
             has_keyed,

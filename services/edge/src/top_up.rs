@@ -11,6 +11,8 @@ pub(crate) const WAIT_NS: u64 = NS_PER_S;
 pub(crate) struct TopUp {
     /// The sum of the payments that wait.
     pub(crate) waiting: u128,
+    /// Reserved for payments that were then refused. The next turn may give it back.
+    pub(crate) unused: u128,
     /// The ledger did not reserve this much.
     denied: u128,
     denied_until_ns: u64,

@@ -101,9 +101,19 @@ def test_a_conflict_between_edges_waits_for_an_operator(cluster, api, books):
         other.run("edge", "resolve", "--account", books.shop, "--book")
         assert listed(other) == [(key, "key_conflict", True, "operator")]
         assert "key_conflict" in other.pay(books, key, "4", status=1)
+        assert "resolve the conflict" in cluster.run("transfer", "refund", first, status=2)
         other.run("edge", "resolve", first, "--book")
         second = other.pay(books, key, "4")["id"]
         assert [api.get(f"transfers/{it}")["amount"] for it in [first, second]] == ["3.00", "4.00"]
         assert api.funds(books.wallet) == ("93.00", "93.00")
         for command in [["refund", f"key:{key}"], ["get", "--key", key]]:
             assert "several edge payments" in cluster.run("transfer", *command, status=2)
+
+
+def test_a_refused_payment_does_not_lock_the_wallet(cluster, api, books):
+    with Edge(cluster) as edge:
+        edge.run("edge", "allow", books.wallet, "--max=500", "--valid=1h")
+        cluster.run("account", "freeze", books.shop)
+        edge.pay(books, "suspended", "50")
+        assert "credit_account_already_closed" in edge.pay(books, "refused", "50", status=1)
+        until(lambda: api.funds(books.wallet) == ("100.00", "37.50"))

@@ -374,6 +374,9 @@ impl Handle {
                 answer
             });
             let answers: Vec<Answer> = decided.collect();
+            if !answers.iter().all(Answer::is_accepted) {
+                preparation.give_back(&mut engine);
+            }
             let referred = engine.take_referred();
             writes.extend(
                 referred

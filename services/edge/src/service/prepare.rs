@@ -90,6 +90,17 @@ impl<'a> Preparation<'a> {
         }
     }
 
+    /// After a refusal, the top-ups must not keep the payers' funds locked.
+    pub(super) fn give_back(&mut self, engine: &mut Engine) {
+        for (id, sum) in &self.waiting {
+            if let Some(allowance) = engine.get_mut(*id) {
+                allowance.top_up.unused = allowance.top_up.unused.saturating_add(*sum);
+                allowance.is_asked = true;
+            }
+        }
+        self.wait_for(engine, Vec::new());
+    }
+
     fn wait_for(&mut self, engine: &mut Engine, funds: Vec<(AllowanceId, u128)>) {
         for (id, sum) in std::mem::replace(&mut self.waiting, funds) {
             if let Some(allowance) = engine.get_mut(id) {
