@@ -114,7 +114,8 @@ impl HalfSpaceTrees {
             (node.reference, node.latest) = (reference, if is_leaf { latest } else { 0 });
         }
         (self.filled, self.ready) = (filled, ready);
-        Ok(possible)
+        // Inner nodes are sums of leaves, and must be possible too.
+        Ok(possible && self.state().2.all(|[_, latest]| latest <= filled))
     }
 
     /// The mass of each node in the window being filled.
