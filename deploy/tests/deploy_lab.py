@@ -99,7 +99,9 @@ class Lab:
     def start(self, host, *command):
         """Runs a command in a host's network, with this machine's files."""
         # The PID namespace ends the command's children with it.
-        supervise = ["unshare", "--pid", "--fork", "bash", "-c", 'cat <&0 >/dev/null & "$@" & wait -n', "-"]
+        # `wait -n` can miss a command that has already exited.
+        script = 'trap "exit 0" USR1; { cat >/dev/null; kill -USR1 $$; } <&0 & "$@" & wait $!'
+        supervise = ["unshare", "--pid", "--fork", "bash", "-c", script, "-"]
         return self.spawn(["nsenter", "--net", "--target", self.networks[host], *supervise, *command])
 
     def root(self, name):
