@@ -162,6 +162,8 @@ fn a_receiver_that_fails_has_all_events_and_dead_letters_are_kept() {
     let mut args = receiver.args();
     args.extend(["--name", "one"].map(str::to_owned));
     let mut second = Running::start_as(&cluster, "second", &args);
+    // The first sink notices only when it next saves, so the event must follow the takeover.
+    second.wait_for(42);
     cluster.ok([
         "account", "create", "--id", "41", "--ledger", "978", "--code", "1",
     ]);
