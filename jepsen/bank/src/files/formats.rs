@@ -2,8 +2,27 @@
 
 use chrono::DateTime;
 
-/// The account that reports are about.
+/// The account that reports are about by default.
 pub const ACCOUNT: &str = "NL91ABNA0417164300";
+
+/// Writes the reports of one account.
+#[derive(Debug, Clone)]
+pub(super) struct Writer {
+    pub(super) account: String,
+    /// By default EUR in ISO 20022, and USD in BAI2.
+    pub(super) currency: Option<String>,
+    pub(super) return_code: &'static str,
+}
+
+impl Default for Writer {
+    fn default() -> Self {
+        Self {
+            account: ACCOUNT.to_owned(),
+            currency: None,
+            return_code: "MD07",
+        }
+    }
+}
 
 /// One payment of a file.
 #[derive(Debug, Clone)]
@@ -16,6 +35,25 @@ pub struct Order {
     pub payee: String,
     /// Its ACH entry record or XML.
     pub text: String,
+}
+
+impl Order {
+    /// The payee's account number.
+    pub fn account(&self) -> &str {
+        match self.text.split_once("<CdtrAcct><Id>") {
+            Some((_, id)) if id.starts_with("<IBAN>") => after(id, "<IBAN>"),
+            Some((_, id)) => after(id, "<Id>"),
+            None => self.text[12..29].trim(),
+        }
+    }
+
+    /// Its remittance text. A Nacha file has that in the next record.
+    pub(super) fn remittance<'a>(&'a self, file: &'a str) -> &'a str {
+        match file.lines().skip_while(|line| *line != self.text).nth(1) {
+            Some(addenda) if addenda.starts_with('7') => addenda[3..83].trim(),
+            _ => after(&self.text, "<Ustrd>"),
+        }
+    }
 }
 
 /// How the bank codes an entry.
@@ -59,7 +97,7 @@ fn after<'a>(text: &'a str, tag: &str) -> &'a str {
         .unwrap_or_default()
 }
 
-/// The id and the orders of a pain.001 or Nacha file.
+/// The id and the orders of a pain.001, pacs.008 or Nacha file.
 pub fn read(file: &str) -> (String, Vec<Order>) {
     let order = |text: &str, id: &str, amount: &str, payee: &str| Order {
         id: id.to_owned(),
@@ -72,7 +110,7 @@ pub fn read(file: &str) -> (String, Vec<Order>) {
             order(
                 text,
                 after(text, "<EndToEndId>"),
-                after(text, "\"EUR\">"),
+                after(after(text, " Ccy="), ">"),
                 after(text, "<Cdtr><Nm>"),
             )
         });
@@ -107,15 +145,6 @@ fn tag(name: &str, content: &str) -> String {
     })
 }
 
-fn money(cents: i64) -> String {
-    let side = if cents < 0 { "DBIT" } else { "CRDT" };
-    format!(
-        "<Amt Ccy=\"EUR\">{}.{:02}</Amt><CdtDbtInd>{side}</CdtDbtInd>",
-        cents.abs() / 100,
-        cents.abs() % 100
-    )
-}
-
 fn document(version: &str, root: &str, body: &str) -> String {
     let header = "<GrpHdr><MsgId>M</MsgId><CreDtTm>2026-01-01T00:00:00Z</CreDtTm></GrpHdr>";
     format!(
@@ -137,122 +166,154 @@ pub fn rejection(file: &str, order: &Order, code: &str) -> String {
     )
 }
 
-fn ntry(entry: &Entry) -> String {
-    let marked = |mark, path, code| tag(path, if entry.mark == mark { code } else { "" });
-    let details = [
-        tag(
-            "Refs",
-            &(tag("AcctSvcrRef", &entry.transaction) + &tag("EndToEndId", &entry.order)),
-        ),
-        tag(
-            "RmtInf",
-            &entry
-                .text
-                .lines()
-                .map(|line| tag("Ustrd", line))
-                .collect::<String>(),
-        ),
-        marked(Mark::Return, "RtrInf/Rsn/Cd", "MD07"),
-    ];
-    let fields = [
-        money(entry.cents),
-        marked(Mark::Reversal, "RvslInd", "true"),
-        tag("Sts/Cd", "BOOK"),
-        tag("BookgDt/Dt", &date(entry.day)),
-        tag("AcctSvcrRef", &entry.reference),
-        marked(Mark::Fee, "BkTxCd/Domn/Fmly/SubFmlyCd", "CHRG"),
-        tag(
-            "NtryDtls",
-            &(tag("Btch/PmtInfId", &entry.file) + &tag("TxDtls", &details.concat())),
-        ),
-    ];
-    tag("Ntry", &fields.concat())
-}
+impl Writer {
+    fn money(&self, cents: i64) -> String {
+        let currency = self.currency.as_deref().unwrap_or("EUR");
+        let side = if cents < 0 { "DBIT" } else { "CRDT" };
+        format!(
+            "<Amt Ccy=\"{currency}\">{}.{:02}</Amt><CdtDbtInd>{side}</CdtDbtInd>",
+            cents.abs() / 100,
+            cents.abs() % 100
+        )
+    }
 
-fn section(name: &str, balances: &str, entries: &[Entry]) -> String {
-    tag(
-        name,
-        &[
-            tag("Id", "1"),
-            tag("Acct/Id/IBAN", ACCOUNT),
-            balances.to_owned(),
-            entries.iter().map(ntry).collect(),
-        ]
-        .concat(),
-    )
+    fn ntry(&self, entry: &Entry) -> String {
+        let marked = |mark, path, code| tag(path, if entry.mark == mark { code } else { "" });
+        let details = [
+            tag(
+                "Refs",
+                &(tag("AcctSvcrRef", &entry.transaction) + &tag("EndToEndId", &entry.order)),
+            ),
+            tag(
+                "RmtInf",
+                &entry
+                    .text
+                    .lines()
+                    .map(|line| tag("Ustrd", line))
+                    .collect::<String>(),
+            ),
+            marked(Mark::Return, "RtrInf/Rsn/Cd", self.return_code),
+        ];
+        let fields = [
+            self.money(entry.cents),
+            marked(Mark::Reversal, "RvslInd", "true"),
+            tag("Sts/Cd", "BOOK"),
+            tag("BookgDt/Dt", &date(entry.day)),
+            tag("AcctSvcrRef", &entry.reference),
+            marked(Mark::Fee, "BkTxCd/Domn/Fmly/SubFmlyCd", "CHRG"),
+            tag(
+                "NtryDtls",
+                &(tag("Btch/PmtInfId", &entry.file) + &tag("TxDtls", &details.concat())),
+            ),
+        ];
+        tag("Ntry", &fields.concat())
+    }
+
+    fn section(&self, name: &str, balances: &str, entries: &[Entry]) -> String {
+        tag(
+            name,
+            &[
+                tag("Id", "1"),
+                tag(
+                    if self.account.starts_with(char::is_alphabetic) {
+                        "Acct/Id/IBAN"
+                    } else {
+                        "Acct/Id/Othr/Id"
+                    },
+                    &self.account,
+                ),
+                balances.to_owned(),
+                entries.iter().map(|entry| self.ntry(entry)).collect(),
+            ]
+            .concat(),
+        )
+    }
+
+    pub(super) fn camt054(&self, entries: &[Entry]) -> String {
+        document(
+            "camt.054.001.08",
+            "BkToCstmrDbtCdtNtfctn",
+            &self.section("Ntfctn", "", entries),
+        )
+    }
+
+    pub(super) fn camt053(&self, day: i64, closing: i64, entries: &[Entry]) -> String {
+        let opening = closing - entries.iter().map(|entry| entry.cents).sum::<i64>();
+        let balance = |code, cents| {
+            tag(
+                "Bal",
+                &[
+                    tag("Tp/CdOrPrtry/Cd", code),
+                    self.money(cents),
+                    tag("Dt/Dt", &date(day)),
+                ]
+                .concat(),
+            )
+        };
+        document(
+            "camt.053.001.08",
+            "BkToCstmrStmt",
+            &self.section(
+                "Stmt",
+                &(balance("OPBD", opening) + &balance("CLBD", closing)),
+                entries,
+            ),
+        )
+    }
+
+    pub(super) fn bai2(&self, day: i64, closing: Option<i64>, entries: &[Entry]) -> String {
+        let date = date(day)[2..].replace('-', "");
+        let (modifier, balance) =
+            closing.map_or((3, String::new()), |cents| (2, format!(",015,{cents},,")));
+        let (account, currency) = (&self.account, self.currency.as_deref().unwrap_or("USD"));
+        let mut text = format!(
+            "01,BANK,US,{date},0900,1,,,2/\n02,US,BANK,1,{date},,{currency},{modifier}/\n03,{account},{currency}{balance}/\n"
+        );
+        for entry in entries {
+            let codes = match entry.mark {
+                Mark::None => [466, 142],
+                Mark::Return => [557, 257],
+                Mark::Reversal => [552, 252],
+                Mark::Fee => [698, 398],
+            };
+            let (code, words) = (
+                codes[usize::from(entry.cents > 0)],
+                entry.text.replace('\n', " "),
+            );
+            text += &format!(
+                "16,{code},{},Z,{},,ACH {} {} {words}\n",
+                entry.cents.abs(),
+                entry.reference,
+                entry.order,
+                entry.file
+            );
+        }
+        let (total, count) = (
+            closing.unwrap_or(0) + entries.iter().map(|entry| entry.cents.abs()).sum::<i64>(),
+            entries.len(),
+        );
+        text + &format!(
+            "49,{total},{}/\n98,{total},1,{}/\n99,{total},1,{}/\n",
+            count + 2,
+            count + 4,
+            count + 6
+        )
+    }
 }
 
 /// A camt.054 notification.
 pub fn camt054(entries: &[Entry]) -> String {
-    document(
-        "camt.054.001.08",
-        "BkToCstmrDbtCdtNtfctn",
-        &section("Ntfctn", "", entries),
-    )
+    Writer::default().camt054(entries)
 }
 
 /// A camt.053 statement.
 pub fn camt053(day: i64, closing: i64, entries: &[Entry]) -> String {
-    let opening = closing - entries.iter().map(|entry| entry.cents).sum::<i64>();
-    let balance = |code, cents| {
-        tag(
-            "Bal",
-            &[
-                tag("Tp/CdOrPrtry/Cd", code),
-                money(cents),
-                tag("Dt/Dt", &date(day)),
-            ]
-            .concat(),
-        )
-    };
-    document(
-        "camt.053.001.08",
-        "BkToCstmrStmt",
-        &section(
-            "Stmt",
-            &(balance("OPBD", opening) + &balance("CLBD", closing)),
-            entries,
-        ),
-    )
+    Writer::default().camt053(day, closing, entries)
 }
 
 /// A final BAI2 report, or an interim one if there is no closing balance.
 pub fn bai2(day: i64, closing: Option<i64>, entries: &[Entry]) -> String {
-    let date = date(day)[2..].replace('-', "");
-    let (modifier, balance) =
-        closing.map_or((3, String::new()), |cents| (2, format!(",015,{cents},,")));
-    let mut text = format!(
-        "01,BANK,US,{date},0900,1,,,2/\n02,US,BANK,1,{date},,USD,{modifier}/\n03,{ACCOUNT},USD{balance}/\n"
-    );
-    for entry in entries {
-        let codes = match entry.mark {
-            Mark::None => [466, 142],
-            Mark::Return => [557, 257],
-            Mark::Reversal => [552, 252],
-            Mark::Fee => [698, 398],
-        };
-        let (code, words) = (
-            codes[usize::from(entry.cents > 0)],
-            entry.text.replace('\n', " "),
-        );
-        text += &format!(
-            "16,{code},{},Z,{},,ACH {} {} {words}\n",
-            entry.cents.abs(),
-            entry.reference,
-            entry.order,
-            entry.file
-        );
-    }
-    let (total, count) = (
-        closing.unwrap_or(0) + entries.iter().map(|entry| entry.cents.abs()).sum::<i64>(),
-        entries.len(),
-    );
-    text + &format!(
-        "49,{total},{}/\n98,{total},1,{}/\n99,{total},1,{}/\n",
-        count + 2,
-        count + 4,
-        count + 6
-    )
+    Writer::default().bai2(day, closing, entries)
 }
 
 /// A Nacha file with a batch for each order: a return for an R code, or a notification of change for a C code with its data.

@@ -1,6 +1,8 @@
 //! A bank that exchanges files. It detects no duplicates, and reports late, twice and out of order. It can also make mistakes:
 //! it debits twice, reverses, books again, nets fees and reuses references.
 
+mod banks;
+mod cover;
 pub mod formats;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,7 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
 
-use self::formats::{Entry, Mark, Order};
+pub use self::banks::{Banks, Route};
+pub use self::cover::Knowledge;
+use self::cover::{Cover, News};
+use self::formats::{Entry, Mark, Order, Writer};
 
 /// One account at the bank.
 #[derive(Debug)]
@@ -17,6 +22,10 @@ pub struct FileBank {
     pub is_ach: bool,
     /// The probability that it gets an entry wrong.
     pub mistakes: f64,
+    /// The probability that it rejects an ISO 20022 order.
+    pub rejections: f64,
+    /// As one of [`Banks`], it writes no statement at weekends, and dates those days' entries Monday.
+    pub closes_at_weekends: bool,
     /// It debits each order, instead of a file's total.
     pub itemises: bool,
     /// Our balance, in cents.
@@ -34,7 +43,9 @@ pub struct FileBank {
     entries: Vec<Entry>,
     notified: usize,
     tomorrow: Vec<Entry>,
-    mail: Vec<String>,
+    mail: Vec<(String, News)>,
+    writer: Writer,
+    cover: Cover,
     references: u64,
     random: SmallRng,
 }
@@ -46,6 +57,8 @@ impl FileBank {
         Self {
             is_ach,
             mistakes: 0.0,
+            rejections: 0.15,
+            closes_at_weekends: false,
             itemises: random.random(),
             balance,
             day,
@@ -57,9 +70,26 @@ impl FileBank {
             notified: 0,
             tomorrow: Vec::new(),
             mail: Vec::new(),
+            writer: Writer::default(),
+            cover: Cover::new(balance),
             references: 0,
             random,
         }
+    }
+
+    /// Sets the account number and the currency, which must have two decimals.
+    #[must_use]
+    pub fn with_account(mut self, number: &str, currency: &str) -> Self {
+        self.writer.account = number.to_owned();
+        self.writer.currency = Some(currency.to_owned());
+        self
+    }
+
+    /// Sets the reason code of its ISO 20022 returns. The default is MD07.
+    #[must_use]
+    pub fn with_return_code(mut self, code: &'static str) -> Self {
+        self.writer.return_code = code;
+        self
     }
 
     fn count(&mut self, what: &'static str) {
@@ -73,6 +103,7 @@ impl FileBank {
             entry.reference = format!("B{}", self.references);
         }
         self.balance += entry.cents;
+        self.cover.post(&entry);
         self.entries.push(Entry {
             day: self.day,
             ..entry
@@ -116,8 +147,14 @@ impl FileBank {
     /// Executes a payment file.
     pub fn take(&mut self, text: &str) {
         let (file, orders) = formats::read(text);
-        let mut debits = Vec::new();
+        self.execute(file, orders, self.knowledge());
+    }
+
+    /// Returns the orders that it accepts.
+    fn execute(&mut self, file: String, orders: Vec<Order>, known: Knowledge) -> Vec<Order> {
+        let (mut debits, mut accepted) = (Vec::new(), Vec::new());
         for order in orders {
+            self.cover.order(&order.id, order.cents, known);
             let debit = Entry {
                 cents: -order.cents,
                 order: order.id.clone(),
@@ -126,14 +163,18 @@ impl FileBank {
             if self.paid.contains_key(&order.payee) {
                 self.paid_twice.insert(order.payee.clone());
             }
-            if self.is_ach || self.random.random_bool(0.85) {
+            if self.is_ach || self.random.random_bool(1.0 - self.rejections) {
+                accepted.push(order.clone());
                 self.paid.insert(order.payee.clone(), order);
                 debits.push(debit);
                 continue;
             }
             self.count("rejections");
             let code = if self.random.random() { "AC04" } else { "AM04" };
-            self.mail.push(formats::rejection(&file, &order, code));
+            self.mail.push((
+                formats::rejection(&file, &order, code),
+                News::Rejection(order.id.clone()),
+            ));
             if self.random.random() {
                 self.tomorrow.push(Entry {
                     cents: order.cents,
@@ -150,10 +191,16 @@ impl FileBank {
             }];
         }
         debits.into_iter().for_each(|debit| self.book(debit));
+        accepted
     }
 
     /// Returns this payee's payment, if there is one.
     pub fn give_back(&mut self, payee: &str) {
+        self.give_back_less(payee, 0);
+    }
+
+    /// Like [`Self::give_back`], less a fee. An ACH return has the full amount, and the fee is a separate entry.
+    pub fn give_back_less(&mut self, payee: &str, fee: i64) {
         let Some(order) = self.paid.remove(payee) else {
             return;
         };
@@ -164,11 +211,23 @@ impl FileBank {
             ..Entry::default()
         };
         if self.is_ach {
-            self.mail.push(formats::nacha(&[(&order, "R03", "")]));
+            let next = self.cover.entry_count();
+            self.mail.push((
+                formats::nacha(&[(&order, "R03", "")]),
+                News::Entries(next..next + 1),
+            ));
         } else {
             entry.order = order.id;
+            entry.cents -= fee;
         }
         self.book(entry);
+        if self.is_ach && fee > 0 {
+            self.book(Entry {
+                cents: -fee,
+                mark: Mark::Fee,
+                ..Entry::default()
+            });
+        }
     }
 
     /// Writes an intraday report.
@@ -180,22 +239,31 @@ impl FileBank {
         for entry in entries.iter_mut().filter(|_| self.renumbers) {
             entry.reference.insert(0, 'N');
         }
-        self.mail.push(if self.is_ach {
-            formats::bai2(self.day, None, &entries)
-        } else {
-            formats::camt054(&entries)
-        });
+        let report = match self.is_ach {
+            true => self.writer.bai2(self.day, None, &entries),
+            false => self.writer.camt054(&entries),
+        };
+        let end = self.cover.entry_count();
+        self.mail
+            .push((report, News::Entries(end - entries.len()..end)));
     }
 
     /// Writes the day's statement, and begins the next day.
     pub fn close_day(&mut self) {
+        self.close_until(self.day + 1);
+    }
+
+    fn close_until(&mut self, next_day: i64) {
         self.notify();
         let entries = std::mem::take(&mut self.entries);
-        self.mail.push(match self.is_ach {
-            true => formats::bai2(self.day, Some(self.balance), &entries),
-            false => formats::camt053(self.day, self.balance, &entries),
-        });
-        (self.day, self.notified) = (self.day + 1, 0);
+        let report = match self.is_ach {
+            true => self.writer.bai2(self.day, Some(self.balance), &entries),
+            false => self.writer.camt053(self.day, self.balance, &entries),
+        };
+        // A closing balance includes every earlier entry.
+        self.mail
+            .push((report, News::Entries(0..self.cover.entry_count())));
+        (self.day, self.notified) = (next_day, 0);
         std::mem::take(&mut self.tomorrow)
             .into_iter()
             .for_each(|entry| self.post(entry));
@@ -204,16 +272,24 @@ impl FileBank {
     /// Any of the undelivered reports. It may be delivered again.
     pub fn next_report(&mut self) -> Option<String> {
         let at = self.random.random_range(0..self.mail.len().max(1));
-        let report = self.mail.get(at)?.clone();
+        let (report, news) = self.mail.get(at)?.clone();
+        let order = self.cover.deliver(&news);
+        self.count(order);
         if self.random.random_bool(0.85) {
             self.mail.swap_remove(at);
+        } else {
+            self.count("repeated reports");
         }
         Some(report)
     }
 
     /// All undelivered reports, in order.
     pub fn reports(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.mail)
+        let deliver = |(report, news)| {
+            self.cover.deliver(&news);
+            report
+        };
+        self.mail.drain(..).map(deliver).collect()
     }
 
     /// The checker, for when every statement has been read. `listed` is the sum of the differences that the product shows.
