@@ -10,8 +10,8 @@ use farthing_rails::private::PrivateRail;
 use farthing_rails::registry::{Kind, Rail, Registry};
 use farthing_rails::route::{Config, Router};
 use farthing_rails::simulator::{Script, SimulatedRail, Simulator};
-use farthing_rails::workflow::files::FileRail;
-use farthing_rails::workflow::{Clock, Desk, Routed, Worth};
+use farthing_rails::workflow::files::{Error, FileRail};
+use farthing_rails::workflow::{Clock, Desk, Routed, Worth, bank_accounts};
 use rand::Rng;
 use serde::Deserialize;
 
@@ -63,6 +63,7 @@ pub async fn connect(
     registry: &Registry,
     clock: &Arc<Clock>,
 ) -> Result<(Adapters, Vec<Arc<FileRail>>), Failure> {
+    let registry = &bank_accounts::complete(registry).map_err(unusable)?;
     let (mut adapters, mut files) = (Adapters::new(), Vec::new());
     for rail in &registry.rails {
         if rail.settings.contains_key("files") {
@@ -83,8 +84,23 @@ pub(super) fn wrong(rail: &Rail, problem: impl std::fmt::Display) -> Failure {
     )
 }
 
+fn unusable(error: Error) -> Failure {
+    match error {
+        Error::Client(error) => failure(error),
+        error => Failure::new(Code::Usage, error.to_string()),
+    }
+}
+
+/// A rail's settings without those that every kind of rail has.
+pub(super) fn adapter_settings(rail: &Rail) -> toml::Table {
+    let mut settings = rail.settings.clone();
+    settings.remove("bank_account");
+    settings.remove("rejections");
+    settings
+}
+
 fn adapter(rail: &Rail) -> Result<Arc<dyn Adapter>, Failure> {
-    let settings = toml::Value::Table(rail.settings.clone());
+    let settings = toml::Value::Table(adapter_settings(rail));
     Ok(match rail.adapter {
         Kind::Private => {
             let partner: Partner = settings.try_into().map_err(|error| wrong(rail, error))?;
@@ -100,8 +116,8 @@ fn adapter(rail: &Rail) -> Result<Arc<dyn Adapter>, Failure> {
         Kind::Ach => Arc::new(Bank::of(rail).ach()?),
         Kind::Instant => Arc::new(Bank::of(rail).iso20022()?),
         Kind::Simulated => {
-            let script =
-                Script::from_settings(&rail.settings).map_err(|error| wrong(rail, error))?;
+            let script = Script::from_settings(&adapter_settings(rail))
+                .map_err(|error| wrong(rail, error))?;
             let simulator = Simulator::new(script, Clock::of_cluster().now());
             Arc::new(SimulatedRail::new(
                 simulator.map_err(|error| wrong(rail, error))?,
@@ -127,7 +143,7 @@ pub async fn open_accounts(client: &Client, registry: &Registry) -> Result<(), F
             let mut none = true;
             for ledger in of {
                 none = false;
-                desk.open_accounts(&rail.name, ledger.ledger, true)
+                desk.open_accounts(bank_accounts::name_of(rail), ledger.ledger, true)
                     .await
                     .map_err(|error| Failure::new(Code::RequestRefused, error.to_string()))?;
             }
@@ -137,7 +153,9 @@ pub async fn open_accounts(client: &Client, registry: &Registry) -> Result<(), F
         }
     }
     if missing.is_empty() {
-        return Ok(());
+        return bank_accounts::register(client, registry)
+            .await
+            .map_err(unusable);
     }
     let names: Vec<String> = missing.into_iter().collect();
     Err(Failure::new(

@@ -15,7 +15,7 @@ use farthing_rails::workflow::files::{Error, FileRail, Format, Spool, Transport}
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::adapters::wrong;
+use super::adapters::{adapter_settings, wrong};
 use super::sftp::Sftp;
 use crate::connect::failure;
 use crate::failure::Failure;
@@ -44,7 +44,7 @@ impl<'a> Bank<'a> {
     pub(super) fn of(rail: &'a Rail) -> Self {
         Self {
             rail,
-            left: rail.settings.clone(),
+            left: adapter_settings(rail),
         }
     }
 

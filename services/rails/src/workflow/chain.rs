@@ -5,8 +5,9 @@ use farthing_client::{
 };
 use farthing_ledger::{RecordItem, Transfer, TransferFlags};
 
-use super::books::link;
+use super::books::{link, transit_account};
 use super::directory::Written;
+use super::files::accounts::Sharing;
 use super::payout::Payout;
 use super::store::Store;
 
@@ -28,6 +29,20 @@ pub(super) async fn write(
     payouts: &[&Payout],
     mut transfers: Vec<Transfer>,
 ) -> Result<Step, Error> {
+    // A client that may only start payouts cannot read the bank accounts, and its hold does not need them.
+    let may_name_rail = |transfer: &Transfer| {
+        !transfer.flags.resolves_pending()
+            && transfer.credit_account_id != transit_account(transfer.ledger)
+    };
+    if transfers.iter().any(may_name_rail) {
+        let sharing = Sharing::load(store).await?;
+        for transfer in transfers
+            .iter_mut()
+            .filter(|transfer| may_name_rail(transfer))
+        {
+            sharing.redirect(transfer);
+        }
+    }
     loop {
         let step = write_once(store, payouts, transfers.clone()).await?;
         let Step::Refused(at, CreateTransferStatus::PendingTransferAlreadyVoided) = step else {

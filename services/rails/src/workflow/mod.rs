@@ -12,6 +12,8 @@
 //! It deliberately does not choose rails: a [`Chooser`] does. Start reading at [`steps`], which decides and does nothing; [`books`] has the
 //! accounts.
 
+pub mod balances;
+pub mod bank_accounts;
 pub mod books;
 mod by_hand;
 mod chain;
@@ -19,14 +21,18 @@ mod change;
 mod chooser;
 mod circumstances;
 mod clock;
+mod demand;
 mod desk;
 pub mod directory;
 mod divide;
+mod extension;
 pub mod files;
+mod funds;
 pub mod heal;
 mod held;
 mod learned;
 mod lessons;
+mod moves;
 mod open;
 mod operator;
 mod payment;
@@ -37,6 +43,7 @@ mod reinitiation;
 mod restore;
 mod returns;
 mod routed;
+mod select;
 mod shared_lessons;
 #[cfg(test)]
 mod simulation;
@@ -47,6 +54,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 mod text;
+pub mod treasury;
 mod unknown;
 mod worker;
 

@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex};
 use farthing_client::places::Places;
 use farthing_client::queries::QueryOptions;
 use farthing_client::{
-    Client, Error, Pending, RecordFlags, RecordItem, RecordKey, Request, SectionOutcomes,
-    StoredRecord, Transfer, TransferFilter, TransferId, ids,
+    Account, AccountId, Client, Error, Pending, RecordFlags, RecordItem, RecordKey, Request,
+    SectionOutcomes, StoredRecord, Transfer, TransferFilter, TransferId, ids,
 };
 use futures::TryStreamExt as _;
 use futures::future::{BoxFuture, ready};
@@ -25,6 +25,7 @@ pub(super) trait Store: Send + Sync {
         transfers: &'a [Transfer],
     ) -> Call<'a, Vec<SectionOutcomes>>;
     fn pending(&self, id: u128) -> Call<'_, Option<Pending>>;
+    fn account(&self, id: AccountId) -> Call<'_, Option<Account>>;
     /// The payout whose transfers out of a transit account carry this order key.
     fn payout_of(&self, order_key: u64) -> Call<'_, Option<u128>>;
     fn free_slot(&self) -> Call<'_, Option<u32>>;
@@ -34,17 +35,18 @@ pub(super) trait Store: Send + Sync {
 #[derive(Debug)]
 pub(super) struct Cluster {
     pub(super) client: Client,
-    pub(super) places: Places,
-    /// The slots of other namespaces, which remember the free ones.
+    pub(super) places: Arc<Places>,
+    /// The slots of each namespace, which remember the free ones.
     pub(super) lists: Mutex<BTreeMap<u32, Arc<Places>>>,
 }
 
 impl Cluster {
     pub(super) fn new(client: &Client) -> Self {
+        let places = Arc::new(directory::places(client));
         Cluster {
             client: client.clone(),
-            places: directory::places(client),
-            lists: Mutex::default(),
+            lists: Mutex::new([(DIRECTORY_NAMESPACE, Arc::clone(&places))].into()),
+            places,
         }
     }
 }
@@ -67,6 +69,10 @@ impl Store for Cluster {
             request = request.transfers(transfers);
         }
         Box::pin(async move { Ok(self.client.submit(request).await?.sections) })
+    }
+
+    fn account(&self, id: AccountId) -> Call<'_, Option<Account>> {
+        Box::pin(async move { Ok(self.client.lookup_accounts(&[id]).await?.pop().flatten()) })
     }
 
     fn pending(&self, id: u128) -> Call<'_, Option<Pending>> {

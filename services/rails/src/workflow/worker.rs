@@ -114,8 +114,9 @@ impl Worker {
             progress,
         } = self;
         let lessons = Arc::new(Mutex::new(Lessons::default()));
+        let store = Arc::new(Cluster::new(&client));
         let carrier = Arc::new(Carrier::new(
-            Arc::new(Cluster::new(&client)),
+            store.clone(),
             config,
             Arc::clone(&lessons),
             Arc::clone(&progress),
@@ -140,6 +141,9 @@ impl Worker {
                     error => error,
                 };
                 if let Err(error) = exchanged {
+                    pass(&error)?;
+                }
+                if let Err(error) = super::files::accounts::consolidate(&*store).await {
                     pass(&error)?;
                 }
                 // Nothing is decided by this machine's own clock: without the cluster's it is asked for again with the next look.

@@ -7,7 +7,7 @@ use farthing_client::services::RESTORED;
 use serde::{Deserialize, Serialize};
 
 use super::orders::{Record, State};
-use super::outbox::Head;
+use super::outbox::{Head, page_key};
 use super::records::{Chain, Key, Stored, load, load_all, load_or_new, update};
 use super::store::FileStore;
 use super::{Error, FileRail};
@@ -56,7 +56,7 @@ pub(super) fn vanished_key(rail: &str, file: &str) -> Key {
 }
 
 /// The names of the file rails in use.
-pub(super) async fn rails(
+pub(in crate::workflow) async fn rails(
     store: &dyn FileStore,
 ) -> Result<BTreeSet<String>, farthing_client::Error> {
     Ok(load_or_new(store, Key::hashed(&["rails"])).await?.value)
@@ -97,6 +97,10 @@ pub async fn retire(client: &Client, rail: &str) -> Result<(), Error> {
         },
     )
     .await?;
+    let name = super::accounts::resolve_in(store, rail).await?;
+    if !super::accounts::with_books(store).await?.contains(&name) {
+        super::cash::Head::unblock(store, &name).await?;
+    }
     Ok(())
 }
 
@@ -126,7 +130,10 @@ impl FileRail {
             let ours: BTreeSet<_> = stems
                 .filter_map(|stem| stem.strip_prefix(&prefix).filter(|id| id.len() == 15))
                 .collect();
-            let keys: Vec<_> = ours.iter().map(|file| self.page_key(file, 0)).collect();
+            let keys: Vec<_> = ours
+                .iter()
+                .map(|file| page_key(&self.name, file, 0))
+                .collect();
             ours.iter().for_each(|file| outbox.add(file));
             outbox.has_lost_file = load_all::<Vec<String>>(store, &keys)
                 .await?

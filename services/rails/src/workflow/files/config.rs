@@ -33,6 +33,7 @@ pub struct Settings {
     pub(super) watch_outbox: bool,
     pub(super) fee_max: u64,
     pub(super) statement_days: u32,
+    pub(super) overdraft: u64,
     pub(super) deposits: Option<DepositSettings>,
 }
 
@@ -58,6 +59,7 @@ impl Default for Settings {
             watch_outbox: true,
             fee_max: 500,
             statement_days: 5,
+            overdraft: 0,
             deposits: None,
         }
     }

@@ -224,7 +224,9 @@ impl FileRail {
         };
         let receipt = self.receipt(&staged).await?;
         let size = self.uploaded(&staged).await?;
-        let orders = self.orders(&self.contents(&staged.file).await?).await?;
+        let (store, rails) = (&*self.store, std::slice::from_ref(&self.name));
+        let names = super::outbox::contents(store, rails, &staged.file).await?;
+        let orders = super::orders::find(store, rails, &names).await?;
         let is_reported = orders
             .values()
             .any(|order| order.value.state.is_paid() || order.value.state.is_rejected());

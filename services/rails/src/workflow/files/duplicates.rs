@@ -80,7 +80,7 @@ impl FileRail {
         // A new format may spell the account differently, and a rail may be renamed.
         let source = format!("{format} {}", self.settings.account);
         for key in [
-            Key::hashed(&["sources", &self.name]),
+            Key::hashed(&["sources", &self.bank_account]),
             Key::hashed(&["sources", &screen.account]),
         ] {
             let mut sources = update(&*self.store, key, |all: &mut BTreeMap<String, Now>| {

@@ -44,10 +44,11 @@ impl FileRail {
         let mut seen = self.seen.lock().await;
         let mut result = Ok(());
         for _ in 0..TRIES {
-            let mut cash = match Cash::load(&*self.store, &self.name, self.clock.now()).await {
-                Err(Error::Conflict) => continue,
-                cash => cash?,
-            };
+            let mut cash =
+                match Cash::load(&*self.store, &self.bank_account, self.clock.now()).await {
+                    Err(Error::Conflict) => continue,
+                    cash => cash?,
+                };
             cash.rejections.clone_from(&seen.rejections);
             result = self.read_inbox(&mut cash, &mut seen, progress).await;
             if result.is_ok() {
@@ -103,7 +104,7 @@ impl FileRail {
             && let Some(problem) = cash.proof().await?.alert
         {
             error!(
-                rail = self.name.as_str(),
+                rail = self.bank_account.as_str(),
                 problem, "the proof of cash needs an operator; see `farthing bank proof`"
             );
             lock(progress).stuck += 1;

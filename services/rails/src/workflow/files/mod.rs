@@ -5,6 +5,7 @@
 //!
 //! Start reading at `outbox`, which explains why a file is delivered once, then `cash`, which accounts for every entry of the bank.
 
+pub(super) mod accounts;
 mod cash;
 pub mod collection;
 mod config;
@@ -17,9 +18,11 @@ mod inbox;
 mod matching;
 mod notify;
 mod orders;
+mod outage;
 mod outbox;
 pub mod proof;
 pub mod quarantine;
+mod recognise;
 mod records;
 pub mod reference;
 mod render;
@@ -39,6 +42,7 @@ use farthing_client::Client;
 use tokio::time::{Instant, sleep};
 use tracing::warn;
 
+pub(super) use self::cash::has_arrived;
 pub(super) use self::collection::withdraw;
 pub use self::config::{Format, Settings};
 pub use self::deposits::DEPOSIT_CODE;
@@ -50,13 +54,13 @@ use super::worker::lock;
 use super::{Clock, Progress};
 use crate::calendar::Calendar;
 use crate::order::Currency;
+use crate::reasons::Rejections;
 use crate::registry::Rail;
 
 /// A failing exchange raises an alert after this long, and a quarantined file repeats its alert.
 const ALERT_INTERVAL: Duration = Duration::from_secs(600);
 /// Ledger calls in flight for one report.
 const CONCURRENCY: usize = 128;
-const REGISTER_ATTEMPTS_MAX: u32 = 10;
 
 /// Why an operation on a file rail failed.
 #[derive(Debug, thiserror::Error)]
@@ -82,9 +86,10 @@ pub enum Error {
     Conflict,
 }
 
-/// One bank account, in one currency.
+/// A rail in one currency. The rails of a bank account share its cash book.
 pub struct FileRail {
     name: String,
+    bank_account: String,
     calendar: Calendar,
     currency: Currency,
     format: Format,
@@ -93,6 +98,8 @@ pub struct FileRail {
     store: Arc<dyn FileStore>,
     clock: Arc<Clock>,
     seen: tokio::sync::Mutex<inbox::Seen>,
+    rejections: Rejections,
+    outage: Mutex<Option<outage::Outage>>,
 }
 
 impl std::fmt::Debug for FileRail {
@@ -115,7 +122,13 @@ impl FileRail {
         transport: Arc<dyn Transport>,
     ) -> Result<Self, Error> {
         let currency = settings.complete(rail, &format).map_err(Error::Settings)?;
-        deposits::open_suspense(client, &rail.name, currency, &settings).await?;
+        deposits::open_suspense(
+            client,
+            accounts::settings::name_of(rail),
+            currency,
+            &settings,
+        )
+        .await?;
         clock.set(client).await?;
         Self::over(
             Arc::new(Cluster::new(client)),
@@ -137,30 +150,18 @@ impl FileRail {
         transport: Arc<dyn Transport>,
     ) -> Result<Self, Error> {
         let currency = settings.complete(rail, &format).map_err(Error::Settings)?;
-        for attempt in 1.. {
-            let register = async {
-                let mut chain = Chain::default();
-                chain.create(Key::head(&rail.name), &outbox::Head::default());
-                chain.commit(&*store).await?;
-                cash::Cash::register(
-                    &*store,
-                    &rail.name,
-                    currency,
-                    settings.statement_days,
-                    clock.now(),
-                )
-                .await?;
-                collection::register(&*store, &rail.name).await
-            };
-            match register.await {
-                // After a failover, the SDK cannot tell who created an existing record. Every step is idempotent.
-                Err(Error::Client(farthing_client::Error::UnknownOutcome { .. }))
-                    if attempt < REGISTER_ATTEMPTS_MAX => {}
-                Err(error) => return Err(error),
-                Ok(()) => break,
-            }
-        }
+        let bank_account = accounts::settings::name_of(rail);
+        accounts::repeated(|| accounts::register_rail(&*store, rail, false)).await?;
+        accounts::repeated(|| async {
+            let mut chain = Chain::default();
+            chain.create(Key::head(&rail.name), &outbox::Head::default());
+            chain.commit(&*store).await?;
+            cash::Cash::register(&*store, bank_account, currency, &settings, clock.now()).await?;
+            collection::register(&*store, &rail.name).await
+        })
+        .await?;
         Ok(Self {
+            bank_account: bank_account.to_owned(),
             name: rail.name.clone(),
             calendar: rail.calendar.clone(),
             currency,
@@ -170,6 +171,8 @@ impl FileRail {
             store,
             clock,
             seen: tokio::sync::Mutex::default(),
+            rejections: Rejections::of_rail(rail).map_err(Error::Settings)?,
+            outage: Mutex::default(),
         })
     }
 
@@ -193,7 +196,7 @@ impl FileRail {
         let mut worked_at = Instant::now();
         loop {
             let result = if sends {
-                self.send_files().await
+                self.poll_outbox(progress).await
             } else {
                 self.read_reports(progress).await
             };

@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use farthing_client::format_id;
 use tracing::warn;
 
+use super::accounts::resolve_in;
 use super::{Error, FileRail};
 use crate::failure::Failure;
 use crate::workflow::chain::{Step, write};
@@ -39,19 +40,19 @@ impl FileRail {
             };
             let now = self.clock.now();
             let (is_held, whole) = (payout.is_held(), payout.workflow.payment.amount);
+            let is_ours = match &payout.workflow.phase {
+                Phase::Paid { attempt, .. } if attempt.order == UNKNOWN_ORDER => {
+                    resolve_in(store, &attempt.rail).await? == self.bank_account
+                }
+                _ => false,
+            };
             let is_paid = match &mut payout.workflow.phase {
                 Phase::Sent(attempt) if names_order(order, attempt.order) => {
                     attempt.ask_at = attempt.ask_at.min(now);
                     false
                 }
                 Phase::Paid { attempt, .. } if names_order(order, attempt.order) => true,
-                Phase::Paid { attempt, .. }
-                    if attempt.order == UNKNOWN_ORDER
-                        && attempt.rail == self.name
-                        && matches!(news, News::Returned(..)) =>
-                {
-                    true
-                }
+                Phase::Paid { .. } if is_ours && matches!(news, News::Returned(..)) => true,
                 _ => return Ok(""),
             };
             let phase = payout.workflow.phase.name();

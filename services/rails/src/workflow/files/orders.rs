@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use super::FileRail;
-use super::records::{Chain, Key, Stored, load, load_all, queue_namespace};
+use super::records::{Chain, Key, Stored, load_all, queue_namespace};
 use crate::ach::outgoing::identification;
 use crate::adapter::{Adapter, Envelope, Now, Standing};
 use crate::failure::{Class, Failure};
@@ -16,7 +16,9 @@ use crate::payee::Details;
 use crate::reasons;
 use crate::workflow::desk::TRIES;
 use crate::workflow::steps::SECOND_NS;
+use crate::workflow::store::Store;
 use crate::workflow::text;
+use crate::workflow::worker::lock;
 
 /// An order without a report this long after its settlement time needs an operator.
 const REPORT_WITHIN_NS: u64 = 86_400 * SECOND_NS;
@@ -76,18 +78,27 @@ fn unknown(error: impl ToString) -> Failure {
     Failure::new(Class::UnknownOutcome, "", error.to_string())
 }
 
-impl FileRail {
-    pub(super) async fn orders(&self, names: &[String]) -> Result<Orders, super::Error> {
-        let keys: Vec<_> = names
-            .iter()
-            .map(|name| Key::order(&self.name, name))
-            .collect();
-        let found = names.iter().zip(load_all(&*self.store, &keys).await?);
-        Ok(found
-            .filter_map(|(name, record)| Some((name.clone(), record?)))
-            .collect())
+/// The records that any of these rails has. The rail that sent an order knows more than one that only read of it.
+pub(super) async fn find(
+    store: &dyn Store,
+    rails: &[String],
+    names: &[String],
+) -> Result<Orders, super::Error> {
+    let mut orders = Orders::new();
+    for rail in rails {
+        let keys: Vec<_> = names.iter().map(|name| Key::order(rail, name)).collect();
+        for (name, record) in names.iter().zip(load_all::<Record>(store, &keys).await?) {
+            if let Some(record) =
+                record.filter(|record| record.value.payout != 0 || !orders.contains_key(name))
+            {
+                orders.insert(name.clone(), record);
+            }
+        }
     }
+    Ok(orders)
+}
 
+impl FileRail {
     async fn enqueue(
         &self,
         order: &Order,
@@ -101,6 +112,12 @@ impl FileRail {
                 "",
                 "a file rail takes orders only from a payout worker",
             ));
+        }
+        // A restore may have lost the order, which the bank account's statements then recorded.
+        if self.bank_account != self.name
+            && let Some(standing) = self.standing(order, now).await?
+        {
+            return Ok(standing);
         }
         let cut_off = self.calendar.passage(now).and_then(|it| it.cut_off);
         let lead = u64::from(self.settings.lead_s) * SECOND_NS;
@@ -141,10 +158,32 @@ impl FileRail {
     }
 
     async fn standing(&self, order: &Order, now: Now) -> Result<Option<Standing>, Failure> {
-        let key = Key::order(&self.name, &identification(order.id));
-        let Some(record) = load::<Record>(&*self.store, key).await.map_err(unknown)? else {
+        let keys = [&self.name, &self.bank_account]
+            .map(|name| Key::order(name, &identification(order.id)));
+        let mut found = load_all::<Record>(&*self.store, &keys)
+            .await
+            .map_err(unknown)?;
+        let lost = found
+            .pop()
+            .flatten()
+            .filter(|record| record.value.payout == 0);
+        let Some(record) = found.pop().flatten().or(lost) else {
             return Ok(None);
         };
+        // Classified here, because any rail of the account may have read the report, and the setting may be newer than it.
+        if let State::Unclear(unclear) = &record.value.state
+            && let Some(failure) = self.rejections.classify(&unclear.code, &unclear.message)
+        {
+            let (mut record, mut chain) = (record, Chain::default());
+            record.value.state = State::Rejected(failure.clone());
+            chain.put(&record);
+            let is_recorded = chain.commit(&*self.store).await.map_err(unknown)?;
+            return Ok(Some(if is_recorded {
+                Standing::Refused(failure)
+            } else {
+                Standing::Accepted
+            }));
+        }
         let paid = Standing::Settled { fee: None };
         Ok(Some(match record.value.state {
             State::Filed { file, settles }
@@ -205,6 +244,17 @@ impl Adapter for FileRail {
 
     fn ask<'a>(&'a self, order: &'a Order, now: Now) -> BoxFuture<'a, Result<Standing, Failure>> {
         async move { Ok(self.standing(order, now).await?.unwrap_or(Standing::Never)) }.boxed()
+    }
+
+    fn outage(&self) -> Option<Failure> {
+        lock(&self.outage)
+            .as_ref()
+            .map(|outage| outage.failure.clone())
+    }
+
+    fn recall<'a>(&'a self, order: &'a Order) -> BoxFuture<'a, ()> {
+        // After an error, the worker's next enquiry tries again.
+        async move { drop(self.reject_if_queued(&identification(order.id)).await) }.boxed()
     }
 
     fn resends(&self) -> bool {

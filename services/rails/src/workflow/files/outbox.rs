@@ -9,6 +9,7 @@
 use farthing_client::{AccountId, PendingStatus, TransferId};
 use serde::{Deserialize, Serialize};
 
+use super::accounts::position::Headroom;
 use super::collection::Outbox;
 use super::corrections;
 use super::delivery::Staged;
@@ -27,6 +28,7 @@ use crate::workflow::Phase;
 use crate::workflow::payout::Payout;
 use crate::workflow::returns::names_order;
 use crate::workflow::steps::SECOND_NS;
+use crate::workflow::store::Store;
 
 /// Orders in one record of a file's contents.
 const PAGE_ORDERS: usize = 200;
@@ -55,24 +57,30 @@ struct Member {
     payer: AccountId,
 }
 
-impl FileRail {
-    pub(super) async fn head(&self) -> Result<Stored<Head>, Error> {
-        Ok(load_or_new(&*self.store, Key::head(&self.name)).await?)
-    }
+pub(super) fn page_key(rail: &str, file: &str, page: usize) -> Key {
+    Key::hashed(&["file", rail, file, &page.to_string()])
+}
 
-    pub(super) fn page_key(&self, file: &str, page: usize) -> Key {
-        Key::hashed(&["file", &self.name, file, &page.to_string()])
-    }
-
-    /// The orders of a file; none if the file is unknown.
-    pub(super) async fn contents(&self, file: &str) -> Result<Vec<String>, Error> {
-        let (mut orders, mut page) = (Vec::new(), 0);
-        while let Some(found) = load::<Vec<String>>(&*self.store, self.page_key(file, page)).await?
-        {
+/// The orders of a file of any of these rails; none if the file is unknown.
+pub(super) async fn contents(
+    store: &dyn Store,
+    rails: &[String],
+    file: &str,
+) -> Result<Vec<String>, Error> {
+    let mut orders = Vec::new();
+    for rail in rails {
+        let mut page = 0;
+        while let Some(found) = load::<Vec<String>>(store, page_key(rail, file, page)).await? {
             orders.extend(found.value);
             page += 1;
         }
-        Ok(orders)
+    }
+    Ok(orders)
+}
+
+impl FileRail {
+    pub(super) async fn head(&self) -> Result<Stored<Head>, Error> {
+        Ok(load_or_new(&*self.store, Key::head(&self.name)).await?)
     }
 
     /// Sends the files that are due or full.
@@ -84,7 +92,7 @@ impl FileRail {
         sent.and(self.watch_outbox().await)
     }
 
-    async fn send_due_files(&self) -> Result<(), Error> {
+    pub(super) async fn send_due_files(&self) -> Result<(), Error> {
         if !self.resume().await? {
             return Ok(());
         }
@@ -122,6 +130,7 @@ impl FileRail {
             .map(|it| TransferId(it.workflow.hold))
             .collect();
         let holds = self.store.pendings(holds).await?;
+        let mut headroom = Headroom::load(&*self.store, &self.name, &payouts).await?;
         let (mut members, mut dropped) = (Vec::new(), Chain::default());
         for (slot, record) in waiting.iter().zip(records) {
             // Without a record, the slot belongs to a rail whose name has the same hash.
@@ -135,10 +144,9 @@ impl FileRail {
                     let is_reserved = hold
                         .as_ref()
                         .is_some_and(|it| it.status == PendingStatus::Pending);
-                    Ok((
-                        self.sendable(payout, &slot.value, is_reserved, now)?,
-                        payout,
-                    ))
+                    let order = self.sendable(payout, &slot.value, is_reserved, now)?;
+                    headroom.keep(payout).map_err(State::Rejected)?;
+                    Ok((order, payout))
                 });
                 match order {
                     Ok((order, payout)) => {
@@ -247,7 +255,7 @@ impl FileRail {
         }
         for (page, members) in members.chunks(PAGE_ORDERS).enumerate() {
             let names: Vec<_> = members.iter().map(|it| &it.slot.value.order).collect();
-            chain.create(self.page_key(&file, page), &names);
+            chain.create(page_key(&self.name, &file, page), &names);
         }
         let has_won = chain.commit(&*self.store).await?;
         if has_won {

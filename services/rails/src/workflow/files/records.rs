@@ -12,6 +12,7 @@ use sha2::{Digest as _, Sha256};
 use super::store::FileStore;
 use crate::workflow::books::link;
 use crate::workflow::chain::{Step, submit};
+use crate::workflow::store::Store;
 
 /// The first of 4,096 namespaces that share the hashed keys.
 const HASHED: u32 = farthing_ledger::custody::CASH_BOOK_NAMESPACES.start;
@@ -89,14 +90,14 @@ fn decode<T: DeserializeOwned>(key: Key, version: u64, bytes: &[u8]) -> Result<S
 }
 
 pub(super) async fn load<T: DeserializeOwned>(
-    store: &dyn FileStore,
+    store: &dyn Store,
     key: Key,
 ) -> Result<Option<Stored<T>>, Error> {
     Ok(load_all(store, &[key]).await?.pop().flatten())
 }
 
 pub(super) async fn load_all<T: DeserializeOwned>(
-    store: &dyn FileStore,
+    store: &dyn Store,
     keys: &[Key],
 ) -> Result<Vec<Option<Stored<T>>>, Error> {
     let mut all = Vec::with_capacity(keys.len());
@@ -136,7 +137,7 @@ pub(super) async fn slots<T: DeserializeOwned>(
 
 /// The record, or a new one with the default value.
 pub(super) async fn load_or_new<T: DeserializeOwned + Default>(
-    store: &dyn FileStore,
+    store: &dyn Store,
     key: Key,
 ) -> Result<Stored<T>, Error> {
     let found = load(store, key.clone()).await?;
@@ -145,7 +146,7 @@ pub(super) async fn load_or_new<T: DeserializeOwned + Default>(
 
 /// Changes a record by compare-and-set, and returns the new value.
 pub(super) async fn update<T: Clone + Default + PartialEq + Serialize + DeserializeOwned>(
-    store: &dyn FileStore,
+    store: &dyn Store,
     key: Key,
     change: impl Fn(&mut T),
 ) -> Result<T, Error> {
@@ -225,14 +226,14 @@ impl Chain {
     }
 
     /// For a chain without transfers. Returns false if another writer was first.
-    pub(super) async fn commit(self, store: &dyn FileStore) -> Result<bool, Error> {
+    pub(super) async fn commit(self, store: &dyn Store) -> Result<bool, Error> {
         Ok(self.book(store).await? == Ok(true))
     }
 
     /// Like [`Chain::commit`], but also reports the index and status of a rejected transfer.
     pub(super) async fn book(
         mut self,
-        store: &dyn FileStore,
+        store: &dyn Store,
     ) -> Result<Result<bool, (usize, CreateTransferStatus)>, Error> {
         if self.writes.is_empty() {
             return Ok(Ok(true));

@@ -7,7 +7,7 @@ use farthing_client::format_id;
 use futures::future::try_join_all;
 use tracing::warn;
 
-use super::cash::{Cash, Flow, Returned, day_of};
+use super::cash::{Cash, Flow, RETURNS, Returned, day_of};
 use super::notify::News;
 use super::orders::{Record, State};
 use super::records::{Chain, Key, Stored, excerpt};
@@ -18,9 +18,6 @@ use crate::reasons;
 use crate::workflow::Progress;
 use crate::workflow::payout::Payout;
 use crate::workflow::returns::{identification_of, key_of};
-
-/// The view of Nacha returns and pacs.004.
-const RETURNS: &str = "returns";
 
 /// The state that a status stands for; `None` if it decides nothing.
 fn reported(standing: &Standing, paid: State) -> Option<State> {
@@ -61,7 +58,7 @@ impl FileRail {
             .map(|(order, standing)| (identification_of(order), reported(standing, State::Paid)))
             .collect();
         if let Some((file, standing)) = &report.file_status {
-            let orders = self.contents(file).await?;
+            let orders = cash.contents(file).await?;
             if orders.is_empty() {
                 problems.push(format!("{file}: no such file"));
             }
@@ -112,12 +109,12 @@ impl FileRail {
         progress: &Mutex<Progress>,
     ) -> Result<(), Error> {
         let names: Vec<_> = statuses.iter().map(|(order, _)| order.clone()).collect();
-        let (mut orders, mut changed) = (self.orders(&names).await?, BTreeSet::new());
+        let (mut orders, mut changed) = (cash.orders(&names).await?, BTreeSet::new());
         for (order, next) in statuses {
             // A restore may have lost the order. Its held payout will ask for this record.
             let lost = || {
                 Stored::new(
-                    Key::order(&self.name, order),
+                    Key::order(&self.bank_account, order),
                     Record {
                         payout: 0,
                         amount: 0,
@@ -196,7 +193,7 @@ impl FileRail {
             .iter()
             .map(|notice| identification_of(&notice.reference))
             .collect();
-        let known = self.orders(&names).await?;
+        let known = cash.orders(&names).await?;
         cash.fetch(names.iter().map(|order| cash.order_id(order)).collect())
             .await?;
         for (order, notice) in names.iter().zip(returns) {

@@ -22,7 +22,6 @@ pub(in crate::workflow) trait FileStore: Store {
     fn vacancy(&self, namespace: u32, refresh: bool) -> Call<'_, Option<u32>>;
     fn pendings(&self, ids: Vec<TransferId>) -> Call<'_, Vec<Option<Pending>>>;
     fn ledgers(&self) -> Call<'_, Vec<Ledger>>;
-    fn account(&self, id: AccountId) -> Call<'_, Option<Account>>;
     fn account_named<'a>(&'a self, name: &'a str) -> Call<'a, Option<AccountId>>;
     fn account_created_at(&self, timestamp: u64) -> Call<'_, Option<Account>>;
     fn has_longer_name<'a>(&'a self, prefix: &'a str) -> Call<'a, bool>;
@@ -71,10 +70,6 @@ impl FileStore for Cluster {
 
     fn ledgers(&self) -> Call<'_, Vec<Ledger>> {
         Box::pin(self.client.ledgers())
-    }
-
-    fn account(&self, id: AccountId) -> Call<'_, Option<Account>> {
-        Box::pin(async move { Ok(self.client.lookup_accounts(&[id]).await?.pop().flatten()) })
     }
 
     fn account_named<'a>(&'a self, name: &'a str) -> Call<'a, Option<AccountId>> {

@@ -92,6 +92,9 @@ pub(in crate::workflow) async fn clear_in(
         code: DEPOSIT_CODE,
         ..Transfer::default()
     });
+    super::accounts::Sharing::load(store)
+        .await?
+        .redirect(&mut chain.transfers[0]);
     match chain.book(store).await? {
         Ok(true) => Ok(item.value),
         Ok(false) => Err(missing()),

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use farthing_client::{Error, Outcome, SectionOutcomes, Status, StoredRecord};
 use farthing_ledger::{
-    EntryBuilder, EntryReader, ItemResult, MemoryState, Pending, RecordItem, RecordKey,
-    RequestBuilder, Transfer, TransferId, View as _, apply,
+    Account, AccountId, EntryBuilder, EntryReader, ItemResult, MemoryState, Pending, RecordItem,
+    RecordKey, RequestBuilder, Transfer, TransferId, View as _, apply,
 };
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
@@ -113,6 +113,10 @@ impl Store for Ledger {
                 SectionOutcomes::Transfers(outcomes(results.get(1))),
             ]
         })
+    }
+
+    fn account(&self, id: AccountId) -> Call<'_, Option<Account>> {
+        self.call(move || lock(&self.state).account(id))
     }
 
     fn pending(&self, id: u128) -> Call<'_, Option<Pending>> {
