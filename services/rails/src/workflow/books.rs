@@ -55,6 +55,12 @@ pub fn owed_account(rail: &str, ledger: u32) -> AccountId {
     services::account("rail owed", Some(rail), ledger)
 }
 
+/// Our own money that has left another account for this bank account, and has not arrived.
+#[must_use]
+pub fn incoming_account(bank_account: &str, ledger: u32) -> AccountId {
+    services::account("incoming", Some(bank_account), ledger)
+}
+
 /// The accounts of a rail on a ledger, and those that all rails share; creating them again changes nothing.
 #[must_use]
 pub fn accounts(rail: &str, ledger: u32, prefunded: bool) -> Vec<Account> {
@@ -76,6 +82,7 @@ pub fn accounts(rail: &str, ledger: u32, prefunded: bool) -> Vec<Account> {
         account(fees_account(ledger), FEES_CODE, none),
         account(rail_account(rail, ledger), RAIL_CODE, limited),
         account(owed_account(rail, ledger), OWED_CODE, none),
+        account(incoming_account(rail, ledger), TRANSIT_CODE, none),
     ]
 }
 
@@ -195,6 +202,15 @@ pub(super) fn return_fee(workflow: &Workflow, rail: &str, order_key: u64, minor:
             workflow,
             workflow.in_units(minor),
         )
+    }
+}
+
+/// What a bank deducted from a returned move. The receiving account never had it.
+pub(super) fn move_fee(id: u128, workflow: &Workflow, minor: u64) -> Transfer {
+    Transfer {
+        debit_account_id: fees_account(workflow.payment.ledger),
+        credit_account_id: workflow.payment.account,
+        ..transfer(id, workflow, workflow.in_units(minor))
     }
 }
 

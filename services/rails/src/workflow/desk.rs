@@ -6,6 +6,7 @@ use tokio::sync::Mutex;
 use super::books::{self, hold};
 use super::chain::{Step, write};
 use super::directory;
+use super::files::store::FileStore;
 use super::operator::{self, Action};
 use super::payment::{Payment, PaymentError, units_per_minor};
 use super::payout::Payout;
@@ -127,23 +128,11 @@ impl Desk {
                 found.ok_or(DeskError::NoLedger(number))?
             }
         };
-        // The payer would lose as many dollars as the payee gets euros.
-        if ledger.currency() != Some(currency.as_str()) {
-            return Err(DeskError::Currency {
-                ledger: number,
-                holds: ledger.currency().unwrap_or("no known currency").to_owned(),
-                currency,
-            });
-        }
+        let unit = unit_of(&ledger, currency)?;
         if !ledgers.contains_key(&number) && self.open_shared_accounts(number).await? {
             ledgers.insert(number, ledger);
         }
-        units_per_minor(currency, ledger.scale).ok_or(DeskError::Scale {
-            ledger: number,
-            scale: ledger.scale,
-            currency,
-            digits: currency.digits(),
-        })
+        Ok(unit)
     }
 
     /// A ledger's first payout may precede every worker. Returns false if the node refuses: the client may not start payouts yet,
@@ -204,6 +193,17 @@ impl Desk {
             .details)
     }
 
+    /// When the payout was started, in ns. Unlike [`Workflow::since`], a retry does not change it.
+    ///
+    /// # Errors
+    /// As [`Desk::show`].
+    pub async fn created_at(&self, id: u128) -> Result<Now, DeskError> {
+        Ok(Payout::load(&self.store, id)
+            .await?
+            .ok_or(DeskError::NotFound)?
+            .created_at())
+    }
+
     /// [`Desk::start`], with the payee's address and a structured reference.
     ///
     /// # Errors
@@ -224,31 +224,15 @@ impl Desk {
             return found.filter(is_same).map(|_| false).ok_or(error.into());
         }
         let unit = self.unit(payment).await?;
-        for _ in 0..TRIES {
-            let slot = self.store.places.free().await?;
-            let slot = slot.ok_or(DeskError::Full)?;
-            let workflow = Workflow::new(id, payment.clone(), unit, slot, now);
-
-            let money = vec![hold(&workflow)];
-            let payout = Payout {
+        let workflow = Workflow::new(id, payment.clone(), unit, 0, now);
+        insert(
+            &self.store,
+            Payout {
                 details: details.clone(),
                 ..Payout::new(workflow)
-            };
-            match write(&self.store, &[&payout], money).await? {
-                Step::Applied(_) => return Ok(true),
-                Step::Superseded => match Payout::load(&self.store, id).await? {
-                    Some(found) if is_same(&found) => return Ok(false),
-                    Some(_) => return Err(DeskError::IdTaken),
-                    // The place was taken, and others that seemed free may be.
-                    None => self.store.places.forget().await,
-                },
-                Step::Refused(_, status) if status.is_of_another() => {
-                    return Err(DeskError::IdTaken);
-                }
-                Step::Refused(_, status) => return Err(DeskError::Refused(status)),
-            }
-        }
-        Err(DeskError::Busy)
+            },
+        )
+        .await
     }
 
     /// A payment as it stands.
@@ -406,6 +390,48 @@ impl Desk {
             .await
             .map(found)
     }
+}
+
+/// Units of a ledger in a minor unit of the currency.
+pub(super) fn unit_of(ledger: &Ledger, currency: crate::order::Currency) -> Result<u64, DeskError> {
+    // The payer would lose as many dollars as the payee gets euros.
+    if ledger.currency() != Some(currency.as_str()) {
+        return Err(DeskError::Currency {
+            ledger: ledger.ledger,
+            holds: ledger.currency().unwrap_or("no known currency").to_owned(),
+            currency,
+        });
+    }
+    units_per_minor(currency, ledger.scale).ok_or(DeskError::Scale {
+        ledger: ledger.ledger,
+        scale: ledger.scale,
+        currency,
+        digits: currency.digits(),
+    })
+}
+
+/// Records a new payout in a free slot, with its hold. Returns false if it was there.
+pub(super) async fn insert(store: &dyn FileStore, mut payout: Payout) -> Result<bool, DeskError> {
+    for tries in 0..TRIES {
+        // If a slot was taken, others that seemed free may be.
+        let slot = store
+            .vacancy(directory::DIRECTORY_NAMESPACE, tries > 0)
+            .await?;
+        payout.workflow.slot = slot.ok_or(DeskError::Full)?;
+        match write(store, &[&payout], vec![hold(&payout.workflow)]).await? {
+            Step::Applied(_) => return Ok(true),
+            Step::Superseded => {
+                if let Some(found) = Payout::load(store, payout.workflow.id).await? {
+                    let is_same = found.workflow.payment == payout.workflow.payment
+                        && found.details == payout.details;
+                    return is_same.then_some(false).ok_or(DeskError::IdTaken);
+                }
+            }
+            Step::Refused(_, status) if status.is_of_another() => return Err(DeskError::IdTaken),
+            Step::Refused(_, status) => return Err(DeskError::Refused(status)),
+        }
+    }
+    Err(DeskError::Busy)
 }
 
 fn found(payout: Payout) -> Found {

@@ -58,6 +58,10 @@ pub(super) async fn divide(
     for part in &mut smaller {
         part.details.clone_from(&held.details);
         part.safety.restore = held.safety.restore;
+        part.safety.created = held.safety.created;
+        part.safety.extended_s = held.safety.extended_s;
+        part.safety.is_move = held.safety.is_move;
+        part.safety.takes_s = held.safety.takes_s;
     }
     let written: Vec<&Payout> = std::iter::once(&**held).chain(&smaller).collect();
     let step = carrier.write(&written, moved).await?;

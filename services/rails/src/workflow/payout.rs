@@ -62,6 +62,21 @@ pub(super) struct Safety {
     /// Minor units that the return of this payout lacked.
     #[serde(skip_serializing_if = "is_zero")]
     pub(super) shortfall: u64,
+    /// When it was started, once a retry or an extension has changed `since`.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(super) created: Now,
+    /// By how much workers have extended its deadline since it was started or retried.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(super) extended_s: u64,
+    /// While it waits for funds: the minor units that it needs, with the fee.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(super) needs: u64,
+    /// It moves our own money to another of our accounts.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(super) is_move: bool,
+    /// How long such a move takes, if no statement will confirm its arrival.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(super) takes_s: Option<u64>,
 }
 
 #[derive(Debug, Clone)]

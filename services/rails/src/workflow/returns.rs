@@ -8,9 +8,10 @@ use farthing_client::{Error, SectionOutcomes, Transfer, format_id};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, warn};
 
-use super::books::{return_fee, transfers};
+use super::books::{move_fee, return_fee, transfers};
 use super::chain::Step;
 use super::circumstances::Circumstances;
+use super::files::accounts::Sharing;
 use super::lessons::Lessons;
 use super::operator::UNKNOWN_ORDER;
 use super::payout::Payout;
@@ -87,6 +88,13 @@ impl Payout {
         }
         if let Some(refund) = moved.last_mut() {
             refund.amount = workflow.in_units(amount);
+        }
+        if self.is_move() && self.safety.shortfall > 0 {
+            moved.push(move_fee(
+                store.new_id(),
+                &self.workflow,
+                self.safety.shortfall,
+            ));
         }
         moved
     }
@@ -176,9 +184,9 @@ impl Carrier {
             }
             // An enquiry reported the return first, without an amount, so the payer has not borne the deduction.
             _ if shortfall > 0 && payout.safety.shortfall == 0 => {
-                let sections = store
-                    .submit(&[], &[return_fee(&payout.workflow, rail, key, shortfall)])
-                    .await?;
+                let mut fee = return_fee(&payout.workflow, rail, key, shortfall);
+                Sharing::load(store).await?.redirect(&mut fee);
+                let sections = store.submit(&[], &[fee]).await?;
                 let is_booked = matches!(sections.last(), Some(SectionOutcomes::Transfers(it)) if it.iter().all(|it| it.is_success_or_exists()));
                 return Ok(if is_booked { Handled::Done } else { MISMATCH });
             }

@@ -121,6 +121,13 @@ pub(super) async fn open_suspense(
     }
 }
 
+pub(super) fn echo_keys(bank_account: &str, amount: i128, text: &[String]) -> Vec<Key> {
+    wallets::tokens(text)
+        .iter()
+        .map(|token| Key::hashed(&["remitted", bank_account, &amount.to_string(), token]))
+        .collect()
+}
+
 fn details_key(id: u128) -> Key {
     Key::hashed(&["deposit", &id.to_string()])
 }
@@ -165,18 +172,15 @@ impl FileRail {
         ])
     }
 
-    fn echo_keys(&self, amount: i128, text: &[String]) -> Vec<Key> {
-        wallets::tokens(text)
-            .iter()
-            .map(|token| Key::hashed(&["remitted", &self.name, &amount.to_string(), token]))
-            .collect()
-    }
-
     /// Records the payouts whose text could be taken for a wallet if the bank credits them back without saying so.
     pub(super) fn remember_remittances(&self, chain: &mut Chain, orders: &[Order]) {
         if self.settings.deposits.is_some() {
             let keys = orders.iter().flat_map(|order| {
-                self.echo_keys(order.amount.into(), std::slice::from_ref(&order.remittance))
+                echo_keys(
+                    &self.bank_account,
+                    order.amount.into(),
+                    std::slice::from_ref(&order.remittance),
+                )
             });
             // The chain has two more writes for each of 2,000 orders.
             keys.take(3_000)
@@ -192,7 +196,11 @@ impl FileRail {
     ) -> Result<Finding, Error> {
         let (store, part) = (&*self.store, line.part);
         let target = wallets::find(store, settings, &part.remittance).await?;
-        let echoes = load_all::<Day>(store, &self.echo_keys(line.amount, &part.remittance)).await?;
+        let echoes = load_all::<Day>(
+            store,
+            &echo_keys(&self.bank_account, line.amount, &part.remittance),
+        )
+        .await?;
         let is_echo = echoes
             .iter()
             .flatten()
@@ -213,7 +221,7 @@ impl FileRail {
         }
         if !line.views.contains(&STATED) {
             let key = explained_key(
-                &self.name,
+                &self.bank_account,
                 line.day,
                 line.amount,
                 target.map_or(0, |wallet| wallet.id.0),
@@ -249,9 +257,12 @@ impl FileRail {
         if line.booking.span.first_ns < screen.overlap {
             (found.doubt, found.needs_operator) =
                 (Some("another report format was in use near its date"), true);
-        } else if load::<bool>(store, resolved_key(&self.name, line.day, line.amount))
-            .await?
-            .is_some()
+        } else if load::<bool>(
+            store,
+            resolved_key(&self.bank_account, line.day, line.amount),
+        )
+        .await?
+        .is_some()
         {
             (found.doubt, found.needs_operator) = (
                 Some("an operator has booked an equal credit of that day"),
@@ -262,7 +273,7 @@ impl FileRail {
     }
 
     fn source(&self, settings: &DepositSettings) -> String {
-        format!("{} {}", self.name, settings.report)
+        format!("{} {}", self.bank_account, settings.report)
     }
 
     /// Whether the credit may be what an open item waits for, and so is no new money.
@@ -286,6 +297,11 @@ impl FileRail {
                         ))
             }
             Kind::Opening => wallet == 0 && item.difference() == -line.amount,
+            Kind::Move => {
+                wallet == 0
+                    && item.had_started(line.day)
+                    && item.awaited(view).contains(&line.amount)
+            }
             _ if item.lacks(view).credit != line.amount => false,
             Kind::Order | Kind::Payout => {
                 let Some(payout) = Payout::load(&*self.store, item.payout).await? else {
@@ -333,7 +349,10 @@ impl FileRail {
                 item.lacks(STATED).credit,
                 -item.reported().net(),
                 -item.difference(),
-            ] {
+            ]
+            .into_iter()
+            .chain(item.parts.iter().copied())
+            {
                 by_amount.entry(amount).or_default().insert(id);
             }
         }
@@ -432,7 +451,7 @@ impl FileRail {
         };
         let credit = Credit {
             id: format_id(id),
-            rail: self.name.clone(),
+            rail: self.bank_account.clone(),
             amount: amount::format(line.amount as u64, self.currency),
             currency: self.currency,
             bank_reference: excerpt(&line.booking.bank_reference, 70),
@@ -446,7 +465,7 @@ impl FileRail {
                 slot.ok_or_else(|| Error::Refused("the suspense list is full".to_owned()))?;
             cash.chain.create(Key::slot(SUSPENSE, slot), &credit);
             warn!(
-                rail = self.name.as_str(),
+                rail = self.bank_account.as_str(),
                 credit.bank_reference, "a credit is unmatched; see `farthing bank suspense`"
             );
         }
@@ -462,7 +481,8 @@ impl FileRail {
             cash.chain.set(self.claim_key(line.booking), &claim);
         }
         cash.chain.create(details_key(line.id), &credit);
-        let account = target.unwrap_or_else(|_| suspense::account(&self.name, settings.ledger));
+        let account =
+            target.unwrap_or_else(|_| suspense::account(&self.bank_account, settings.ledger));
         let transfer = cash.transfer(line.id, line.amount, account, settings.ledger)?;
         cash.chain.transfers.push(Transfer {
             id: TransferId(id),

@@ -15,7 +15,7 @@ use crate::workflow::returns::{identification_of, key_of};
 const SUMS_MAX: usize = 10_000;
 
 /// The ids that could be ours: end-to-end ids have 32 characters, and ACH identifications and file ids have 15.
-fn candidates(line: &Line<'_>) -> BTreeSet<String> {
+pub(super) fn candidates(line: &Line<'_>) -> BTreeSet<String> {
     let ids = line
         .part
         .ids
@@ -41,6 +41,14 @@ fn lost_order(line: &Line<'_>) -> Option<String> {
 }
 
 impl Cash<'_> {
+    pub(super) async fn orders(&self, names: &[String]) -> Result<Orders, Error> {
+        super::orders::find(self.store, &self.names, names).await
+    }
+
+    pub(super) async fn contents(&self, file: &str) -> Result<Vec<String>, Error> {
+        super::outbox::contents(self.store, &self.names, file).await
+    }
+
     pub(super) fn order_id(&self, order: &str) -> u128 {
         key_of(order).map_or_else(
             || self.id("unknown order", order),
@@ -63,6 +71,15 @@ impl Cash<'_> {
             }
         }
         id
+    }
+
+    /// The charges that a line itemises. There are none if an earlier report has left the whole line to an operator.
+    fn charges(&self, line: &Line<'_>) -> i128 {
+        match self.items.get(&line.id) {
+            Some(item) if item.kind != Kind::Fee => 0,
+            _ if line.part.charges >= line.amount.unsigned_abs() => 0,
+            _ => line.part.charges as i128,
+        }
     }
 
     pub(super) fn add(&mut self, id: u128, line: &Line<'_>, amount: i128) {
@@ -139,6 +156,35 @@ impl Cash<'_> {
         }
         Ok(Some(rest))
     }
+
+    /// Spreads a line over the orders, with or without its itemised charges. Returns false if it does not add up.
+    async fn spread_line(
+        &mut self,
+        orders: &Orders,
+        line: &Line<'_>,
+        fee_max: i128,
+    ) -> Result<bool, Error> {
+        let itemised = (line.amount.signum() * self.charges(line), 0);
+        for (charges, fee_max) in [(0, fee_max)]
+            .into_iter()
+            .chain((itemised.0 != 0).then_some(itemised))
+        {
+            if let Some(fee) = self
+                .spread(
+                    orders,
+                    line.amount - charges,
+                    fee_max,
+                    &line.views,
+                    line.day,
+                )
+                .await?
+            {
+                self.add_entry(line, Kind::Fee, charges + fee);
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
 }
 
 impl FileRail {
@@ -150,7 +196,7 @@ impl FileRail {
         screen: Option<&Screen>,
     ) -> Result<usize, Error> {
         let names: Vec<_> = lines.iter().flat_map(candidates).collect();
-        let known = self.orders(&names).await?;
+        let known = cash.orders(&names).await?;
         cash.fetch(
             names
                 .iter()
@@ -159,10 +205,13 @@ impl FileRail {
                 .collect(),
         )
         .await?;
+        let moves = cash.recognise(lines, &known).await?;
         let (mut others, mut done) = (Vec::new(), 0);
         for line in lines {
             if line.part.is_fee {
                 cash.add_entry(line, Kind::Fee, line.amount);
+            } else if let Some(id) = moves.get(&line.id) {
+                cash.add_arrival(*id, line, self.settings.fee_max.into());
             } else if !self.add_to_orders(cash, line, &known).await? {
                 others.push(line);
             }
@@ -186,7 +235,17 @@ impl FileRail {
         let (named, others): (Vec<_>, Vec<_>) = candidates(line).into_iter().partition(|name| {
             known.contains_key(name) || cash.items.contains_key(&cash.order_id(name))
         });
-        if let ([order], false) = (&named[..], line.part.is_total) {
+        let charges = line.amount.signum() * cash.charges(line);
+        let is_alone = |order: &String| {
+            !line.part.is_total
+                || (charges != 0
+                    && known.get(order).is_some_and(|record| {
+                        i128::from(record.value.amount) == (line.amount - charges).abs()
+                    }))
+        };
+        if let [order] = &named[..]
+            && is_alone(order)
+        {
             self.add_to_order(cash, line, order, known);
             return Ok(true);
         }
@@ -194,25 +253,15 @@ impl FileRail {
             .iter()
             .filter_map(|name| Some((name.clone(), known.get(name)?.clone())))
             .collect();
-        if !listed.is_empty()
-            && cash
-                .spread(&listed, line.amount, 0, &line.views, line.day)
-                .await?
-                .is_some()
-        {
+        if !listed.is_empty() && cash.spread_line(&listed, line, 0).await? {
             return Ok(true);
         }
         for file in others {
-            let orders = self.orders(&self.contents(&file).await?).await?;
+            let orders = cash.orders(&cash.contents(&file).await?).await?;
             if orders.is_empty() {
                 continue;
             }
-            if let Some(fee) = cash
-                .spread(&orders, line.amount, fee_max, &line.views, line.day)
-                .await?
-            {
-                cash.add_entry(line, Kind::Fee, fee);
-            } else {
+            if !cash.spread_line(&orders, line, fee_max).await? {
                 // A rejection may still explain it.
                 cash.add_entry(line, Kind::File, line.amount);
                 cash.edit(line.id).group = file;
@@ -228,7 +277,7 @@ impl FileRail {
     }
 
     fn add_to_order(&self, cash: &mut Cash<'_>, line: &Line<'_>, order: &str, known: &Orders) {
-        let id = cash.order(order, known);
+        let (id, charges) = (cash.order(order, known), cash.charges(line));
         let item = cash.edit(id);
         let (size, sign) = (line.amount.abs(), line.amount.signum());
         let code = line
@@ -237,7 +286,12 @@ impl FileRail {
             .as_ref()
             .filter(|_| sign > 0 && !line.part.is_reversal);
         let is_small = |fee: i128| (1..=i128::from(self.settings.fee_max)).contains(&fee);
-        let fee = if item.amount == 0 || size % item.amount == 0 {
+        // Another format may have itemised the charge, or counted the whole entry as the payment.
+        let is_itemised =
+            |fee: i128| fee > 0 && item.itemised != size && [charges, item.charged].contains(&fee);
+        let fee = if item.amount > 0 && is_itemised(size - item.amount) {
+            size - item.amount
+        } else if item.amount == 0 || size % item.amount == 0 {
             0
         } else if is_small(size - item.amount) {
             size - item.amount

@@ -12,9 +12,11 @@ use super::orders::{Record, State};
 use super::records::{Chain, Key, SUSPENSE, Stored, slots};
 use super::{CONCURRENCY, Error, FileRail, suspense};
 use crate::reasons;
-use crate::workflow::Progress;
 use crate::workflow::books::{fees_account, owed_account};
+use crate::workflow::payout::Payout;
+use crate::workflow::returns::names_order;
 use crate::workflow::state::is_zero;
+use crate::workflow::{Phase, Progress};
 
 impl Cash<'_> {
     /// Brings the ledger's side up to date, joins what belongs together, and commits.
@@ -23,6 +25,9 @@ impl Cash<'_> {
         loop {
             self.offset(true);
             let is_done = !self.is_full();
+            if is_done {
+                self.publish_blocked().await?;
+            }
             self.commit().await?;
             if is_done {
                 return Ok(());
@@ -91,7 +96,7 @@ impl Cash<'_> {
             let (item, currency) = (&self.items[&id], self.head.currency);
             let amount = item.reported().net();
             let found = credits.iter().position(|Stored { value: credit, .. }| {
-                credit.rail == self.rail
+                self.names.contains(&credit.rail)
                     && credit.amount == crate::iso20022::amount::format(-amount as u64, currency)
                     && item.may_reverse(&credit.remittance, &credit.bank_reference)
                     // The amount alone also fits a deposit that reached a wallet.
@@ -166,7 +171,7 @@ impl FileRail {
             item.kind == Kind::File && is_zero(&item.booked) && is_zero(&item.before)
         }) {
             let item = cash.items[&id].clone();
-            let orders = self.orders(&self.contents(&item.group).await?).await?;
+            let orders = cash.orders(&cash.contents(&item.group).await?).await?;
             let views: Vec<_> = item.views.keys().map(String::as_str).collect();
             if let Some(fee) = cash
                 .spread(
@@ -203,6 +208,8 @@ impl FileRail {
             cash.update().await?;
             orders = cash.select(|item| item.is_due);
             if orders.is_empty() {
+                cash.reclaim_suspended().await?;
+                cash.book_arrivals().await?;
                 return cash.release_deposits().await;
             }
         }
@@ -218,7 +225,7 @@ impl FileRail {
             .iter()
             .map(|id| cash.items[id].reference.clone())
             .collect();
-        let known = self.orders(&names).await?;
+        let known = cash.orders(&names).await?;
         for name in known.keys() {
             cash.order(name, &known);
         }
@@ -272,7 +279,7 @@ impl FileRail {
         });
         let lost = || {
             Stored::new(
-                Key::order(&self.name, order),
+                Key::order(&self.bank_account, order),
                 Record {
                     payout: 0,
                     amount: 0,
@@ -320,6 +327,13 @@ impl FileRail {
                 self.notify(item.payout, order, News::Status, progress)
                     .await?
                     == "sent"
+            }
+            // An HTTP rail may have rejected the order since.
+            None if item.is_booking && record.value.payout == 0 => {
+                let phase = Payout::load(&*self.store, item.payout)
+                    .await?
+                    .map(|payout| payout.workflow.phase);
+                matches!(phase, Some(Phase::Sent(attempt) | Phase::Paid { attempt, .. }) if names_order(order, attempt.order))
             }
             None => item.is_booking,
         })

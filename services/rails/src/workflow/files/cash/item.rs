@@ -10,6 +10,8 @@ use crate::workflow::state::is_zero;
 
 /// The view that holds the entries of the statements, which add up to the bank's balance.
 pub(crate) const STATED: &str = "statement";
+/// The view of Nacha returns and pacs.004.
+pub(crate) const RETURNS: &str = "returns";
 /// The bank must state a movement within this many days.
 pub(crate) const TRANSIT_DAYS: Day = 5;
 
@@ -95,6 +97,8 @@ pub(crate) enum Kind {
     Gap,
     /// Everything before the first statement.
     Opening,
+    /// Our own money from another bank account.
+    Move,
 }
 
 /// The bank's notice that a paid order came back.
@@ -157,6 +161,16 @@ sparse!(Item {
     suspended: u128,
     /// The rejected order that such a credit may give back, unless the bank credits that order separately.
     may_repay: u128,
+    /// The day on which a move was ordered.
+    started: Day,
+    /// The amounts of its payouts, or of its conversion as planned.
+    parts: Vec<i128>,
+    /// What its sending end has yet to book.
+    pending: i128,
+    /// Its share of the incoming account's balance.
+    in_transit: i128,
+    /// The ledger of that account; 0 if the move pays the cash account directly.
+    ledger: u32,
     /// Its position in the list of open items.
     slot: Option<u32>,
 });
@@ -178,9 +192,20 @@ impl Item {
             .fold(self.view(STATED), |most, flow| most.max(*flow))
     }
 
+    /// What the ledger has moved, and what it holds for a move.
+    pub(crate) fn expected(&self) -> Flow {
+        match self.kind {
+            Kind::Move => Flow::of(self.booked.net() + self.pending),
+            _ => self.booked,
+        }
+    }
+
     /// What a view has yet to show.
     pub(crate) fn lacks(&self, view: &str) -> Flow {
-        let mut expected = self.reported().max(self.booked);
+        let mut expected = self.reported().max(self.expected());
+        if self.kind == Kind::Move {
+            expected.debit = expected.debit.max(expected.credit - self.expected().net());
+        }
         if self.is_rejected {
             expected.credit = expected.credit.max(self.reported().debit);
         }
@@ -221,6 +246,7 @@ impl Item {
             Kind::Opening if stated_until == 0 => 0,
             Kind::Opening => self.difference(),
             _ if self.is_final(stated_until) => self.difference(),
+            Kind::Move => self.reported().net() - self.arrived(),
             _ if self.reported().net() == booked.net() => 0,
             _ => self.reported().beyond(booked).net(),
         }
@@ -234,6 +260,7 @@ impl Item {
         };
         self.difference() != 0
             || self.is_due
+            || self.is_moving()
             || !self.dispute.is_empty()
             || (waits && !self.is_final(stated_until))
     }

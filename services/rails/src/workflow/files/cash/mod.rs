@@ -1,10 +1,12 @@
-//! A rail's cash book, from which the proof of cash follows.
+//! A bank account's cash book, from which the proof of cash follows.
 //!
-//! Every entry of the bank and every transfer of the rail's accounts is added to exactly one [`Item`]. An item is open while its two
+//! Every entry of the bank and every transfer of its ledger accounts is added to exactly one [`Item`]. An item is open while its two
 //! sides differ. So the bank's balance is ours plus the open items, whatever order things arrive in and whatever we believed.
 //!
 //! Each change is one chain that begins with the book's head, so of racing workers and operators one wins and the others read again.
 
+mod arrivals;
+mod confirmed;
 mod item;
 mod offset;
 mod scan;
@@ -14,13 +16,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use farthing_client::{AccountId, CreateTransferStatus, Transfer, TransferId};
 use serde::{Deserialize, Serialize};
 
-pub(super) use self::item::{Day, Flow, Item, Kind, Returned, STATED, TRANSIT_DAYS, day_of};
-use super::Error;
+pub(in crate::workflow) use self::arrivals::has_arrived;
+pub(super) use self::confirmed::Blocked;
+pub(super) use self::item::{
+    Day, Flow, Item, Kind, RETURNS, Returned, STATED, TRANSIT_DAYS, day_of,
+};
+pub(super) use self::scan::signed;
+use super::accounts::Sharing;
 use super::records::{Chain, Key, Stored, derived_id, load, load_all, update};
 use super::store::FileStore;
+use super::{Error, Settings};
 use crate::adapter::Now;
 use crate::order::Currency;
 use crate::workflow::books::rail_account;
+use crate::workflow::store::Store;
 use crate::workflow::units_per_minor;
 
 /// The code of bank charges and of resolved exceptions.
@@ -63,11 +72,38 @@ pub(super) struct Head {
     cursors: Vec<scan::Cursor>,
     /// The length of the list of open items.
     slots: u32,
+    #[serde(default)]
+    overdraft: u64,
+    #[serde(default)]
+    pub(super) blocked: Blocked,
+}
+
+impl Head {
+    pub(super) async fn load(
+        store: &dyn Store,
+        name: &str,
+    ) -> Result<Option<Self>, farthing_client::Error> {
+        Ok(load(store, head_key(name)).await?.map(|head| head.value))
+    }
+
+    /// For a book that nobody updates any more, whose account may still have an HTTP rail.
+    pub(super) async fn unblock(store: &dyn Store, name: &str) -> Result<(), Error> {
+        update(store, head_key(name), |head: &mut Option<Self>| {
+            if let Some(head) = head {
+                head.blocked = Blocked::default();
+            }
+        })
+        .await?;
+        Ok(())
+    }
 }
 
 pub(super) struct Cash<'a> {
     pub(super) store: &'a dyn FileStore,
+    /// The bank account's name.
     pub(super) rail: &'a str,
+    /// That name, and those of its other rails.
+    pub(super) names: Vec<String>,
     pub(super) now: Now,
     pub(super) head: Head,
     /// The open items, and closed ones that were fetched.
@@ -93,9 +129,10 @@ impl<'a> Cash<'a> {
         store: &dyn FileStore,
         rail: &str,
         currency: Currency,
-        statement_days: Day,
+        settings: &Settings,
         now: Now,
     ) -> Result<(), Error> {
+        let (statement_days, overdraft) = (settings.statement_days, settings.overdraft);
         let new = Head {
             currency,
             since: day_of(now),
@@ -103,9 +140,12 @@ impl<'a> Cash<'a> {
             statements: Statements::default(),
             cursors: Vec::new(),
             slots: 0,
+            overdraft,
+            blocked: Blocked::default(),
         };
         let head = update(store, head_key(rail), |head: &mut Option<Head>| {
-            head.get_or_insert_with(|| new.clone()).statement_days = statement_days;
+            let head = head.get_or_insert_with(|| new.clone());
+            (head.statement_days, head.overdraft) = (statement_days, overdraft);
         });
         match head.await? {
             Some(head) if head.currency != currency => Err(Error::Settings(format!(
@@ -122,6 +162,13 @@ impl<'a> Cash<'a> {
         rail: &'a str,
         now: Now,
     ) -> Result<Self, Error> {
+        let sharing = Sharing::load(store).await?;
+        if sharing.account_of(rail) != rail {
+            return Err(Error::Settings(format!(
+                "rail {rail} has joined bank account {}: restart this worker with the new rails file",
+                sharing.account_of(rail)
+            )));
+        }
         let ledgers = store.ledgers().await?;
         let stored = load::<Head>(store, head_key(rail)).await?;
         let stored = stored.ok_or_else(|| {
@@ -134,6 +181,7 @@ impl<'a> Cash<'a> {
         let mut cash = Self {
             store,
             rail,
+            names: sharing.names(rail),
             now,
             head: stored.value.clone(),
             items: BTreeMap::new(),
@@ -165,7 +213,20 @@ impl<'a> Cash<'a> {
         Ok(cash)
     }
 
-    pub(super) async fn check_unchanged(&self) -> Result<(), Error> {
+    /// The book with the latest transfers, for a reader that writes nothing.
+    pub(super) async fn snapshot(
+        store: &'a dyn FileStore,
+        name: &'a str,
+        now: Now,
+    ) -> Result<Self, Error> {
+        let mut cash = Self::load(store, name, now).await?;
+        cash.scan(false).await?;
+        cash.check_unchanged().await?;
+        cash.offset(false);
+        Ok(cash)
+    }
+
+    async fn check_unchanged(&self) -> Result<(), Error> {
         let head = load::<Head>(self.store, head_key(self.rail)).await?;
         head.filter(|head| head.version == self.stored.version)
             .map(drop)

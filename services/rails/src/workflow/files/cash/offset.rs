@@ -48,6 +48,12 @@ impl Item {
                         }
             }
             Kind::Transfer => same_wallet,
+            Kind::Move => {
+                self.kind == Kind::Entry
+                    && self.wallet == 0
+                    && other.had_started(self.day())
+                    && !(self.is_return && self.reported().net() > 0)
+            }
             Kind::Order | Kind::Payout if self.kind != Kind::Entry => false,
             // The reversal of a credit pays no payout.
             Kind::Order | Kind::Payout if self.reported().net() < 0 => {
@@ -133,9 +139,12 @@ impl Cash<'_> {
             .open_items()
             .filter(|(_, item)| !matches!(item.kind, Kind::Opening | Kind::Accrual))
             .collect();
-        open.sort_by_key(|(_, item)| (item.suspended != 0, item.day()));
+        open.sort_by_key(|(_, item)| (item.suspended != 0, item.kind == Kind::Move, item.day()));
         for (id, item) in open {
             let lacks = item.lacks(view);
+            for part in item.parts.iter().filter(|part| **part < lacks.credit) {
+                by_amount.entry(*part).or_default().push(vec![(id, *part)]);
+            }
             for amount in [-lacks.debit, lacks.credit]
                 .into_iter()
                 .filter(|amount| *amount != 0)
@@ -208,6 +217,10 @@ impl Cash<'_> {
                     let flow = Flow::of(amount).min(self.items[&other].lacks(name));
                     self.report(other, name, flow, source.bank_day);
                 }
+                // If the move's own credit follows, this text says whose money the surplus is.
+                if self.items[&other].kind == Kind::Move {
+                    self.edit(other).text.clone_from(&source.text);
+                }
             }
             let source = self.edit(id);
             (source.views, source.booked) = Default::default();
@@ -266,9 +279,11 @@ impl Cash<'_> {
             }
             _ => item.day() < statements.first_day,
         };
-        for id in self
-            .select(|item| !matches!(item.kind, Kind::Opening | Kind::Accrual) && is_early(item))
-        {
+        for id in self.select(|item| {
+            !matches!(item.kind, Kind::Opening | Kind::Accrual)
+                && !item.is_moving()
+                && is_early(item)
+        }) {
             let item = &self.items[&id];
             let flow = item.reported().max(item.booked).beyond(item.view(STATED));
             if !is_zero(&flow) && has_room(self) {

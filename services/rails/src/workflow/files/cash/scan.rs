@@ -3,13 +3,19 @@
 use std::collections::BTreeMap;
 
 use farthing_client::{AccountId, Transfer, TransferFilter, TransferFlags, format_id};
+use farthing_ledger::Balances;
 use serde::{Deserialize, Serialize};
 
-use super::{Cash, Day, Error, Flow, Kind, day_of};
+use super::arrivals::FUNDING;
+use super::{ADJUSTMENT_CODE, Cash, Day, Error, Flow, Kind, day_of};
 use crate::ach::outgoing::identification;
 use crate::workflow::Phase;
-use crate::workflow::books::{fees_account, owed_account, rail_account, transit_account};
+use crate::workflow::books::{
+    fees_account, incoming_account, owed_account, rail_account, transit_account,
+};
 use crate::workflow::files::DEPOSIT_CODE;
+use crate::workflow::files::deposits::echo_keys;
+use crate::workflow::moves::MOVE_CODE;
 use crate::workflow::payout::Payout;
 use crate::workflow::returns::order_key;
 
@@ -28,8 +34,14 @@ pub(super) struct Cursor {
 }
 
 /// Far beyond any real amount, and small enough that sums cannot overflow.
-fn signed(units: u128) -> i128 {
+pub(crate) fn signed(units: u128) -> i128 {
     units.min(1 << 110) as i128
+}
+
+fn is_posted(transfer: &Transfer) -> bool {
+    !transfer
+        .flags
+        .intersects(TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER))
 }
 
 impl Cash<'_> {
@@ -38,20 +50,60 @@ impl Cash<'_> {
         Ok(signed(balances.debits_posted) - signed(balances.credits_posted))
     }
 
-    fn unit(&self, ledger: u32) -> i128 {
+    pub(super) fn unit(&self, ledger: u32) -> i128 {
         self.units.get(&ledger).map_or(1, |unit| (*unit).into())
     }
 
     /// Our balance at the bank as far as it is scanned, from the accounts themselves.
     pub(crate) async fn balance(&self) -> Result<i128, Error> {
+        self.balance_of(|_, _| true).await
+    }
+
+    /// The same for some of the accounts, each given with its ledger.
+    pub(super) async fn balance_of(
+        &self,
+        wanted: impl Fn(AccountId, u32) -> bool,
+    ) -> Result<i128, Error> {
         let mut sum = 0;
         for cursor in &self.head.cursors {
+            if !wanted(AccountId(cursor.account), cursor.ledger) {
+                continue;
+            }
             sum += self
                 .units_at(cursor.account, cursor.timestamp)
                 .await?
                 .div_euclid(self.unit(cursor.ledger));
         }
         Ok(sum)
+    }
+
+    /// The accounts of a ledger, as far as they are scanned.
+    pub(crate) async fn scanned_balances(
+        &self,
+        ledger: u32,
+    ) -> Result<Vec<(AccountId, Balances)>, Error> {
+        let mut all = Vec::new();
+        for cursor in &self.head.cursors {
+            if cursor.ledger == ledger {
+                let account = AccountId(cursor.account);
+                all.push((
+                    account,
+                    self.store.balance_at(account, cursor.timestamp).await?,
+                ));
+            }
+        }
+        Ok(all)
+    }
+
+    /// The ledger accounts that add up to our balance. A rail that has joined the bank account brings its history with it.
+    pub(crate) fn accounts(&self, ledger: u32) -> Vec<AccountId> {
+        let accounts = self
+            .names
+            .iter()
+            .flat_map(|name| [rail_account(name, ledger), owed_account(name, ledger)]);
+        accounts
+            .chain([incoming_account(self.rail, ledger)])
+            .collect()
     }
 
     /// The ledger that books the bank's charges: the first that the rail was used on.
@@ -66,10 +118,7 @@ impl Cash<'_> {
     /// Adds the new transfers. With `saves`, it commits whenever a chain is full.
     pub(crate) async fn scan(&mut self, saves: bool) -> Result<(), Error> {
         for ledger in Vec::from_iter(self.units.keys().copied()) {
-            for account in [
-                rail_account(self.rail, ledger),
-                owed_account(self.rail, ledger),
-            ] {
+            for account in self.accounts(ledger) {
                 let Some(at) = self.cursor(account, ledger).await? else {
                     continue;
                 };
@@ -107,7 +156,7 @@ impl Cash<'_> {
                 .store
                 .account(account)
                 .await?
-                .is_none_or(|found| (found.debits_posted, found.credits_posted) == (0, 0))
+                .is_none_or(|found| found.balances() == Balances::default())
         {
             return Ok(known);
         }
@@ -137,11 +186,9 @@ impl Cash<'_> {
             return Ok(());
         };
         cursor.timestamp = last.timestamp;
-        transfers.retain(|transfer| {
-            !transfer
-                .flags
-                .intersects(TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER))
-        });
+        let account = AccountId(cursor.account);
+        // Of the holds, only those that bring money can belong to a move.
+        transfers.retain(|transfer| is_posted(transfer) || transfer.debit_account_id == account);
         let mut ids: Vec<_> = transfers
             .iter()
             .map(|transfer| transfer.user_data_128)
@@ -162,24 +209,65 @@ impl Cash<'_> {
                 true => (signed(transfer.amount), transfer.credit_account_id),
                 false => (-signed(transfer.amount), transfer.debit_account_id),
             };
+            let units = if is_posted(transfer) { units } else { 0 };
             let (sum, unit) = (cursor.fraction + units, self.unit(cursor.ledger));
             cursor.fraction = sum.rem_euclid(unit);
-            let payout = payouts
-                .get(&transfer.user_data_128)
-                .filter(|payout| match units < 0 {
-                    true => other == transit_account(cursor.ledger),
-                    false => other == payout.workflow.payment.account,
-                });
+            let payout = payouts.get(&transfer.user_data_128).copied();
+            if let Some(id) = self.move_of(account, transfer, payout).await? {
+                self.add_to_move(id, account, transfer, sum.div_euclid(unit))
+                    .await?;
+                continue;
+            }
+            if !is_posted(transfer) {
+                continue;
+            }
+            let payout = payout.filter(|payout| match units < 0 {
+                true => other == transit_account(cursor.ledger),
+                false => other == payout.workflow.payment.account,
+            });
             match payout {
                 Some(payout) => {
                     self.add_payout(transfer, sum.div_euclid(unit), payout)
                         .await?
                 }
-                None => self.add_other(transfer, sum.div_euclid(unit), other),
+                None => self.add_other(transfer, sum.div_euclid(unit), account, other),
             }
         }
         self.head.cursors[at] = cursor;
         Ok(())
+    }
+
+    /// The move that a transfer of this account belongs to, if any.
+    async fn move_of(
+        &mut self,
+        account: AccountId,
+        transfer: &Transfer,
+        payout: Option<&Payout>,
+    ) -> Result<Option<u128>, Error> {
+        let subject = transfer.user_data_128;
+        if self
+            .items
+            .get(&subject)
+            .is_some_and(|item| item.kind == Kind::Move)
+        {
+            return Ok(Some(subject));
+        }
+        let is_order = transfer.debit_account_id == transit_account(transfer.ledger);
+        let payout =
+            payout.filter(|payout| payout.workflow.payment.account == account && !is_order);
+        let reference = match payout {
+            Some(payout) => payout.move_reference(),
+            None if account != incoming_account(self.rail, transfer.ledger) => return Ok(None),
+            // A conversion is known by the id of its hold.
+            None if transfer.flags.resolves_pending() => identification(transfer.pending_id.0),
+            None if is_posted(transfer) && subject != 0 => identification(subject),
+            None => identification(transfer.id.0),
+        };
+        let id = self.open_move(reference, transfer).await?;
+        if let Some(payout) = payout {
+            self.edit(id).payout = payout.workflow.id;
+        }
+        Ok(Some(id))
     }
 
     fn order_of(&self, transfer: &Transfer) -> (u128, Kind) {
@@ -208,6 +296,19 @@ impl Cash<'_> {
             item.is_due |= item.views.is_empty() || item.returned.is_some();
             item.reference = identification(attempt.order);
         }
+        if self.names.len() > 1 && amount < 0 {
+            // An HTTP rail has no file whose texts are remembered.
+            for key in echo_keys(
+                self.rail,
+                whole,
+                std::slice::from_ref(&workflow.payment.remittance),
+            )
+            .into_iter()
+            .take(8)
+            {
+                self.chain.set(key, &day_of(transfer.timestamp));
+            }
+        }
         if kind == Kind::Payout && amount < 0 {
             // An operator recorded it as paid after a restore. The bank may name any order that it could have had.
             let mut orders = payout.next_orders();
@@ -227,18 +328,31 @@ impl Cash<'_> {
         Ok(())
     }
 
-    fn add_other(&mut self, transfer: &Transfer, amount: i128, other: AccountId) {
-        let item = if self.items.contains_key(&transfer.user_data_128) {
+    fn add_other(
+        &mut self,
+        transfer: &Transfer,
+        amount: i128,
+        account: AccountId,
+        other: AccountId,
+    ) {
+        let is_fee = other == fees_account(transfer.ledger) && transfer.user_data_128 != 0;
+        // Before it joined, a rail booked the bank's charges too. This book's own charges replace them.
+        let is_copy = is_fee
+            && ![rail_account, owed_account]
+                .iter()
+                .any(|kind| kind(self.rail, transfer.ledger) == account);
+        let item = if self.items.contains_key(&transfer.user_data_128) && !is_copy {
             self.edit(transfer.user_data_128)
-        } else if other == fees_account(transfer.ledger) && transfer.user_data_128 != 0 {
+        } else if is_fee {
             self.accrual()
         } else {
             let item = self.item(transfer.id.0, Kind::Transfer);
             (item.reference, item.wallet) = (format_id(transfer.id.0), other.0);
-            item.group = if transfer.code == DEPOSIT_CODE {
-                "deposits"
-            } else {
-                ""
+            item.group = match transfer.code {
+                DEPOSIT_CODE => "deposits",
+                // The second is how another bank account resolves an exception against this one.
+                MOVE_CODE | ADJUSTMENT_CODE => FUNDING,
+                _ => "",
             }
             .to_owned();
             item

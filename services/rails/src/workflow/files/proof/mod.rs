@@ -12,9 +12,9 @@ use serde::{Serialize, Serializer};
 pub use self::resolve::{Resolution, accept_remainder, resolve};
 #[cfg(test)]
 pub(in crate::workflow) use self::resolve::{accept_remainder_in, resolve_in};
-use super::cash::{Cash, Day, Item, Kind, day_of};
+use super::cash::{Cash, Day, Item, Kind, TRANSIT_DAYS, day_of};
 use super::store::FileStore;
-use super::{Error, collection};
+use super::{Error, accounts};
 use crate::adapter::Now;
 use crate::order::Currency;
 use crate::workflow::steps::SECOND_NS;
@@ -60,7 +60,7 @@ impl Serialize for Amount {
 pub struct Difference {
     /// For [`resolve()`].
     pub id: String,
-    /// Its rail.
+    /// Its bank account.
     pub rail: String,
     /// The date of the entry, or else of the transfer.
     pub date: Option<String>,
@@ -80,11 +80,11 @@ pub struct Difference {
     pub account: Option<String>,
 }
 
-/// The proof for one rail.
+/// The proof for one bank account.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct Proof {
-    /// The rail.
+    /// The bank account.
     pub rail: String,
     /// Its currency.
     pub currency: Currency,
@@ -92,7 +92,7 @@ pub struct Proof {
     pub statement_date: Option<String>,
     /// Its closing balance.
     pub bank_balance: Option<Amount>,
-    /// Our current balance at the rail, less what we owe it.
+    /// Our current balance there, less what we owe, plus our own money in transit to it.
     pub our_balance: Amount,
     /// Differences in timing.
     pub in_transit: Vec<Difference>,
@@ -102,6 +102,8 @@ pub struct Proof {
     pub remainder: Option<Amount>,
     /// Why workers raise an alert.
     pub alert: Option<String>,
+    /// Moves to this account that lack one of their ends. They are not part of the sum.
+    pub moves: Vec<Difference>,
 }
 
 fn date(day: Day) -> Option<String> {
@@ -128,6 +130,11 @@ impl Item {
             _ if !self.dispute.is_empty() => &self.dispute,
             (Kind::Gap, _) => "an accepted remainder, or its statement that arrived later",
             (Kind::Opening, _) => "the first statement's opening balance differs from ours",
+            (Kind::Move, false) => "a move that has not arrived",
+            (Kind::Move, true) if self.pending >= amount && self.is_final(stated_until) => {
+                "a move that its sending end has not booked"
+            }
+            (Kind::Move, true) => "a credit beyond the amount of its move",
             _ if bank.beyond(self.booked).net() == 0 => "booked, but on no statement",
             (Kind::Order, _) if self.payout == 0 => "an entry for an unknown order",
             (Kind::Order, true) => "a reversal or credit for a payout",
@@ -151,6 +158,7 @@ impl Item {
             Kind::Order | Kind::Payout if amount > 0 => "payout",
             Kind::Order | Kind::Payout => "return",
             Kind::Fee => "fee",
+            Kind::Move => "move",
             Kind::Entry if amount < 0 => "deposit",
             _ => "funding or other transfer",
         }
@@ -216,6 +224,19 @@ impl Cash<'_> {
             .statements
             .closing()
             .map(|closing| self.amount(closing - ours - listed));
+        let moving = || self.open_items().filter(|(_, item)| item.is_moving());
+        let moves = moving().map(|(id, item)| {
+            let reason = if item.pending == 0 {
+                "sent, and not yet credited"
+            } else if item.in_transit < 0 {
+                "credited, and not yet booked as sent"
+            } else {
+                "ordered"
+            };
+            self.describe(id, item, item.expected().net(), reason)
+        });
+        // The statement of the last day arrives on the next.
+        let late = moving().find(|(_, item)| day_of(self.now) > item.ledger_day + TRANSIT_DAYS + 1);
         let silent_days = day_of(self.now).saturating_sub(day.max(head.since));
         let alert = match remainder {
             Some(remainder) if remainder.minor != 0 => Some(format!(
@@ -225,7 +246,10 @@ impl Cash<'_> {
             _ if head.statement_days > 0 && silent_days > head.statement_days => {
                 Some(format!("no statement for {silent_days} days"))
             }
-            _ => is_overdue.then(|| "exceptions are waiting".to_owned()),
+            _ if is_overdue => Some("exceptions are waiting".to_owned()),
+            _ => late.map(|(_, item)| {
+                format!("move {} has been in transit for too long", item.reference)
+            }),
         };
         Ok(Proof {
             rail: self.rail.to_owned(),
@@ -240,12 +264,13 @@ impl Cash<'_> {
             exceptions,
             remainder,
             alert,
+            moves: moves.collect(),
         })
     }
 }
 
 /// Repeats a call while workers change the book under it.
-async fn retried<T, F: Future<Output = Result<T, Error>>>(
+pub(super) async fn retried<T, F: Future<Output = Result<T, Error>>>(
     call: impl Fn() -> F,
 ) -> Result<T, Error> {
     for attempt in 0..20 {
@@ -257,7 +282,7 @@ async fn retried<T, F: Future<Output = Result<T, Error>>>(
     Err(Error::Conflict)
 }
 
-/// The current proof of a rail. It writes nothing.
+/// The current proof of a bank account, by its name or a rail's. It writes nothing.
 ///
 /// # Errors
 /// [`Error::NotFound`] if no worker has served the rail.
@@ -270,23 +295,20 @@ pub(in crate::workflow) async fn of_in(
     rail: &str,
     now: Now,
 ) -> Result<Proof, Error> {
-    retried(|| async move {
-        let mut cash = Cash::load(store, rail, now).await?;
-        cash.scan(false).await?;
-        cash.check_unchanged().await?;
-        cash.offset(false);
-        cash.proof().await
-    })
-    .await
+    let name = &accounts::resolve_in(store, rail).await?;
+    retried(|| Cash::snapshot(store, name, now))
+        .await?
+        .proof()
+        .await
 }
 
-/// The proofs of all file rails.
+/// The proofs of all bank accounts that have a file rail.
 ///
 /// # Errors
 /// When a call fails.
 pub async fn all(client: &Client, now: Now) -> Result<Vec<Proof>, Error> {
     let (store, mut proofs) = (&Cluster::new(client), Vec::new());
-    for rail in collection::rails(store).await? {
+    for rail in accounts::with_books(store).await? {
         proofs.push(of_in(store, &rail, now).await?);
     }
     Ok(proofs)

@@ -9,11 +9,11 @@ use farthing_ledger::custody::{ADJUSTMENT_CODE, INCURRED_ADJUSTMENT_CODE};
 use super::super::cash::{Cash, Kind};
 use super::super::duplicates::resolved_key;
 use super::super::store::FileStore;
-use super::super::{Error, collection};
+use super::super::{Error, accounts};
 use super::{Difference, retried};
 use crate::adapter::Now;
 use crate::workflow::Phase;
-use crate::workflow::books::{fees_account, owed_account};
+use crate::workflow::books::{fees_account, incoming_account};
 use crate::workflow::payout::Payout;
 use crate::workflow::returns::names_order;
 use crate::workflow::store::Cluster;
@@ -58,7 +58,7 @@ pub(in crate::workflow) async fn resolve_in(
     now: Now,
 ) -> Result<Difference, Error> {
     retried(|| async move {
-        for rail in collection::rails(store).await? {
+        for rail in accounts::with_books(store).await? {
             let mut cash = Cash::load(store, &rail, now).await?;
             cash.update().await?;
             let day = cash.head.statements.day;
@@ -97,6 +97,7 @@ pub(in crate::workflow) async fn accept_remainder_in(
     rail: &str,
     now: Now,
 ) -> Result<(), Error> {
+    let rail = &accounts::resolve_in(store, rail).await?;
     retried(|| async move {
         let mut cash = Cash::load(store, rail, now).await?;
         if !cash.accept_gap() {
@@ -179,6 +180,11 @@ impl Cash<'_> {
         code: u16,
     ) -> Result<(), Error> {
         let item = &self.items[&id];
+        if item.pending != 0 {
+            return refused(
+                "its move is still open: decide it with `farthing payout tell`, or `farthing treasury confirm`",
+            );
+        }
         if let Some(payout) = Payout::load(self.store, item.payout).await? {
             let name = format_id(item.payout);
             match &payout.workflow.phase {
@@ -205,28 +211,17 @@ impl Cash<'_> {
                 Error::NotFound(format!("there is no account {}", format_id(account.0)))
             })?
             .ledger;
-        if account == owed_account(self.rail, ledger) {
+        if self.accounts(ledger).contains(&account) {
             return refused("that account is part of the rail's balance");
         }
         let mut transfer = self.transfer(id, amount, account, ledger)?;
         transfer.code = code;
-        // The bank has taken the money, even if our balance there does not cover it.
-        let ours = self
-            .store
-            .account(transfer.credit_account_id)
-            .await?
-            .unwrap_or_default();
-        if amount < 0
-            && ours
-                .debits_posted
-                .saturating_sub(ours.credits_posted + ours.credits_pending)
-                < transfer.amount
-        {
-            transfer.credit_account_id = owed_account(self.rail, ledger);
+        // What has not arrived is not in the cash account.
+        if item.ledger == ledger && amount < 0 {
+            transfer.credit_account_id = incoming_account(self.rail, ledger);
         }
-        self.chain.transfers.push(transfer);
         self.chain
             .set(resolved_key(self.rail, item.bank_day, amount), &true);
-        Ok(())
+        self.push_incurred(transfer).await
     }
 }

@@ -1,0 +1,296 @@
+//! The receiving end of a move between our own accounts.
+//!
+//! The move's hold opens its item, before any bank can know of it. The sending end then pays the incoming account, and the receiving
+//! bank's credit takes the money from there to the cash account. The two are independent, so their order does not matter.
+
+use farthing_client::{AccountId, Transfer, TransferFlags, parse_id};
+use tracing::info;
+
+use super::super::duplicates::explained_key;
+use super::super::entries::Line;
+use super::super::records::{SUSPENSE, excerpt, load, slots};
+use super::super::store::FileStore;
+use super::super::{DEPOSIT_CODE, suspense};
+use super::{Cash, Error, Flow, Item, Key, Kind, STATED, TRANSIT_DAYS, day_of, derived_id, signed};
+use crate::workflow::books::{incoming_account, owed_account, rail_account};
+use crate::workflow::moves::MOVE_CODE;
+
+/// The group of transfers that record our own money by hand.
+pub(super) const FUNDING: &str = "funding";
+
+impl Item {
+    /// The part of a move that both the bank and the ledger know of.
+    pub(super) fn arrived(&self) -> i128 {
+        let expected = self.expected();
+        self.reported()
+            .net()
+            .clamp(-expected.debit, expected.credit)
+    }
+
+    /// The part of a move that the cash account has.
+    fn spendable(&self) -> i128 {
+        self.booked.net() - self.in_transit
+    }
+
+    /// The amounts of the credits that a view has yet to show. A move may have been split.
+    pub(crate) fn awaited(&self, view: &str) -> Vec<i128> {
+        let whole = self.lacks(view).credit;
+        self.parts
+            .iter()
+            .copied()
+            .filter(|part| *part < whole)
+            .chain([whole])
+            .collect()
+    }
+
+    /// Whether an entry of this day can be the move's. A bank's date may be a day behind UTC.
+    pub(crate) fn had_started(&self, day: super::Day) -> bool {
+        self.started <= day + 1
+    }
+
+    /// Whether a move lacks one of its ends.
+    pub(crate) fn is_moving(&self) -> bool {
+        self.in_transit != 0 || self.pending != 0
+    }
+}
+
+/// Whether the cash book has seen both ends of the move with this reference.
+pub(in crate::workflow) async fn has_arrived(
+    store: &dyn FileStore,
+    name: &str,
+    reference: &str,
+) -> Result<bool, Error> {
+    let id = derived_id(&["move", name, reference]);
+    let item = load::<Item>(store, Key::hashed(&["item", name, &id.to_string()])).await?;
+    Ok(item.is_some_and(|item| !item.value.is_moving()))
+}
+
+impl Cash<'_> {
+    /// The item of a move, which is created if it is new.
+    pub(super) async fn open_move(
+        &mut self,
+        reference: String,
+        transfer: &Transfer,
+    ) -> Result<u128, Error> {
+        let id = self.id("move", &reference);
+        self.fetch(vec![id]).await?;
+        let item = self.item(id, Kind::Move);
+        if item.started == 0 {
+            (item.reference, item.started) = (reference, day_of(transfer.timestamp));
+        }
+        Ok(id)
+    }
+
+    /// Adds a transfer of `account` to a move. `posted` is its effect on the balance.
+    pub(super) async fn add_to_move(
+        &mut self,
+        id: u128,
+        account: AccountId,
+        transfer: &Transfer,
+        posted: i128,
+    ) -> Result<(), Error> {
+        let unit = self.unit(transfer.ledger);
+        let ended = match transfer.flags.resolves_pending() {
+            true => self
+                .store
+                .pending(transfer.pending_id.0)
+                .await?
+                .map_or(0, |hold| signed(hold.transfer.amount) / unit),
+            false => 0,
+        };
+        let is_incoming = account == incoming_account(self.rail, transfer.ledger);
+        let item = self.edit(id);
+        // A release without these items may have scanned the hold.
+        item.pending = (item.pending - ended).max(0);
+        if transfer.flags.contains(TransferFlags::PENDING) {
+            item.pending += signed(transfer.amount) / unit;
+            item.parts.push(signed(transfer.amount) / unit);
+        } else if transfer
+            .flags
+            .contains(TransferFlags::VOID_PENDING_TRANSFER)
+            && let Some(at) = item.parts.iter().position(|part| *part == ended)
+        {
+            item.parts.remove(at);
+        }
+        item.booked = Flow::of(item.booked.net() + posted);
+        item.ledger_day = day_of(transfer.timestamp);
+        if is_incoming {
+            (item.in_transit, item.ledger) = (item.in_transit + posted, transfer.ledger);
+        }
+        Ok(())
+    }
+
+    /// Adds an entry that names a move. Up to `fee_max` that a bank has deducted on the way is a fee.
+    pub(in crate::workflow::files) fn add_arrival(
+        &mut self,
+        id: u128,
+        line: &Line<'_>,
+        fee_max: i128,
+    ) {
+        let item = self.edit(id);
+        if line.amount < 0 && -line.amount <= fee_max && !item.parts.contains(&-line.amount) {
+            return self.add_entry(line, Kind::Fee, line.amount);
+        }
+        let gaps = item.parts.iter().map(|part| part - line.amount);
+        let fee = gaps
+            .filter(|gap| line.amount > 0 && (0..=fee_max).contains(gap))
+            .min()
+            .unwrap_or(0);
+        if item.text.is_empty() {
+            item.text = excerpt(&line.part.remittance.join(" "), 280);
+        }
+        self.add(id, line, line.amount + fee);
+        self.add_entry(line, Kind::Fee, -fee);
+        if line.views.contains(&STATED) {
+            self.chain
+                .set(explained_key(self.rail, line.day, line.amount, 0), &true);
+        }
+    }
+
+    /// Makes as much of each move spendable as has arrived, and pays what we owe the bank before anything else can spend it.
+    pub(crate) async fn book_arrivals(&mut self) -> Result<(), Error> {
+        for id in Vec::from_iter(self.items.keys().copied()) {
+            let item = &self.items[&id];
+            let amount = item.arrived() - item.spendable();
+            if item.ledger != 0 && amount != 0 && !self.is_full() {
+                let transfer = self.transfer(
+                    id,
+                    amount,
+                    incoming_account(self.rail, item.ledger),
+                    item.ledger,
+                )?;
+                self.push_incurred(Transfer {
+                    code: MOVE_CODE,
+                    ..transfer
+                })
+                .await?;
+            }
+        }
+        for ledger in Vec::from_iter(self.units.keys().copied()) {
+            let owed = owed_account(self.rail, ledger);
+            let debt = -self.balance_of(|account, _| account == owed).await?;
+            if debt > 0 {
+                let amount = debt.min(self.free_units(ledger).await? / self.unit(ledger));
+                if amount > 0 {
+                    self.chain
+                        .transfers
+                        .push(self.transfer(0, -amount, owed, ledger)?);
+                }
+            }
+        }
+        if !self.chain.transfers.is_empty() {
+            self.commit().await?;
+            self.update().await?;
+        }
+        Ok(())
+    }
+
+    /// What the cash account has beyond its reservations, after the transfers of the open chain.
+    async fn free_units(&self, ledger: u32) -> Result<i128, Error> {
+        let id = rail_account(self.rail, ledger);
+        let account = self.store.account(id).await?.unwrap_or_default();
+        let planned = self.chain.transfers.iter().map(|transfer| {
+            signed(transfer.amount)
+                * (i128::from(transfer.debit_account_id == id)
+                    - i128::from(transfer.credit_account_id == id))
+        });
+        Ok(
+            signed(account.debits_posted)
+                - signed(account.credits_posted + account.credits_pending)
+                + planned.sum::<i128>(),
+        )
+    }
+
+    /// Adds a transfer that the bank has made already. If the cash account cannot pay it, we owe it.
+    pub(crate) async fn push_incurred(&mut self, mut transfer: Transfer) -> Result<(), Error> {
+        if transfer.credit_account_id == rail_account(self.rail, transfer.ledger)
+            && self.free_units(transfer.ledger).await? < signed(transfer.amount)
+        {
+            transfer.credit_account_id = owed_account(self.rail, transfer.ledger);
+        }
+        self.chain.transfers.push(transfer);
+        Ok(())
+    }
+
+    /// Takes our own money out of suspense. It went there if the bank reported it before the ledger knew its amount: funding that was
+    /// recorded late, or a conversion at another rate than planned.
+    pub(crate) async fn reclaim_suspended(&mut self) -> Result<(), Error> {
+        let unreported = |item: &Item| item.expected().net() - item.reported().net();
+        let own = self.select(|item| {
+            (item.kind == Kind::Move || item.group == FUNDING) && unreported(item) > 0
+        });
+        if own.is_empty() {
+            return Ok(());
+        }
+        for credit in slots::<suspense::Credit>(self.store, SUSPENSE).await? {
+            let has_amount = |item: &Item| {
+                item.parts
+                    .iter()
+                    .copied()
+                    .chain([unreported(item)])
+                    .any(|amount| {
+                        (1..=unreported(item)).contains(&amount)
+                            && credit.value.amount
+                                == crate::iso20022::amount::format(
+                                    amount as u64,
+                                    self.head.currency,
+                                )
+                    })
+            };
+            let candidates: Vec<Item> = own
+                .iter()
+                .filter_map(|id| self.items.get(id))
+                .filter(|item| has_amount(item))
+                .cloned()
+                .collect();
+            if credit.value.rail != self.rail || candidates.is_empty() {
+                continue;
+            }
+            let Some(deposit) = self
+                .store
+                .transfer(parse_id(&credit.value.id).unwrap_or(0))
+                .await?
+            else {
+                continue;
+            };
+            let id = deposit.user_data_128;
+            self.fetch(vec![id]).await?;
+            let is_own = |entry: &&Item| {
+                entry.wallet == 0
+                    && candidates.iter().any(|item| match item.kind {
+                        Kind::Move => {
+                            item.had_started(entry.bank_day)
+                                && item.started <= day_of(deposit.timestamp)
+                        }
+                        _ => item.ledger_day.abs_diff(entry.bank_day) <= TRANSIT_DAYS,
+                    })
+            };
+            let Some(entry) = self.items.get(&id).filter(is_own) else {
+                continue;
+            };
+            let reversal = self.transfer(
+                id,
+                -entry.booked.net(),
+                deposit.credit_account_id,
+                deposit.ledger,
+            )?;
+            if reversal.amount == deposit.amount {
+                self.chain.delete(&credit);
+                self.push_incurred(Transfer {
+                    user_data_64: deposit.user_data_64,
+                    code: DEPOSIT_CODE,
+                    ..reversal
+                })
+                .await?;
+                self.commit().await?;
+                info!(
+                    bank_account = self.rail,
+                    credit = credit.value.id,
+                    "a credit in suspense matches our own money, and is reversed"
+                );
+                self.update().await?;
+            }
+        }
+        Ok(())
+    }
+}
