@@ -1,13 +1,19 @@
 //! Why payments of ISO 20022 are refused or come back.
 //!
 //! The codes and their names are those of ISO 20022's external code sets (ExternalStatusReason1Code and ExternalReturnReason1Code,
-//! which share them). What each means for a payment that we sent is our reading of them.
+//! which share them). What each means for a payment that we sent is our reading of them. 9910 and 9912 are RTP's own, and E997 is FedNow's.
 
 use super::Row;
 use crate::failure::Class;
 
 /// In the order of their codes.
 pub(super) const REASONS: &[Row] = &[
+    ("9910", "the receiving bank is signed off", Class::RailDown),
+    (
+        "9912",
+        "the receiving bank is not connected",
+        Class::RailDown,
+    ),
     (
         "AB01",
         "clearing was aborted after a timeout",
@@ -82,6 +88,7 @@ pub(super) const REASONS: &[Row] = &[
     ("AG08", "invalid access rights", Class::Permanent),
     ("AG10", "a bank is suspended", Class::RailDown),
     ("AG11", "the creditor's bank is suspended", Class::RailDown),
+    ("AGNT", "incorrect bank", Class::Permanent),
     ("AM01", "an amount of nothing", Class::Permanent),
     ("AM02", "amount larger than allowed", Class::LimitExceeded),
     ("AM03", "currency not allowed", Class::Permanent),
@@ -147,11 +154,16 @@ pub(super) const REASONS: &[Row] = &[
     ("CURR", "incorrect currency", Class::Permanent),
     ("CUST", "requested by the customer", Class::Permanent),
     ("DNOR", "debtor bank not registered", Class::Permanent),
+    // A person stopped it, so it must not take another rail by itself.
+    ("DS02", "cancelled by an authorised user", Class::RiskReview),
+    ("DS04", "order rejected for its content", Class::Permanent),
+    ("DS24", "incomplete order timed out", Class::RailDown),
     ("DT01", "invalid date", Class::CutoffMissed),
     ("DT02", "invalid creation date", Class::Permanent),
     ("DT03", "not a processing date", Class::CutoffMissed),
     ("DT04", "future date not supported", Class::Permanent),
     ("DUPL", "duplicate", Class::RiskReview),
+    ("E997", "rejected after a timeout", Class::RailDown),
     ("ED05", "settlement failed", Class::RailDown),
     (
         "ED06",
@@ -166,6 +178,7 @@ pub(super) const REASONS: &[Row] = &[
     ("FF05", "invalid local instrument", Class::Permanent),
     ("FF06", "invalid category purpose", Class::Permanent),
     ("FF07", "invalid purpose", Class::Permanent),
+    ("FF10", "the bank cannot process it now", Class::RailDown),
     (
         "FOCR",
         "returned after a request for cancellation",
@@ -227,6 +240,7 @@ pub(super) const REASONS: &[Row] = &[
     ("RR07", "invalid remittance information", Class::Permanent),
     ("RR09", "invalid creditor reference", Class::Permanent),
     ("RR10", "invalid character set", Class::Permanent),
+    ("TD03", "incorrect file structure", Class::Permanent),
     (
         "TM01",
         "received after the cut-off time",

@@ -3,8 +3,10 @@
 //! Returns of ACH are `R` and two digits, reasons of ISO 20022 have four characters, so that a code is of one list only.
 
 mod ach;
+mod configured;
 mod iso20022;
 
+pub(crate) use self::configured::Rejections;
 use crate::adapter::Standing;
 use crate::failure::{Class, Failure};
 
@@ -46,31 +48,37 @@ pub(crate) fn is_definite(code: &str) -> bool {
 }
 
 const UNCLEAR: &str = "unclear rejection: ";
+/// The rejection would be definite if its code were known.
+const UNKNOWN_CODE: &str = "unclear rejection code: ";
 
 /// What a bank's rejection says about the order.
 pub(crate) fn rejection(failure: Failure) -> Result<Standing, Failure> {
     if is_definite(&failure.code) {
         Ok(Standing::Refused(failure))
     } else {
-        unclear(failure)
+        undecided(UNKNOWN_CODE, failure)
     }
 }
 
 /// A rejection that may concern only one copy of the order.
 pub(crate) fn unclear(failure: Failure) -> Result<Standing, Failure> {
+    undecided(UNCLEAR, failure)
+}
+
+fn undecided(prefix: &str, failure: Failure) -> Result<Standing, Failure> {
     if is_duplicate(&failure.code) {
         return Ok(Standing::Accepted);
     }
     Err(Failure::new(
         Class::UnknownOutcome,
         failure.code,
-        format!("{UNCLEAR}{}", failure.message),
+        format!("{prefix}{}", failure.message),
     ))
 }
 
-/// Whether the failure came from [`unclear`].
+/// Whether the failure came from [`rejection`] or [`unclear`].
 pub(crate) fn is_unclear(failure: &Failure) -> bool {
-    failure.message.starts_with(UNCLEAR)
+    failure.message.starts_with(UNCLEAR) || failure.message.starts_with(UNKNOWN_CODE)
 }
 
 #[cfg(test)]
@@ -113,7 +121,10 @@ mod tests {
 
     #[test]
     fn a_rejection_is_definite_unless_it_may_concern_a_copy() {
-        for code in ["CNOR", "DNOR", "BE07", "CH16", "RC07", "RR09"] {
+        for code in [
+            "CNOR", "DNOR", "BE07", "CH16", "RC07", "RR09", "9910", "9912", "E997", "DS02", "DS04",
+            "DS24", "FF10", "AGNT", "TD03",
+        ] {
             assert!(is_definite(code), "{code}");
         }
         for code in ["", "NARR", "AM05", "DU01", "FF08", "AG09"] {

@@ -12,6 +12,7 @@ use crate::ach::RoutingNumber;
 use crate::calendar::{Calendar, HolidayRules};
 use crate::iso20022::Profile;
 use crate::order::{Currency, Party};
+use crate::reasons::Rejections;
 
 pub use fee::{Fee, Tier};
 
@@ -214,6 +215,9 @@ impl Registry {
             let is_dollar = |currency: &Currency| currency.as_str() == "USD";
             if rail.adapter == Kind::Ach && !rail.currencies.keys().all(is_dollar) {
                 return wrong("currencies", "only USD for ACH");
+            }
+            if let Err(expected) = Rejections::of_rail(rail) {
+                return wrong("settings.rejections", &expected);
             }
             if let Err(error) = rail.calendar.check() {
                 return wrong(error.field, error.expected);
