@@ -46,6 +46,16 @@ pub trait Adapter: Send + Sync {
         false
     }
 
+    /// Why the rail cannot pass its queued orders on to the bank at present. Workers then prefer every other rail.
+    fn outage(&self) -> Option<Failure> {
+        None
+    }
+
+    /// During an [`Adapter::outage`], rejects the order if it provably never left the queue. Only [`Adapter::ask`] tells whether it did.
+    fn recall<'a>(&'a self, _order: &'a Order) -> BoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
+
     /// For a rail that tells files apart by number: the name of the series, at most 40 bytes, and the numbers usable now.
     fn file_numbers(&self, _now: Now) -> Option<(String, Range<u64>)> {
         None

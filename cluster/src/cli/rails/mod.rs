@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 use farthing_ledger::amount::{self, AmountError};
 use farthing_rails::order::Currency;
 use farthing_rails::registry::Registry;
-use farthing_rails::route::{self, Priority, RailSet, Route, Router};
+use farthing_rails::route::{self, Preference, Priority, RailSet, Route, Router};
 use farthing_rails::workflow::{Clock, Worth, learned};
 
 use self::rows::{Chosen, Explained, Listed, Quotes};
@@ -39,6 +39,27 @@ pub(super) enum RailsCommand {
     Batch(batch::Collected),
 }
 
+#[derive(Debug, Clone, Copy, Default, ValueEnum)]
+pub(super) enum Prefer {
+    /// Weigh fees against delay and the risk of failure.
+    #[default]
+    Balanced,
+    /// The lowest fee. A payout with the default deadline may arrive after it.
+    Cheapest,
+    /// The earliest arrival.
+    Fastest,
+}
+
+impl From<Prefer> for Preference {
+    fn from(prefer: Prefer) -> Self {
+        match prefer {
+            Prefer::Balanced => Self::Balanced,
+            Prefer::Cheapest => Self::Cheapest,
+            Prefer::Fastest => Self::Fastest,
+        }
+    }
+}
+
 #[derive(Debug, Args)]
 pub(super) struct RailsFile {
     /// Rails file (TOML).
@@ -61,6 +82,9 @@ pub(super) struct Question {
     /// Delivery deadline [default: a day].
     #[arg(long, value_parser = duration, value_name = "TIME")]
     within: Option<Duration>,
+    /// The preference of the workers; see `farthing payout run`.
+    #[arg(long, value_enum, default_value_t, value_name = "GOAL")]
+    prefer: Prefer,
     /// Send time [default: now].
     #[arg(long, value_parser = moment, value_name = "TIME")]
     at: Option<u64>,
@@ -119,9 +143,10 @@ impl RailsCommand {
                 })?;
             }
             Self::Batch(collected) => printer.print(&collected.advice()?)?,
-            Self::Explain(question) => {
-                printer.print(&Explained(question.route(globals).await?.1))?
-            }
+            Self::Explain(question) => printer.print(&Explained(
+                question.route(globals).await?.1,
+                question.prefer.into(),
+            ))?,
         }
         Ok(ExitCode::SUCCESS)
     }
@@ -150,7 +175,13 @@ impl Question {
         if let Some(known) = known(globals).await {
             router.take_over(known);
         }
-        let payment = route::Payment {
+        router.prefer(self.prefer.into());
+        let reserved = registry
+            .rails
+            .iter()
+            .filter(|rail| rail.only_if_named)
+            .filter_map(|rail| router.rail(&rail.name));
+        let mut payment = route::Payment {
             currency: self.currency,
             amount,
             value,
@@ -158,9 +189,19 @@ impl Question {
             now,
             deadline: Some(now.saturating_add(within)),
             priority: Priority::High,
-            tried: RailSet::default(),
+            tried: reserved.fold(RailSet::default(), RailSet::with),
         };
-        Ok((registry, router.replay(&payment, 0)))
+        payment.deadline = router.settlement_deadline(&payment, within);
+        let chosen = router.replay(&payment, 0).chosen;
+        // A rail that must be named is quoted, but never chosen.
+        payment.tried = RailSet::default();
+        Ok((
+            registry,
+            Route {
+                chosen,
+                ..router.replay(&payment, 0)
+            },
+        ))
     }
 }
 

@@ -1,7 +1,7 @@
 //! What the commands about rails answer.
 
 use farthing_rails::registry::{Rail, Registry};
-use farthing_rails::route::Route;
+use farthing_rails::route::{Preference, Route};
 use serde::Serialize;
 
 use super::super::values::moment_text;
@@ -147,18 +147,18 @@ impl Report for Chosen {
 
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-pub(super) struct Explained(pub(super) Route);
+pub(super) struct Explained(pub(super) Route, #[serde(skip)] pub(super) Preference);
 
 impl Report for Explained {
     fn table(&self) -> Table {
         let mut table = Table::new(&[("explanation", Align::Left)]);
-        for line in self.0.explain().lines() {
+        for line in self.0.explain_for(self.1).lines() {
             table.row(vec![line.to_owned()]);
         }
         table
     }
 
     fn prose(&self) -> Option<String> {
-        Some(self.0.explain())
+        Some(self.0.explain_for(self.1))
     }
 }

@@ -9,7 +9,7 @@ use clap::Args;
 use farthing_client::Client;
 use farthing_rails::workflow::{Clock, Config, Progress, Worker, Worth};
 
-use super::super::rails::registry;
+use super::super::rails::{Prefer, registry};
 use crate::connect::failure;
 use crate::failure::Failure;
 use crate::output::{Printer, count, tell};
@@ -21,6 +21,9 @@ pub(in crate::cli) struct RunArgs {
     /// Rails file (TOML).
     #[arg(long, value_name = "FILE")]
     rails: PathBuf,
+    /// How to choose among the healthy rails that meet a payout's deadline.
+    #[arg(long, value_enum, default_value_t, value_name = "GOAL")]
+    prefer: Prefer,
     /// Payouts to process concurrently.
     #[arg(long, default_value_t = 256, value_name = "COUNT")]
     concurrency: usize,
@@ -58,7 +61,10 @@ impl RunArgs {
         let config = Config {
             concurrency: self.concurrency,
             clock,
-            ..Config::new(adapters, Arc::new(settle::chooser(registry, worth)?))
+            ..Config::new(
+                adapters,
+                Arc::new(settle::chooser(registry, worth)?.preferring(self.prefer.into())),
+            )
         };
         let worker = Worker::new(client, config);
         let progress = worker.progress();

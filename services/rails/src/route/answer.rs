@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use super::{Gate, Payment, RailIndex};
+use super::{Gate, Payment, Preference, RailIndex};
 use crate::iso20022::amount;
 use crate::order::Currency;
 
@@ -106,6 +106,12 @@ impl Route {
     /// The decision in words, a line for each rail; for people.
     #[must_use]
     pub fn explain(&self) -> String {
+        self.explain_for(Preference::Balanced)
+    }
+
+    /// Like [`Route::explain`], for a router with this preference.
+    #[must_use]
+    pub fn explain_for(&self, preference: Preference) -> String {
         let Payment {
             currency,
             amount,
@@ -115,6 +121,12 @@ impl Route {
         let mut words = format!("{amount} {currency} worth {value}, all in minor units: ");
         // Writing to a string cannot fail.
         let _ = match self.choice() {
+            Some((rail, _)) if preference == Preference::Cheapest => {
+                writeln!(words, "sent by {rail}, which costs least")
+            }
+            Some((rail, _)) if preference == Preference::Fastest => {
+                writeln!(words, "sent by {rail}, which arrives first")
+            }
             Some((rail, _)) if self.explores => writeln!(
                 words,
                 "sent by {rail}, for exploration (seed {})",

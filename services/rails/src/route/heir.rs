@@ -13,7 +13,10 @@ impl Router {
         let rails = self.rails.iter().map(|(_, rail, _)| rail.clone()).collect();
         // Registry and configuration were checked when this one was made.
         if let Ok(router) = Self::restore(&Registry { rails }, self.config.clone(), state) {
-            *self = router;
+            *self = Router {
+                preference: self.preference,
+                ..router
+            };
         }
     }
 }

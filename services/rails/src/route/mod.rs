@@ -16,6 +16,7 @@ mod heir;
 mod lane;
 mod latency;
 mod payment;
+mod preference;
 mod weigh;
 
 use std::collections::BTreeMap;
@@ -34,6 +35,7 @@ pub use breaker::Gate;
 pub use config::{Config, ConfigError};
 use lane::{CurrencyLane, Lane};
 pub use payment::{Liquidity, Outcome, Payment, Priority, RailIndex, RailSet};
+pub use preference::Preference;
 
 /// Decisions over which the share of explorations is taken.
 const EXPLORATION_MEMORY: f64 = 500.0;
@@ -77,6 +79,7 @@ pub struct Health {
 #[derive(Debug, Clone)]
 pub struct Router {
     config: Config,
+    preference: Preference,
     rails: Vec<(Arc<str>, Rail, Lane)>,
     seed: u64,
     explored: f64,
@@ -120,6 +123,7 @@ impl Router {
         });
         Ok(Router {
             config,
+            preference: Preference::default(),
             rails: rails.collect(),
             seed: state.seed,
             explored: state.explored.clamp(0.0, 1.0),
@@ -161,7 +165,7 @@ impl Router {
     pub fn replay(&self, payment: &Payment, seed: u64) -> Route {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
         let mut candidates = Vec::with_capacity(self.rails.len());
-        let mut best: Option<(u8, f64)> = None;
+        let mut best: Option<(u8, f64, [f64; 3])> = None;
         let mut drawn: Option<(u8, f64, f64)> = None;
         for (index, (name, rail, lane)) in (0..).zip(&self.rails) {
             let weighed = match payment.tried.contains(RailIndex(index)) {
@@ -169,8 +173,9 @@ impl Router {
                 false => self.weigh(payment, rail, lane, &mut random),
             };
             if let Ok(numbers) = &weighed {
-                if best.is_none_or(|(_, expected)| numbers.expected > expected) {
-                    best = Some((index, numbers.expected));
+                let rank = self.preference.rank(numbers, payment.now);
+                if best.is_none_or(|(_, _, lowest)| rank < lowest) {
+                    best = Some((index, numbers.expected, rank));
                 }
                 if drawn.is_none_or(|(_, expected, _)| numbers.expected_drawn > expected) {
                     drawn = Some((index, numbers.expected_drawn, numbers.expected));
@@ -181,11 +186,12 @@ impl Router {
                 weighed,
             });
         }
-        let mut chosen = best.map(|(index, _)| index);
+        let mut chosen = best.map(|(index, ..)| index);
         let mut explores = false;
-        if let (Some((best, most)), Some((other, _, expected))) = (best, drawn) {
+        if let (Some((best, most, _)), Some((other, _, expected))) = (best, drawn) {
             let loss_max = self.config.exploration_loss_max * payment.value as f64;
             explores = best != other
+                && self.preference == Preference::Balanced
                 && payment.priority != Priority::Urgent
                 && self.explored < self.config.exploration_share_max
                 && most - expected <= loss_max;
@@ -207,6 +213,15 @@ impl Router {
         if let Some((_, _, lane)) = self.rails.get_mut(usize::from(rail.0)) {
             lane.in_flight = lane.in_flight.saturating_add(1);
             lane.breaker.sent(now);
+        }
+    }
+
+    /// A rail accepted an order. That ends a probe, whose outcome may take days.
+    pub(crate) fn accepted(&mut self, rail: RailIndex, now: u64) {
+        if let Some((_, _, lane)) = self.rails.get_mut(usize::from(rail.0))
+            && lane.breaker.gate(now) == Gate::Trying
+        {
+            lane.breaker.worked(now);
         }
     }
 

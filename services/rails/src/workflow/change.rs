@@ -1,6 +1,7 @@
 //! What is changed after a failure, so that the next attempt is another one: of the ways in [`heal`](super::heal) the best that is
 //! possible at this moment.
 
+use super::chooser::INDEFINITELY;
 use super::circumstances::Circumstances;
 use super::heal::{Adjustment, pause};
 use super::lessons::Lessons;
@@ -15,6 +16,11 @@ const AVOIDED_MAX: usize = 8;
 const IN_VAIN_MAX: u32 = 9;
 /// After so many refusals for good it is believed.
 const PERMANENT_MAX: usize = 2;
+/// So many orders are kept for other rails when one keeps failing.
+const ATTEMPTS_KEPT: u32 = 3;
+/// After so many orders that a bank refused for lack of funds, the rest are spread over the time to the deadline.
+const QUICK_ATTEMPTS_MAX: u32 = 4;
+const MINUTE_NS: u64 = 60 * SECOND_NS;
 
 impl Workflow {
     /// There was no rail to send it to, or its account does not hold enough.
@@ -26,6 +32,19 @@ impl Workflow {
         lessons: &Lessons,
         now: Now,
     ) -> Money {
+        // No rail is left. The last rejection says more about why than another note would.
+        if rail.is_empty()
+            && failure.class == Class::Permanent
+            && let Some(note) = self.history.last_mut()
+            && self.avoid.contains(&(note.rail.clone(), INDEFINITELY))
+        {
+            note.then = Adjustment::Stop;
+            self.phase = Phase::Failed {
+                at: now,
+                seen: false,
+            };
+            return Money::GiveBack(None);
+        }
         self.avoid(rail, failure, now);
         self.changed(None, rail, failure, around, lessons, now)
     }
@@ -60,10 +79,20 @@ impl Workflow {
         // Who was not given any rail, and is free to take all of them, has no other one.
         let has_rail =
             !rail.is_empty() || matches!(&self.phase, Phase::Ready { rail: Some(_), .. });
-        let is_better_to_wait = around.is_other_dear && failure.class.may_pass();
+        let failures_here = self
+            .notes()
+            .filter(|note| !rail.is_empty() && note.rail == rail)
+            .count();
+        let is_worn_out = failures_here > 1 && self.attempts >= ATTEMPTS_MAX - ATTEMPTS_KEPT;
+        let may_pass_soon =
+            failure.class.may_pass() && !is_worn_out && in_time(wait) && wait - now <= MINUTE_NS;
+        let is_better_to_wait = around.is_other_dear && may_pass_soon;
+        // Whatever was learned, a payout retries a rail at most once, and soon, while another would take it.
+        let has_choice =
+            failure.class == Class::LimitExceeded || (may_pass_soon && failures_here == 0);
         let can = |way: &Adjustment| match way {
             Adjustment::Switch => around.has_other_rail && has_rail && !is_better_to_wait,
-            Adjustment::Wait if failure.class == Class::Permanent => {
+            Adjustment::Wait if failure.class == Class::Permanent && rail.is_empty() => {
                 in_time(wait) && self.count(Class::Permanent) < PERMANENT_MAX
             }
             Adjustment::Wait => in_time(wait),
@@ -75,6 +104,8 @@ impl Workflow {
         let is_spent = self.attempts >= ATTEMPTS_MAX || !in_time(now);
         let way = if is_spent || self.is_ended_by(failure) {
             Adjustment::Stop
+        } else if !has_choice && ranked.contains(&Adjustment::Switch) && can(&Adjustment::Switch) {
+            Adjustment::Switch
         } else {
             // What is left when nothing fits is to wait, as long as there is time.
             let last = if in_time(wait) {
@@ -90,6 +121,10 @@ impl Workflow {
         match way {
             Adjustment::Switch => {
                 self.avoid(rail, failure, now);
+                if is_worn_out {
+                    // It gets a last chance, in case the other rail has no funds.
+                    self.avoid_until(rail, now + (self.deadline() - now) / 4 * 3, now);
+                }
                 self.phase = Phase::Ready {
                     at: now,
                     rail: None,
@@ -159,24 +194,36 @@ impl Workflow {
             return pause;
         }
         let left = self.deadline().saturating_sub(now);
-        pause.min(left / 2).max(SECOND_NS)
+        let is_unfunded =
+            failure.class == Class::InsufficientFunds && self.attempts >= QUICK_ATTEMPTS_MAX;
+        let spread = if is_unfunded {
+            left >> ATTEMPTS_MAX.saturating_sub(self.attempts)
+        } else {
+            0
+        };
+        pause.max(spread).min(left / 2).max(SECOND_NS)
     }
 
-    /// Leaves a rail out for as long as it would be waited for, a minute at least.
+    /// Leaves a rail out for as long as it would be waited for, a minute at least. A permanent rejection is never repeated.
     fn avoid(&mut self, rail: &str, failure: &Failure, now: Now) {
         if rail.is_empty() {
             return;
         }
         let pause = u64::try_from(pause(failure, self.attempts).as_nanos()).unwrap_or(u64::MAX);
+        let until = match failure.class {
+            Class::Permanent => INDEFINITELY,
+            _ => now.saturating_add(pause.max(MINUTE_NS)),
+        };
+        self.avoid_until(rail, until, now);
+    }
+
+    fn avoid_until(&mut self, rail: &str, until: Now, now: Now) {
         self.avoid
             .retain(|(avoided, until)| avoided != rail && *until > now);
         // The one that was left out first gives way.
         let most = self.avoid.len().saturating_sub(AVOIDED_MAX - 1);
         self.avoid.drain(..most);
-        self.avoid.push((
-            rail.to_owned(),
-            now.saturating_add(pause.max(60 * SECOND_NS)),
-        ));
+        self.avoid.push((rail.to_owned(), until));
     }
 
     /// Payments that it would become: as many as the largest amount that some rail takes asks for. When rails refuse less than they say

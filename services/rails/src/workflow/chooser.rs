@@ -2,7 +2,7 @@
 
 use super::circumstances::{Choice, Circumstances};
 use super::payment::Payment;
-use crate::adapter::Now;
+use crate::adapter::{Now, Standing};
 use crate::failure::Failure;
 use crate::route::State;
 
@@ -16,6 +16,9 @@ pub struct Limits<'a> {
     /// No order is worth anything after this, in ns.
     pub deadline: Now,
 }
+
+/// In [`Limits::avoid`]: the payout does not wait for this rail. Stored, it means that the rail refused the payout.
+pub(super) const INDEFINITELY: Now = i64::MAX as Now;
 
 /// Knows the rails.
 pub trait Chooser: Send + Sync {
@@ -40,6 +43,17 @@ pub trait Chooser: Send + Sync {
         took_ms: u64,
         now: Now,
     );
+
+    /// A rail accepted an order, and will report its outcome later.
+    fn accepted(&self, _rail: &str, _now: Now) {}
+
+    /// Applies the rail's own rejection codes to its response.
+    ///
+    /// # Errors
+    /// The response's failure, unless it is a rejection with such a code.
+    fn classify(&self, _rail: &str, heard: Result<Standing, Failure>) -> Result<Standing, Failure> {
+        heard
+    }
 
     /// A payment that a rail had made came back.
     fn returned(&self, payment: &Payment, rail: &str, now: Now);

@@ -102,6 +102,9 @@ impl Payout {
             _ => None,
         };
         let is_doubted = is_held || (is_refunded && self.safety.doubt);
+        if action == Action::Retry {
+            (self.safety.created, self.safety.extended_s) = (self.created_at(), 0);
+        }
         let workflow = &mut self.workflow;
         let money = match action {
             Action::Cancel | Action::Retry if is_held || sent.is_some() => {

@@ -6,14 +6,15 @@ mod waits;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::chooser::{Chooser, Limits};
+use super::chooser::{Chooser, INDEFINITELY, Limits};
 use super::circumstances::{Choice, Circumstances};
 use super::payment::Payment;
-use crate::adapter::Now;
+use crate::adapter::{Now, Standing};
 use crate::failure::{Class, Failure};
 use crate::iso20022::Profile;
+use crate::reasons::Rejections;
 use crate::registry::{Rail, Registry};
-use crate::route::{self, Outcome, Priority, RailIndex, RailSet, Router};
+use crate::route::{self, Outcome, Preference, Priority, RailIndex, RailSet, Router};
 
 const MS_NS: u64 = 1_000_000;
 /// An order of which nothing is heard for ten minutes is no longer counted as under way: another worker may have seen its end.
@@ -62,12 +63,14 @@ impl Worth {
     }
 }
 
-/// Chooses by expected value.
+/// Chooses by expected value, or by another [`Preference`].
 #[derive(Debug)]
 pub struct Routed {
     registry: Registry,
     /// The profile of each rail, by name.
     profiles: BTreeMap<String, Profile>,
+    rejections: BTreeMap<String, Rejections>,
+    preference: Preference,
     router: Mutex<Router>,
     worth: Worth,
     /// When orders were given to each rail, the oldest first.
@@ -84,11 +87,30 @@ impl Routed {
                 .iter()
                 .map(|rail| (rail.name.clone(), Profile::of_rail(rail)))
                 .collect(),
+            // `Router::new` has refused invalid ones.
+            rejections: registry
+                .rails
+                .iter()
+                .map(|rail| {
+                    (
+                        rail.name.clone(),
+                        Rejections::of_rail(rail).unwrap_or_default(),
+                    )
+                })
+                .collect(),
+            preference: router.preference(),
             registry,
             router: Mutex::new(router),
             worth,
             under_way: Mutex::default(),
         }
+    }
+
+    /// The same with another ranking of rails.
+    #[must_use]
+    pub fn preferring(self, preference: Preference) -> Self {
+        self.router().prefer(preference);
+        Self { preference, ..self }
     }
 
     /// The router, to look at or to keep what it has learned.
@@ -129,8 +151,7 @@ impl Routed {
         let has_way = limits.stay.is_none() && rails.any(|rail| takes(rail) && reaches(rail));
         let is_eligible =
             |rail: &Rail| eligible::is_permitted(rail, limits) && (!has_way || reaches(rail));
-        let candidates = self.registry.rails.iter().filter(|rail| is_eligible(rail));
-        let deadline = eligible::settlement_deadline(candidates, payment, limits, now);
+
         let tried = self.registry.rails.iter().filter(|rail| {
             let is_avoided = limits
                 .avoid
@@ -139,7 +160,7 @@ impl Routed {
             is_avoided || !is_eligible(rail)
         });
         let tried = tried.filter_map(|rail| router.rail(&rail.name));
-        route::Payment {
+        let mut question = route::Payment {
             currency: payment.currency,
             amount: payment.amount,
             value: self
@@ -147,11 +168,14 @@ impl Routed {
                 .at_stake(payment.amount, limits.deadline.saturating_sub(now)),
             retry_cost: self.worth.retry_cost,
             now,
-            deadline,
+            deadline: Some(limits.deadline),
             // Its delay is a share of the whole value, not of what is at stake.
             priority: Priority::High,
             tried: tried.fold(RailSet::default(), RailSet::with),
-        }
+        };
+        let allowed_ns = u64::from(payment.deadline_s) * 1_000 * MS_NS;
+        question.deadline = router.settlement_deadline(&question, allowed_ns);
+        question
     }
 }
 
@@ -200,17 +224,27 @@ impl Chooser for Routed {
     }
 
     fn around(&self, payment: &Payment, rail: &str, limits: Limits<'_>, now: Now) -> Circumstances {
-        let mut question = self.question(payment, limits, now);
+        let mut avoid = limits.avoid.to_vec();
+        avoid.push((rail.to_owned(), now.saturating_add(1)));
+        let question = self.question(
+            payment,
+            Limits {
+                avoid: &avoid,
+                ..limits
+            },
+            now,
+        );
         // What it may never go by: what is left out for a while only is no part of that.
-        let always = Limits {
-            avoid: &[],
-            ..limits
-        };
-        let never = self.question(payment, always, now).tried;
+        avoid.retain(|(_, until)| *until == INDEFINITELY);
+        let always = self.question(
+            payment,
+            Limits {
+                avoid: &avoid,
+                ..limits
+            },
+            now,
+        );
         let router = self.router();
-        if let Some(index) = router.rail(rail) {
-            question.tried = question.tried.with(index);
-        }
         // Whatever the draw: only whether there is one is asked.
         let route = router.replay(&question, 0);
         let failed = self.registry.rail(rail);
@@ -225,14 +259,14 @@ impl Chooser for Routed {
         let is_in_time = |rail: &&Rail| {
             let passage = rail.calendar.passage(now);
             passage.is_some_and(|passage| {
-                question
+                always
                     .deadline
                     .is_none_or(|deadline| passage.settles <= deadline)
             })
         };
         let may_take = |rail: &&Rail| {
             let index = router.rail(&rail.name);
-            index.is_some_and(|index| !never.contains(index))
+            index.is_some_and(|index| !always.tried.contains(index))
         };
         let rails = self.registry.rails.iter().filter(is_in_time);
         let rails = rails.filter(may_take);
@@ -279,6 +313,20 @@ impl Chooser for Routed {
             result: ended.map(Some).map_err(|failure| failure.class),
             retry_after_ms: ended.err().and_then(|failure| failure.retry_after_ms),
         });
+    }
+
+    fn accepted(&self, rail: &str, now: Now) {
+        let mut router = self.router();
+        if let Some(index) = router.rail(rail) {
+            router.accepted(index, now);
+        }
+    }
+
+    fn classify(&self, rail: &str, heard: Result<Standing, Failure>) -> Result<Standing, Failure> {
+        match self.rejections.get(rail) {
+            Some(codes) => codes.apply(heard),
+            None => heard,
+        }
     }
 
     fn returned(&self, payment: &Payment, rail: &str, now: Now) {

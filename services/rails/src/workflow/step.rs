@@ -11,11 +11,13 @@ use super::chain::Step;
 use super::chooser::Limits;
 use super::circumstances::Choice;
 use super::directory::Entry;
-use super::heal::Adjustment;
+use super::funds::too_little;
+use super::heal::{Adjustment, ways};
 use super::held::Held;
 use super::lessons::Lessons;
 use super::payout::{Payout, Safety};
 use super::progress::Progress;
+use super::select::Offer;
 use super::state::{Attempt, Note, Phase, Workflow};
 use super::steps::{Money, Task};
 use super::store::{Store, update_number};
@@ -70,6 +72,11 @@ impl Carrier {
                 Task::Wait => false,
                 Task::Choose => self.choose(&mut held).await?,
                 Task::Ask => self.ask(&mut held).await?,
+                Task::GiveUp
+                    if self.expects_funds(&held).await? && held.extend(self.config.clock.now()) =>
+                {
+                    self.keep(&mut held, Money::Stay).await?
+                }
                 Task::GiveUp => {
                     let money = held.workflow.give_up(false, self.config.clock.now());
                     self.keep(&mut held, money.unwrap_or(Money::Stay)).await?
@@ -86,7 +93,7 @@ impl Carrier {
         Ok(())
     }
 
-    fn limits(workflow: &Workflow) -> Limits<'_> {
+    pub(super) fn limits(workflow: &Workflow) -> Limits<'_> {
         let stay = match &workflow.phase {
             Phase::Ready { rail, .. } => rail.as_deref(),
             _ => None,
@@ -99,35 +106,8 @@ impl Carrier {
         }
     }
 
-    async fn choose(&self, held: &mut Held) -> Result<bool, Error> {
-        let now = self.config.clock.now();
-        let chosen = {
-            let workflow = &held.workflow;
-            self.config
-                .chooser
-                .choose(&workflow.payment, Self::limits(workflow), now)
-        };
-        match chosen {
-            Ok(choice) if self.quiet.until(&choice.rail) > now => {
-                self.config.chooser.spare(&choice.rail);
-                let asked = self.quiet.until(&choice.rail).saturating_sub(now) / 1_000_000;
-                let failure = Failure {
-                    retry_after_ms: Some(asked.max(1)),
-                    ..Failure::new(
-                        Class::Throttled,
-                        "",
-                        "the rail wants fewer orders for a while",
-                    )
-                };
-                self.blocked(held, &choice.rail, &failure, now).await
-            }
-            Ok(choice) => self.send(held, &choice, now).await,
-            Err(failure) => self.blocked(held, "", &failure, now).await,
-        }
-    }
-
     /// No order was made.
-    async fn blocked(
+    pub(super) async fn blocked(
         &self,
         held: &mut Held,
         rail: &str,
@@ -156,7 +136,12 @@ impl Carrier {
         around
     }
 
-    async fn send(&self, held: &mut Held, choice: &Choice, now: Now) -> Result<bool, Error> {
+    pub(super) async fn send(
+        &self,
+        held: &mut Held,
+        choice: &Choice,
+        now: Now,
+    ) -> Result<Offer, Error> {
         let adapter = self.config.adapters.get(&choice.rail);
         let mut file_number = None;
         if let Some((series, usable)) = adapter.and_then(|it| it.file_numbers(now)) {
@@ -169,7 +154,10 @@ impl Carrier {
             if file_number.is_none() {
                 self.config.chooser.spare(&choice.rail);
                 let failure = Failure::new(Class::Throttled, "", "no file number is free");
-                return self.blocked(held, &choice.rail, &failure, now).await;
+                return self
+                    .blocked(held, &choice.rail, &failure, now)
+                    .await
+                    .map(Offer::Done);
             }
         }
         let reinitiated = held.workflow.ach_returns().next().is_some();
@@ -178,6 +166,7 @@ impl Carrier {
             resends: adapter.is_some_and(|it| it.resends()),
             resent: false,
             overdue: false,
+            needs: 0,
             returns_ns: self.around(&held.workflow, &choice.rail, now).returns_ns,
             file_number,
             reinitiated,
@@ -186,7 +175,7 @@ impl Carrier {
         let (order, now) = (held.order_id(held.safety.orders), self.config.clock.now());
         held.workflow.send(choice, order, self.store.new_id(), now);
         let Phase::Sent(attempt) = held.workflow.phase.clone() else {
-            return Ok(false);
+            return Ok(Offer::Done(false));
         };
         let money = vec![reserve(&held.workflow, &attempt)];
         let step = self.write(&[held], money).await;
@@ -195,11 +184,19 @@ impl Carrier {
         }
         match step? {
             Step::Applied(_) => held.applied(),
-            Step::Superseded => return Ok(false),
+            Step::Superseded => return Ok(Offer::Done(false)),
             Step::Refused(_, status) => {
                 held.restore();
-                let failure = refused_by_account(status);
-                return self.blocked(held, &choice.rail, &failure, now).await;
+                if status == CreateTransferStatus::ExceedsDebits {
+                    return Ok(Offer::Unfunded(too_little()));
+                }
+                // Money that is brought there would not help.
+                let words = format!("our account at the rail cannot be used: look at it: {status}");
+                let failure = Failure::new(Class::RailDown, "prefunding", words);
+                return self
+                    .blocked(held, &choice.rail, &failure, now)
+                    .await
+                    .map(Offer::Done);
             }
         }
         if !self.is_reserved(held).await? {
@@ -216,13 +213,16 @@ impl Carrier {
                 seen: false,
             };
             self.config.chooser.spare(&choice.rail);
-            return self.keep(held, Money::GiveBack(Some(attempt))).await;
+            return self
+                .keep(held, Money::GiveBack(Some(attempt)))
+                .await
+                .map(Offer::Done);
         }
         lock(&self.progress).orders += 1;
         let heard = self
             .hand_over(held, &attempt, held.workflow.timeout_ns(choice))
             .await;
-        self.hear(held, heard, None).await
+        self.hear(held, heard, None).await.map(Offer::Done)
     }
 
     /// Whether the payer's hold is still open. Checked last before every transmission.
@@ -261,7 +261,7 @@ impl Carrier {
         )
         .await
         {
-            Ok(heard) => heard,
+            Ok(heard) => self.config.chooser.classify(&attempt.rail, heard),
             Err(_) => Err(Failure::new(
                 Class::UnknownOutcome,
                 "timeout",
@@ -294,13 +294,28 @@ impl Carrier {
         {
             self.quiet.keep(&rail.rail, *asked, now);
         }
+        let settles_at = self.around(&held.workflow, &rail.rail, rail.at).settles_at;
+        if matches!(heard, Ok(Standing::Settled { .. })) && held.awaits_arrival(settles_at, now) {
+            return self.keep(held, Money::Stay).await;
+        }
+        match &heard {
+            Ok(Standing::Accepted) if asked_at.is_none() => {
+                self.config.chooser.accepted(&rail.rail, now)
+            }
+            Ok(Standing::Refused(failure))
+                if !was_paid && ways(failure.class).contains(&Adjustment::Switch) =>
+            {
+                held.extend_if_sent_late(settles_at, now);
+            }
+            _ => {}
+        }
         let around = self.around(&held.workflow, &rail.rail, now);
         let money = {
             let mut lessons = lock(&self.lessons);
             held.workflow
                 .hear(heard.clone(), asked_at, &around, &mut lessons, now)
         };
-        let settles_at = self.around(&held.workflow, &rail.rail, rail.at).settles_at;
+
         held.assess(&heard, settles_at, now);
         if held.needs_operator() {
             self.alert(held);
@@ -340,17 +355,20 @@ impl Carrier {
     }
 
     /// Asks for funds where they were missing, whatever the payment does meanwhile, and counts.
-    fn healed(&self, workflow: &Workflow, failure: &Failure) {
+    pub(super) fn healed(&self, workflow: &Workflow, failure: &Failure) {
         let Some(note) = workflow.history.last() else {
             return;
         };
         lock(&self.progress).healed(failure.class, note.then);
-        if note.class == Class::InsufficientFunds
-            && !note.rail.is_empty()
-            && let Some(top_up) = &self.config.top_up
-        {
+        if note.class == Class::InsufficientFunds && !note.rail.is_empty() {
+            self.ask_for_funds(workflow, &note.rail);
+        }
+    }
+
+    pub(super) fn ask_for_funds(&self, workflow: &Workflow, rail: &str) {
+        if let Some(top_up) = &self.config.top_up {
             top_up(
-                &note.rail,
+                rail,
                 workflow.payment.currency,
                 // The fee is paid from there as well, and the next payment will not find any either.
                 workflow.payment.amount.saturating_mul(2),
@@ -365,20 +383,4 @@ pub(super) fn no_adapter() -> Failure {
         "",
         "no adapter is configured for this rail",
     )
-}
-
-/// Why the ledger does not keep a rail's money for an order.
-fn refused_by_account(status: CreateTransferStatus) -> Failure {
-    let (class, words) = match status {
-        CreateTransferStatus::ExceedsDebits => (
-            Class::InsufficientFunds,
-            "our account at the rail does not hold enough",
-        ),
-        // Money that is brought there would not help.
-        _ => (
-            Class::RailDown,
-            "our account at the rail cannot be used: look at it",
-        ),
-    };
-    Failure::new(class, "prefunding", format!("{words}: {status}"))
 }

@@ -63,6 +63,7 @@ impl Carrier {
             return Ok(false);
         };
         let asked_at = self.config.clock.now();
+        self.recall(held, asked_at).await;
         let mut heard = self.enquire(&held.workflow, &attempt, asked_at).await;
         let is_unseen = heard
             .as_ref()
@@ -114,7 +115,9 @@ impl Carrier {
             .get(&attempt.rail)
             .ok_or_else(no_adapter)?;
         let asked = timeout(ASK_TIMEOUT, adapter.ask(&workflow.order(attempt), now)).await;
-        asked.unwrap_or_else(|_| Err(Failure::new(Class::Network, "timeout", "no answer")))
+        let heard =
+            asked.unwrap_or_else(|_| Err(Failure::new(Class::Network, "timeout", "no answer")));
+        self.config.chooser.classify(&attempt.rail, heard)
     }
 
     pub(super) fn alert(&self, payout: &Payout) {

@@ -111,6 +111,14 @@ impl Adapter for Counted {
         self.adapter.resends()
     }
 
+    fn outage(&self) -> Option<Failure> {
+        self.adapter.outage()
+    }
+
+    fn recall<'a>(&'a self, order: &'a Order) -> BoxFuture<'a, ()> {
+        self.adapter.recall(order)
+    }
+
     fn file_numbers(&self, now: Now) -> Option<(String, std::ops::Range<u64>)> {
         self.adapter.file_numbers(now)
     }

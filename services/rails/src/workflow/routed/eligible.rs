@@ -1,7 +1,6 @@
-//! Which rails can ever take a payout, and by when they must settle it.
+//! Which rails can ever take a payout.
 
 use super::Routed;
-use crate::adapter::Now;
 use crate::failure::{Class, Failure};
 use crate::registry::Rail;
 use crate::workflow::chooser::Limits;
@@ -41,23 +40,4 @@ pub(super) fn is_permitted(rail: &Rail, limits: Limits<'_>) -> bool {
     limits
         .stay
         .map_or(!rail.only_if_named, |stay| stay == rail.name)
-}
-
-/// The time by which a rail must settle; `None` if the payout may settle late and no calendar meets its deadline.
-/// A rail's health is ignored, so that a short outage of an instant rail does not delay a payout by days.
-pub(super) fn settlement_deadline<'a>(
-    mut rails: impl Iterator<Item = &'a Rail>,
-    payment: &Payment,
-    limits: Limits<'_>,
-    now: Now,
-) -> Option<Now> {
-    let is_in_time = |rail: &Rail| {
-        let terms = rail.currencies.get(&payment.currency);
-        terms.is_some_and(|terms| (terms.amount_min..=terms.amount_max).contains(&payment.amount))
-            && rail
-                .calendar
-                .passage(now)
-                .is_some_and(|passage| passage.settles <= limits.deadline)
-    };
-    (!payment.may_settle_late() || rails.any(is_in_time)).then_some(limits.deadline)
 }

@@ -248,3 +248,61 @@ fn a_payee_outside_sepa_takes_another_rail_or_fails_at_once() {
     assert_eq!(failure.class, Class::InvalidDestination);
     assert!(failure.message.contains("outside SEPA"), "{failure}");
 }
+
+const NEXT_DAY: &str = "calendar = { cut_offs = ['16:00'], settlement = { business_days = 1 } }";
+
+#[test]
+fn a_preference_holds_at_every_hour_whatever_was_learned() {
+    for (preference, hours, rail) in [
+        (Preference::Cheapest, 24, "ach"),
+        (Preference::Cheapest, 120, "ach"),
+        (Preference::Cheapest, 1, "rtp"),
+        (Preference::Fastest, 120, "rtp"),
+    ] {
+        let chooser = chooser(&[("wire", 900, ""), ("rtp", 100, ""), ("ach", 5, NEXT_DAY)])
+            .preferring(preference);
+        chooser.take_over(chooser.learned().unwrap());
+        let payment = Payment {
+            amount: 100_000,
+            deadline_s: hours * 3_600,
+            ..payment()
+        };
+        for now in (0..7 * 24).map(|hour| NOW + hour * 3_600 * SECOND) {
+            let limits = Limits {
+                deadline: now + u64::from(payment.deadline_s) * SECOND,
+                ..limits(0)
+            };
+            assert_eq!(chooser.choose(&payment, limits, now).unwrap().rail, rail);
+            chooser.returned(&payment, rail, now);
+        }
+    }
+}
+
+#[test]
+fn the_cheapest_rail_is_waited_for_while_it_is_busy_and_there_is_time() {
+    let chooser = chooser(&[("narrow", 5, "in_flight_max = 1"), ("dear", 100, "")])
+        .preferring(Preference::Cheapest);
+    let choose = |waited_s| chooser.choose(&payment(), limits(waited_s), NOW);
+    assert_eq!(choose(0).unwrap().rail, "narrow");
+    assert_eq!(choose(2_400).unwrap_err().code, "dear");
+    assert_eq!(choose(3_300).unwrap().rail, "dear");
+}
+
+#[test]
+fn an_accepted_probe_reopens_a_rail_before_it_settles() {
+    let chooser = chooser(&[("only", 5, "")]);
+    for _ in 0..6 {
+        chooser.learn(
+            &payment(),
+            "only",
+            Err(&Failure::new(Class::RailDown, "", "")),
+            1,
+            NOW,
+        );
+    }
+    let later = NOW + 60 * SECOND;
+    chooser.choose(&payment(), limits(0), later).unwrap();
+    assert!(chooser.choose(&payment(), limits(0), later).is_err());
+    chooser.accepted("only", later);
+    assert!(chooser.choose(&payment(), limits(0), later).is_ok());
+}

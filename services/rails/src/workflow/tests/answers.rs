@@ -148,7 +148,12 @@ fn the_longest_payment_fits_into_its_record() {
         reinitiated: yes,
         overdue: yes,
         unacknowledged: yes,
+        is_move: true,
+        takes_s: Some(u64::MAX),
         shortfall: most,
+        created: most,
+        extended_s: 604_800,
+        needs: most,
     };
     assert!(payout.to_bytes().len() <= 4_096);
 }
