@@ -137,7 +137,7 @@ impl WorkflowCommand {
                 }
             },
         };
-        printer.print(&Shown::new(found.map_err(refused)?, details, now))?;
+        printer.print(&Shown::new(&desk, found.map_err(refused)?, details, now).await)?;
         Ok(ExitCode::SUCCESS)
     }
 }

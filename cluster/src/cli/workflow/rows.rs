@@ -2,7 +2,7 @@
 
 use farthing_client::format_id;
 use farthing_rails::payee::Details;
-use farthing_rails::workflow::{Found, Phase, Workflow};
+use farthing_rails::workflow::{Desk, Found, Phase, Workflow};
 use serde::Serialize;
 
 use super::super::values::moment_text;
@@ -111,6 +111,8 @@ impl Report for Listed {
 pub(super) struct Shown {
     #[serde(flatten)]
     workflow: Workflow,
+    /// Unlike `since`, a retry does not change it.
+    created_at: Option<u64>,
     #[serde(skip_serializing_if = "Details::is_empty")]
     details: Details,
     #[serde(skip)]
@@ -118,8 +120,11 @@ pub(super) struct Shown {
 }
 
 impl Shown {
-    pub(super) fn new(found: Found, details: Details, now: u64) -> Self {
+    pub(super) async fn new(desk: &Desk, found: Found, details: Details, now: u64) -> Self {
+        // The command has taken effect, so a failed read must not report it as failed.
+        let created_at = desk.created_at(found.workflow.id).await;
         Shown {
+            created_at: created_at.ok(),
             workflow: found.workflow,
             details,
             now,
@@ -157,7 +162,10 @@ impl Report for Shown {
                 self.details.reference.clone().unwrap_or_default(),
             ),
             ("about", payment.remittance.clone()),
-            ("started", moment_text(workflow.since)),
+            (
+                "started",
+                self.created_at.map(moment_text).unwrap_or_default(),
+            ),
             ("last attempt until", moment_text(workflow.deadline())),
             ("orders", workflow.attempts.to_string()),
             ("rail", rail(workflow)),

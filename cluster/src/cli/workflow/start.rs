@@ -149,7 +149,7 @@ impl StartArgs {
                 .because(error)
                 .advise(format!("`farthing payout show {}`", format_id(id)))
         })?;
-        Ok(Shown::new(found, details, now))
+        Ok(Shown::new(desk, found, details, now).await)
     }
 }
 

@@ -166,7 +166,7 @@ async fn show(session: &Session, id: u128) -> Result<Payout, Problem> {
         reference: details.reference,
         remittance: workflow.payment.remittance,
         parts: shown,
-        created_at: workflow.since.into(),
+        created_at: session.desk.created_at(id).await?.into(),
     })
 }
 
