@@ -77,6 +77,10 @@ pub struct Part {
     pub is_total: bool,
     /// The bank's reference for this transaction; empty if there is none.
     pub bank_reference: String,
+    /// The charges that camt itemises for it. Banks differ on whether `amount` includes them.
+    pub charges: u128,
+    /// Its BAI2 type code.
+    pub type_code: Option<u16>,
 }
 
 /// Reads camt, BAI2 or MT940. Returns `None` for any other format.

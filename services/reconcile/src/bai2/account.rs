@@ -11,6 +11,16 @@ use crate::reference::ids_in_words;
 use crate::statement::{Balance, NewEntry, Section};
 use crate::time::Span;
 
+/// Type codes of returned and rejected items and of ACH reversals. Some banks use the summary codes for details too.
+const RETURNS: [u16; 20] = [
+    123, 168, 250, 255, 256, 257, 258, 260, 261, 266, 423, 468, 550, 555, 556, 557, 558, 560, 561,
+    566,
+];
+/// Type codes with which a bank reverses or corrects its own entry.
+const REVERSALS: [u16; 9] = [251, 252, 254, 268, 395, 551, 552, 554, 568];
+/// Type codes of charges and their refunds.
+const FEES: [u16; 5] = [398, 564, 567, 661, 698];
+
 pub(super) struct Account {
     section: Section,
     wanted: bool,
@@ -133,6 +143,8 @@ impl Account {
         let mut references = vec![fields.text(), fields.text()];
         let description = fields.rest.split_whitespace().collect::<Vec<_>>().join(" ");
         references.extend(ids_in_words(&description));
+        let type_code = code.parse().ok();
+        let is_in = |codes: &[u16]| type_code.is_some_and(|code| codes.contains(&code));
         let entry = NewEntry {
             amount: self.money(units, line, reading.scale)?.amount,
             direction,
@@ -142,18 +154,18 @@ impl Account {
             references: &references,
             details: &[],
             description: &description,
-            reversal: matches!(code, "252" | "552"),
+            reversal: is_in(&REVERSALS),
         };
-        // The type codes of returned ACH entries and other returned items.
-        let is_return = matches!(code, "168" | "257" | "266" | "555" | "557" | "566");
         collector.book("BOOK", || {
-            Booking::of_line(
+            let mut booking = Booking::of_line(
                 &entry,
                 references[0],
                 references[1],
-                is_return,
-                matches!(code, "398" | "564" | "661" | "698"),
-            )
+                is_in(&RETURNS),
+                is_in(&FEES),
+            );
+            booking.parts[0].type_code = type_code;
+            booking
         });
         collector.push(&mut self.section, "BOOK", &entry)?;
         Ok(units)

@@ -1,5 +1,6 @@
 //! The fields of an entry that only [`crate::bookings`] needs.
 
+use super::charges::Charges;
 use super::names::Name;
 use crate::bookings::{Booking, Part, reference};
 use crate::statement::NewEntry;
@@ -14,13 +15,15 @@ pub(super) struct Fields {
     is_batch: bool,
     is_return: bool,
     is_fee: bool,
+    charges: Charges,
+    current_charges: Charges,
     current: Part,
     parts: Vec<Part>,
 }
 
 impl Fields {
-    /// Takes an element that ends, by its path inside `Ntry`.
-    pub(super) fn read(&mut self, path: &[Name], text: &str) {
+    /// Takes an element that ends, by its path inside `Ntry`. `amount` reads it in the entry's currency.
+    pub(super) fn read(&mut self, path: &[Name], text: &str, amount: impl FnOnce() -> u128) {
         use Name::{
             AcctSvcrRef, BkTxCd, Btch, Cd, CdtrRefInf, Domn, EndToEndId, Fmly, MsgId, NbOfTxs,
             NtryDtls, PmtInfId, Ref, Refs, RmtInf, Rsn, RtrInf, Strd, SubFmlyCd, TxDtls, Ustrd,
@@ -28,6 +31,7 @@ impl Fields {
         let is_return = matches!(text, "RRTN" | "ARET" | "RPCR");
         let is_fee = matches!(text, "CHRG" | "COMM" | "FEES");
         match path {
+            [Name::Chrgs, inner @ ..] => self.charges.read(inner, text, amount()),
             [AcctSvcrRef] => text.clone_into(&mut self.bank_reference),
             [BkTxCd, Domn, Fmly, SubFmlyCd] => (self.is_return, self.is_fee) = (is_return, is_fee),
             [NtryDtls, Btch, MsgId | PmtInfId] => self.batch_ids.push(text.to_owned()),
@@ -35,7 +39,11 @@ impl Fields {
                 self.is_batch |= text.parse::<u64>().is_ok_and(|it| it > 1);
             }
             [NtryDtls, TxDtls, inner @ ..] => match inner {
-                [] => self.parts.push(std::mem::take(&mut self.current)),
+                [] => {
+                    self.current.charges = std::mem::take(&mut self.current_charges).total();
+                    self.parts.push(std::mem::take(&mut self.current));
+                }
+                [Name::Chrgs, inner @ ..] => self.current_charges.read(inner, text, amount()),
                 [Refs, AcctSvcrRef] => {
                     text.clone_into(&mut self.transaction_reference);
                     reference(text).clone_into(&mut self.current.bank_reference);
@@ -74,6 +82,11 @@ impl Fields {
             parts = vec![Part {
                 ids,
                 is_total: self.parts.len() > 1,
+                charges: self
+                    .parts
+                    .iter()
+                    .map(|part| part.charges)
+                    .fold(0, u128::saturating_add),
                 ..Part::default()
             }];
         }
@@ -84,6 +97,8 @@ impl Fields {
                 only.is_total = true;
             }
             only.amount = entry.amount;
+            // The entry's charges may repeat those of its transactions.
+            only.charges = only.charges.max(self.charges.total());
             only.ids.extend_from_slice(&self.batch_ids);
         }
         for part in &mut parts {

@@ -180,7 +180,15 @@ impl<'a, 'c> Document<'a, 'c> {
             return Ok(());
         };
         if self.collector.bookings.is_some() {
-            entry.fields.read(inner, text);
+            let is_own =
+                self.currency.as_ref() == entry.amount.as_ref().map(|amount| &amount.currency);
+            // A charge that cannot be read explains nothing, so the difference stays an exception.
+            entry
+                .fields
+                .read(inner, text, || match self.signed(path, text, line) {
+                    Ok((false, value)) if is_own => value,
+                    _ => 0,
+                });
         }
         let number = entry.place.entry;
         let result = (|| {

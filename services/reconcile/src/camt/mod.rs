@@ -12,6 +12,7 @@
 //! characters by number are known.
 
 mod booking;
+mod charges;
 mod document;
 mod entry;
 mod names;

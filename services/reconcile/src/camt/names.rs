@@ -39,6 +39,7 @@ names! {
     NtryDtls Btch MsgId PmtInfId NbOfTxs
     TxDtls Refs InstrId EndToEndId UETR TxId ClrSysRef AcctOwnrTxId AcctSvcrTxId MktInfrstrctrTxId PrcgId Ref
     AmtDtls TxAmt
+    Chrgs Rcrd TtlChrgsAndTaxAmt ChrgInclInd
     RmtInf Ustrd Strd CdtrRefInf
     RtrInf Rsn BkTxCd Domn Fmly SubFmlyCd
 }

@@ -172,7 +172,7 @@ impl Walk<'_> {
         }
         self.path.push(name);
         self.text.clear();
-        let currency = if name == Name::Amt {
+        let currency = if matches!(name, Name::Amt | Name::TtlChrgsAndTaxAmt) {
             currency(tag)?
         } else {
             None
