@@ -104,6 +104,10 @@ fn standing(status: &str, reason: &Reason) -> Standing {
     }
 }
 
+fn is_refusal(status: &str) -> bool {
+    matches!(standing(status, &Reason::default()), Standing::Refused(_))
+}
+
 fn is_final(status: &str) -> bool {
     standing(status, &Reason::default()) != Standing::Accepted
 }
@@ -204,6 +208,7 @@ impl StatusReport {
             .each("TxInfAndSts")
             .map(read_one)
             .collect::<Result<_, _>>()?;
+        let mut unlisted = None;
         let has_one_batch = body.each("OrgnlPmtInfAndSts").count() == 1;
         for payment in body.each("OrgnlPmtInfAndSts") {
             if report.original_message_id.is_empty() {
@@ -215,7 +220,8 @@ impl StatusReport {
             }
             let status = text(payment, &["PmtInfSts"], CODE)?;
             // A bank may accept the message and then reject or settle the batch in it.
-            let decides = is_final(&status) && !is_final(&report.status);
+            let decides = (is_final(&status) && !is_final(&report.status))
+                || (is_refusal(&status) && !is_refusal(&report.status));
             for element in payment.each("TxInfAndSts") {
                 let mut one = read_one(element)?;
                 if decides && one.status.is_empty() {
@@ -231,15 +237,22 @@ impl StatusReport {
                 report.transactions.push(one);
             }
             // Our files have one batch, which has the message's id.
-            let is_whole =
-                has_one_batch && payment.text_at(&["OrgnlPmtInfId"]) == report.original_message_id;
-            // A batch that was refused as a whole names no payments.
+            let id = payment.text_at(&["OrgnlPmtInfId"]);
+            let is_ours = matches!(id, "" | "NOTPROVIDED")
+                || id.eq_ignore_ascii_case(&report.original_message_id);
+            let reason = Reason::read(payment, "StsRsnInf")?;
             if payment.at(&["TxInfAndSts"]).is_none()
-                && (report.status.is_empty() || (decides && is_whole))
+                && (report.status.is_empty()
+                    || (decides && is_ours && has_one_batch && !is_final(&report.status)))
             {
-                report.status = status;
-                report.reason = Reason::read(payment, "StsRsnInf")?;
+                (report.status, report.reason) = (status, reason);
+            } else if decides && is_ours && is_refusal(&status) {
+                let is_clear = has_one_batch && report.allows_for_all(&reason);
+                unlisted = Some(if is_clear { reason } else { Reason::default() });
             }
+        }
+        if let Some(reason) = unlisted {
+            (report.status, report.reason) = (REJECTED.to_owned(), reason);
         }
         if let Some(reason) = group_rejection {
             for one in &mut report.transactions {
@@ -247,6 +260,17 @@ impl StatusReport {
             }
         }
         Ok(report)
+    }
+
+    /// Whether a rejected batch's reason holds for the payments that it does not list. Some banks mark a batch as rejected and mean
+    /// only the listed ones. Without a reason, the others are neither paid nor refunded.
+    fn allows_for_all(&self, reason: &Reason) -> bool {
+        self.status != "PART"
+            && !is_final(&self.status)
+            && self
+                .transactions
+                .iter()
+                .all(|listed| is_refusal(&listed.status) && listed.reason.code != reason.code)
     }
 }
 
@@ -277,7 +301,12 @@ fn reason_of_batches(body: &Element) -> Result<Option<Reason>, MessageError> {
     Ok(found
         .into_iter()
         .filter(|reason| !reason.code.is_empty())
-        .min_by_key(|reason| reasons::is_definite(&reason.code)))
+        .min_by_key(|reason| {
+            (
+                !reasons::is_duplicate(&reason.code),
+                reasons::is_definite(&reason.code),
+            )
+        }))
 }
 
 fn write_one(one: &TransactionStatus) -> Result<Element, MessageError> {
@@ -321,7 +350,10 @@ mod tests {
             "<TxInfAndSts><OrgnlEndToEndId>E</OrgnlEndToEndId></TxInfAndSts>",
         );
         assert_eq!(listed.standing("E"), Some(refused));
-        assert_eq!(listed.standing_of_all(), Standing::Accepted);
+        assert_eq!(
+            listed.standing_of_all(),
+            Standing::Refused(reasons::failure("", ""))
+        );
     }
 
     #[test]
