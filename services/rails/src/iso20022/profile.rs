@@ -5,7 +5,7 @@ use chrono::{Datelike as _, NaiveDate, Weekday};
 use super::adapter::execution;
 use super::error::MessageError;
 use super::fields::{ID, put_any};
-use super::parties::{check_address, is_iban, looks_like_iban, put_account, put_bank};
+use super::parties::{check_address, is_bic, is_iban, looks_like_iban, put_account, put_bank};
 use super::transfer::{Transfer, party};
 use super::xml::Element;
 use crate::adapter::Now;
@@ -140,11 +140,21 @@ impl Profile {
             Some(text) => reference::parse(text).map_err(refused)?,
             None => order.remittance.clone(),
         };
-        let transfer = Transfer::of(&Order {
+        let mut transfer = Transfer::of(&Order {
             debtor: self.debtor.as_ref().unwrap_or(&order.debtor).clone(),
             remittance,
             ..order.clone()
         })?;
+        // SEPA identifies a bank only by its BIC. A national bank code is part of the IBAN anyway.
+        let may_be_sepa = self
+            .service_level
+            .as_deref()
+            .map_or(order.currency.as_str() == "EUR", |level| level == "SEPA");
+        for party in [&mut transfer.debtor, &mut transfer.creditor] {
+            if may_be_sepa && is_iban(&party.account) && !is_bic(&party.bank) {
+                party.bank.clear();
+            }
+        }
         match self.refusal(&order.creditor, order.currency) {
             Some(problem) => Err(refused(&problem)),
             None => Ok(transfer),

@@ -145,3 +145,26 @@ fn a_name_that_no_file_can_carry_is_refused_before_routing() {
     };
     assert!(sepa().refusal(&payee, euro).unwrap().contains("name"));
 }
+
+#[test]
+fn sepa_names_a_bank_only_by_its_bic() {
+    let urgent = Profile {
+        service_level: Some("URGP".to_owned()),
+        ..sepa()
+    };
+    for (mut profile, bank, is_sent) in [
+        (sepa(), "37040044", false),
+        (sepa(), "37-04-00", false),
+        (Profile::default(), "37040044", false),
+        (sepa(), "COBADEFF", true),
+        (urgent, "37040044", true),
+    ] {
+        let mut order = order(GERMAN, "");
+        for party in profile.debtor.iter_mut().chain([&mut order.creditor]) {
+            party.bank = bank.to_owned();
+        }
+        for xml in messages(&profile, &order, Details::NONE) {
+            assert_eq!(xml.contains(&format!(">{bank}<")), is_sent, "{xml}");
+        }
+    }
+}
