@@ -23,6 +23,8 @@ const LABELS: [&str; 8] = [
     "kref+",
     "purp+",
 ];
+/// Quotes, brackets and emphasis. No name contains one.
+const ENCLOSING: &str = "'\"`´‘’‚‛“”„‟′″«»‹›＇＂()[]{}<>（）［］｛｝＜＞「」『』【】〈〉《》〔〕*!";
 /// A field of one of these lengths may have been cut.
 const FIELD_LENGTHS: [usize; 4] = [16, 35, 80, 140];
 
@@ -45,14 +47,18 @@ fn words(text: &str) -> Vec<&str> {
         .collect()
 }
 
+fn bare(word: &str) -> &str {
+    word.trim_matches(|letter: char| {
+        ENCLOSING.contains(letter) || ".:".contains(letter) || letter.is_whitespace()
+    })
+}
+
 /// A word with and without its label, if it is unlikely to be anything but an account. "Invoice 100" must not top up account 100.
 fn spellings(word: &str) -> Vec<String> {
-    let word = word.trim_matches(['.', ':', '(', ')', '"']);
+    let word = bare(word);
     let unlabelled = LABELS.iter().find_map(|label| {
         let (start, rest) = word.split_at_checked(label.len())?;
-        start
-            .eq_ignore_ascii_case(label)
-            .then_some(rest.trim_start_matches(':'))
+        start.eq_ignore_ascii_case(label).then_some(bare(rest))
     });
     unlabelled
         .into_iter()
@@ -66,6 +72,9 @@ fn readings(lines: &[String]) -> Readings {
     let mut found = Readings::default();
     if let [only] = lines {
         found.likely.insert(only.trim().to_owned());
+        if only.contains(|letter| ENCLOSING.contains(letter)) && is_name(bare(only)) {
+            found.likely.insert(bare(only).to_owned());
+        }
     }
     found
         .likely
@@ -81,7 +90,9 @@ fn readings(lines: &[String]) -> Readings {
             false => words.push(last),
         }
         found.likely.extend(words.into_iter().flat_map(spellings));
-        if FIELD_LENGTHS.contains(&line.chars().count()) {
+        if FIELD_LENGTHS.contains(&line.chars().count())
+            && !last.ends_with(|letter| ENCLOSING.contains(letter))
+        {
             found.cut.extend(spellings(last));
         }
     }
