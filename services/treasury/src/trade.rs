@@ -25,9 +25,20 @@ impl Trade {
     /// # Errors
     /// See [`Error`].
     pub async fn find(client: &Client, id: u128) -> Result<Option<Trade>, Error> {
-        let found = client
-            .lookup_pendings(&[TransferId(id), TransferId(id ^ SECOND)])
-            .await?;
+        Ok(Self::of(&client.lookup_pendings(&Self::legs(id)).await?))
+    }
+
+    /// The ids of a move's sold and bought transfers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn legs(id: u128) -> [TransferId; 2] {
+        [TransferId(id), TransferId(id ^ SECOND)]
+    }
+
+    /// The conversion that has these legs, if they are one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of(found: &[Option<Pending>]) -> Option<Trade> {
         let [
             Some(Pending {
                 transfer: sold,
@@ -39,15 +50,15 @@ impl Trade {
             }),
         ] = found[..]
         else {
-            return Ok(None);
+            return None;
         };
         let is_trade = sold.debit_account_id == position_account(sold.ledger)
             && bought.credit_account_id == position_account(bought.ledger);
-        Ok(is_trade.then_some(Trade {
+        is_trade.then_some(Trade {
             sold,
             bought,
             status,
-        }))
+        })
     }
 
     /// Books the trade. `received` is what the bank delivered, in the smallest unit of the bought ledger. A trade that has already
@@ -56,21 +67,35 @@ impl Trade {
     /// # Errors
     /// See [`Error`].
     pub async fn confirm(&self, client: &Client, received: u128) -> Result<ChainOutcome, Error> {
+        client
+            .create_chain(self.confirmation(received, ids::new))
+            .await
+    }
+
+    /// The transfers that book the trade, not yet linked.
+    #[doc(hidden)]
+    pub fn confirmation(&self, received: u128, new_id: impl Fn() -> u128) -> Vec<Transfer> {
         let post = TransferFlags::POST_PENDING_TRANSFER;
         let mut chain = vec![
-            end(&self.sold, post, AMOUNT_MAX),
-            end(&self.bought, post, received.min(self.bought.amount)),
+            end(new_id(), &self.sold, post, AMOUNT_MAX),
+            end(
+                new_id(),
+                &self.bought,
+                post,
+                received.min(self.bought.amount),
+            ),
         ];
         if received > self.bought.amount {
             chain.push(Transfer {
-                id: TransferId(ids::new()),
+                id: TransferId(new_id()),
+                user_data_128: self.bought.id.0,
                 amount: received - self.bought.amount,
                 flags: TransferFlags::default(),
                 timestamp: 0,
                 ..self.bought
             });
         }
-        client.create_chain(chain).await
+        chain
     }
 
     /// Releases both sides of a trade that did not happen.
@@ -78,15 +103,21 @@ impl Trade {
     /// # Errors
     /// See [`Error`].
     pub async fn reject(&self, client: &Client) -> Result<ChainOutcome, Error> {
-        let voids =
-            [self.sold, self.bought].map(|leg| end(&leg, TransferFlags::VOID_PENDING_TRANSFER, 0));
-        client.create_chain(voids.to_vec()).await
+        client.create_chain(self.rejection(ids::new)).await
+    }
+
+    /// The transfers that release the trade, not yet linked.
+    #[doc(hidden)]
+    pub fn rejection(&self, new_id: impl Fn() -> u128) -> Vec<Transfer> {
+        [self.sold, self.bought]
+            .map(|leg| end(new_id(), &leg, TransferFlags::VOID_PENDING_TRANSFER, 0))
+            .to_vec()
     }
 }
 
-fn end(leg: &Transfer, flags: TransferFlags, amount: u128) -> Transfer {
+fn end(id: u128, leg: &Transfer, flags: TransferFlags, amount: u128) -> Transfer {
     Transfer {
-        id: TransferId(ids::new()),
+        id: TransferId(id),
         pending_id: leg.id,
         flags,
         amount,

@@ -5,3 +5,4 @@ mod gridlock;
 mod gridlock_ledger;
 mod limits;
 mod plan;
+mod round;

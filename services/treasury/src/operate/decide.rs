@@ -156,7 +156,18 @@ pub fn decide(
     stopped: Option<&str>,
     now: u64,
 ) -> Result<Decision, PlanError> {
-    let problem = rules.problem(seen);
+    decide_problem(rules, rules.problem(seen), &[], journal, stopped, now)
+}
+
+/// Payouts are waiting at the `short` pools, so no move that funds them is too small.
+pub(super) fn decide_problem(
+    rules: &Rules,
+    problem: Problem,
+    short: &[&str],
+    journal: &Journal,
+    stopped: Option<&str>,
+    now: u64,
+) -> Result<Decision, PlanError> {
     let plan = plan_around(&problem, journal, now)?;
     let limits = &rules.limits;
     let mut in_flight = journal.moving().count();
@@ -196,6 +207,8 @@ pub fn decide(
     let is_needed = |what: &Move| {
         lacks(&what.to) || (passes(&what.to) && plan.moves.iter().any(|it| lacks(&it.to)))
     };
+    let funds_payouts =
+        |what: &Move| short.contains(&what.to.as_str()) || (!short.is_empty() && passes(&what.to));
     let is_promised = |what: &Move, leaving: u64| {
         let promised = promised(&what.from);
         let pool = problem.pools.iter().find(|pool| pool.id == what.from);
@@ -241,7 +254,7 @@ pub fn decide(
             Some(Held::Earlier)
         } else if is_exchange && is_stale {
             Some(Held::Prices)
-        } else if what.amount < limits.amount_min {
+        } else if what.amount < limits.amount_min && !funds_payouts(what) {
             Some(Held::TooSmall)
         } else if what.starts_s != Some(0) {
             Some(Held::NotThere)

@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::inspection::Setback;
 use crate::plan::Move;
 
 /// Moves that are remembered; the oldest that are over give way. With names of 64 bytes they fit into a document.
 const MOVES_MAX: usize = 500;
 const HOUR_NS: u64 = 3_600_000_000_000;
 const DAY_NS: u64 = 24 * HOUR_NS;
+/// For this long a full journal keeps each way's last move of a day, so that a late return is noticed.
+const WATCHED_NS: u64 = 14 * DAY_NS;
 
 /// Where a move stands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +56,12 @@ pub struct Entry {
     pub what: Move,
     /// Where it stands.
     pub standing: Standing,
+}
+
+impl Entry {
+    pub(super) fn takes(&self, from: &str, to: &str, rail: &str) -> bool {
+        self.what.from == from && self.what.to == to && self.what.rail == rail
+    }
 }
 
 /// Moves, the oldest first.
@@ -99,23 +108,66 @@ impl Journal {
             .map(|entry| entry.at)
     }
 
-    /// Whether the last move by a way has failed, less than an hour ago.
+    /// Whether the last move by a way has failed or was returned, less than an hour ago.
     #[must_use]
     pub fn has_failed(&self, from: &str, to: &str, rail: &str, now: u64) -> bool {
         let mut moves = self.moves.iter().rev();
-        let last =
-            moves.find(|it| it.what.from == from && it.what.to == to && it.what.rail == rail);
+        let last = moves.find(|it| it.takes(from, to, rail));
         last.is_some_and(|it| {
-            it.standing == Standing::Failed && it.at.saturating_add(HOUR_NS) > now
+            matches!(it.standing, Standing::Failed | Standing::Returned)
+                && it.at.saturating_add(HOUR_NS) > now
         })
+    }
+
+    /// Charges returns to the budget of the day on which they came back, also for moves that had arrived.
+    pub(super) fn charge(&mut self, setbacks: &[Setback]) {
+        for setback in setbacks {
+            let Some(entry) = self.moves.iter_mut().find(|entry| entry.id == setback.id) else {
+                continue;
+            };
+            if entry.standing == Standing::Failed && setback.cost == 0 {
+                continue;
+            }
+            entry.what.cost = entry.what.cost.max(setback.cost);
+            if entry.standing.is_over() {
+                entry.standing = Standing::Returned;
+                entry.at = entry.at.max(setback.at);
+            }
+        }
+    }
+
+    /// The index of the entry that a full journal drops.
+    fn least_needed(&self, now: u64) -> Option<usize> {
+        let over = || {
+            self.moves
+                .iter()
+                .enumerate()
+                .filter(|(_, entry)| entry.standing.is_over())
+        };
+        let is_watched = |index: usize, entry: &Entry| {
+            let Move { from, to, rail, .. } = &entry.what;
+            let replaces = |later: &Entry| {
+                later.standing == entry.standing
+                    && later.at / DAY_NS == entry.at / DAY_NS
+                    && later.takes(from, to, rail)
+            };
+            entry.standing != Standing::Failed
+                && now.saturating_sub(entry.at) < WATCHED_NS
+                && !self.moves[index + 1..].iter().any(replaces)
+        };
+        let (index, _) = over()
+            .find(|(index, entry)| !is_watched(*index, entry))
+            .or_else(|| over().next())?;
+        Some(index)
     }
 
     /// Adds moves, and forgets the oldest that are over, but not what they have cost today.
     pub fn add(&mut self, entries: Vec<Entry>, now: u64) {
         self.moves.extend(entries);
         while self.moves.len() > MOVES_MAX {
-            let over = self.moves.iter().position(|entry| entry.standing.is_over());
-            let Some(at) = over else { break };
+            let Some(at) = self.least_needed(now) else {
+                break;
+            };
             let entry = self.moves.remove(at);
             if entry.standing != Standing::Failed && entry.what.cost > 0 {
                 let hours = self.costs.entry(entry.currency).or_default();
@@ -187,6 +239,24 @@ mod tests {
         assert_eq!(spent(&journal, later), None);
         journal.add(Vec::new(), later);
         assert!(journal.costs.is_empty());
+    }
+
+    #[test]
+    fn a_full_journal_keeps_a_move_of_each_recent_day() {
+        let mut journal = Journal::default();
+        for day in 1..=20 {
+            journal.add(
+                vec![entry(day * DAY_NS, 0, Standing::Done); MOVES_MAX],
+                day * DAY_NS,
+            );
+        }
+        let mut days: Vec<_> = journal
+            .moves
+            .iter()
+            .map(|entry| entry.at / DAY_NS)
+            .collect();
+        days.dedup();
+        assert_eq!(days, Vec::from_iter(7..=20));
     }
 
     #[test]

@@ -3,8 +3,10 @@
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
+use super::inspection::Inspection;
 use super::journal::Standing;
 use super::rules::PoolRule;
+use super::treasurer::View;
 use crate::plan::Move;
 
 /// What went wrong, in words.
@@ -28,6 +30,16 @@ pub trait Mover: Send + Sync {
     fn cost(&self, id: u128) -> BoxFuture<'_, Result<Option<u64>, MoverError>> {
         let _ = id;
         std::future::ready(Ok(None)).boxed()
+    }
+
+    /// Adds what banks report, what payouts wait for and which ways are unsafe. It changes nothing.
+    fn inspect<'a>(
+        &'a self,
+        view: &'a View,
+        now: u64,
+    ) -> BoxFuture<'a, Result<Inspection, MoverError>> {
+        let _ = now;
+        std::future::ready(Ok(Inspection::new(view))).boxed()
     }
 
     /// Sees to it that a move that has not begun never does, whoever tries. One that has begun goes on. `from` is the pool that would pay, as

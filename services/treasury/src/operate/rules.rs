@@ -25,7 +25,7 @@ pub enum Holds {
 pub struct PoolRule {
     /// Its name, unique.
     pub id: String,
-    /// The account's id.
+    /// The name of a bank account (`pay`, or `pay@840` with its ledger), or the id of any account.
     pub account: String,
     /// The currency: `EUR`.
     pub currency: String,
@@ -47,7 +47,7 @@ pub struct PoolRule {
     /// Money that it lacks must arrive within so many seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub needed_within_s: Option<u64>,
-    /// Where the pool is outside of the ledger, for rails that bring money there.
+    /// Where the pool is outside of the ledger, for rails that bring money there. The default is the bank account in the rails' settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outside: Option<Outside>,
 }
@@ -181,8 +181,11 @@ impl Rules {
                     "another pool in this currency has different digits",
                 );
             }
-            let Ok(account) = parse_id(&pool.account) else {
-                return wrong(place("account"), "expected an id, such as a UUID");
+            let Some(account) = super::pools::Reference::of(pool) else {
+                return wrong(
+                    place("account"),
+                    "expected a bank account, such as \"pay\" or \"pay@840\", or an id, such as a UUID",
+                );
             };
             if !accounts.insert(account) {
                 return wrong(place("account"), "another pool has the same account");
@@ -229,7 +232,7 @@ impl Rules {
             })
     }
 
-    /// The account of each pool, in their order.
+    /// The account of each pool, in their order. It is 0 for a name that [`Treasurer::resolve`](super::Treasurer::resolve) has not replaced.
     #[must_use]
     pub fn accounts(&self) -> Vec<AccountId> {
         let id = |pool: &PoolRule| AccountId(parse_id(&pool.account).unwrap_or_default());

@@ -3,18 +3,22 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use farthing_client::document::Document;
-use farthing_client::{Account, Client, Error, PendingStatus, format_id, ids, parse_id};
+use farthing_client::{Client, Error, PendingStatus, format_id, parse_id};
 use tokio::select;
 use tracing::warn;
 
 use super::decide::{Decision, Seen, decide};
 use super::follow::follow;
+use super::inspection::Inspection;
 use super::journal::{Entry, Journal, Standing};
-use super::mover::Mover;
+use super::mover::{Mover, MoverError};
 use super::needs::Needs;
-use super::rules::{Holds, PoolRule, Rules};
-use crate::plan::AMOUNT_MAX;
+use super::pools::{self, Ambiguity, see};
+use super::round::Round;
+use super::rules::Rules;
+use super::storage::{Storage, Stored};
+use super::suspensions::Suspensions;
+use crate::plan::PlanError;
 use crate::trade::Trade;
 
 /// The namespace of the treasury's documents.
@@ -22,6 +26,7 @@ pub const TREASURY_NAMESPACE: u32 = 9;
 const RULES: &str = "rules";
 const JOURNAL: &str = "journal";
 const STOP: &str = "stop";
+const SUSPENSIONS: &str = "suspensions";
 /// Rates expire this long after the rules were stored, unless the rules say when.
 const PRICES_VALID_S: u64 = 86_400;
 
@@ -49,11 +54,16 @@ pub enum TreasuryError {
     /// The call failed.
     #[error(transparent)]
     Client(#[from] Error),
+    /// The mover could not read the bank accounts or payouts.
+    #[error("cannot read the bank accounts: {0}")]
+    Inspection(String),
 }
 
 /// The treasury of a cluster.
 pub struct Treasurer {
-    client: Client,
+    storage: Arc<dyn Storage>,
+    /// `None` in a simulation, which has neither forecasts nor threads.
+    client: Option<Client>,
     needs: Needs,
 }
 
@@ -76,18 +86,62 @@ pub struct View {
     pub stopped: Option<String>,
 }
 
+/// The inputs of a round.
+struct Survey<'a> {
+    view: View,
+    inspection: Inspection,
+    suspensions: Suspensions,
+    /// Where the suspensions are stored.
+    document: Stored<'a>,
+}
+
 impl Treasurer {
     /// The treasury of this cluster.
     #[must_use]
     pub fn new(client: &Client) -> Self {
         Treasurer {
-            client: client.clone(),
+            storage: Arc::new(client.clone()),
+            client: Some(client.clone()),
             needs: Needs::default(),
         }
     }
 
-    async fn document(&self, name: &str) -> Result<Document, Error> {
-        Document::read(&self.client, TREASURY_NAMESPACE, name).await
+    #[doc(hidden)]
+    #[must_use]
+    pub fn simulated(storage: Arc<dyn Storage>) -> Self {
+        Treasurer {
+            storage,
+            client: None,
+            needs: Needs::default(),
+        }
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn client(&self) -> Option<&Client> {
+        self.client.as_ref()
+    }
+
+    async fn document(&self, name: &'static str) -> Result<Stored<'_>, Error> {
+        self.storage.document(name).await
+    }
+
+    /// The same rules, with account ids in place of the names of bank accounts.
+    ///
+    /// # Errors
+    /// [`TreasuryError::Pool`] when a name is unknown or ambiguous, or two pools have one account.
+    pub async fn resolve(&self, rules: &Rules) -> Result<Rules, TreasuryError> {
+        pools::resolve(&*self.storage, rules.clone(), Ambiguity::Refuse).await
+    }
+
+    /// The stored rules, with account ids and the expiry of their prices.
+    async fn effective_rules(&self) -> Result<Rules, TreasuryError> {
+        let document = self.document(RULES).await?;
+        let mut rules = read_rules(&document)?;
+        if rules.limits.prices_until_s == 0 {
+            rules.limits.prices_until_s = document.timestamp / 1_000_000_000 + PRICES_VALID_S;
+        }
+        pools::resolve(&*self.storage, rules, Ambiguity::TakeOldest).await
     }
 
     /// The rules as they stand.
@@ -106,21 +160,12 @@ impl Treasurer {
         rules
             .check()
             .map_err(|error| TreasuryError::Rules(error.to_string()))?;
-        self.accounts(rules).await?;
+        pools::accounts(&*self.storage, &self.resolve(rules).await?).await?;
         self.put(RULES, rules.to_toml().as_bytes()).await
     }
 
-    async fn put(&self, name: &str, content: &[u8]) -> Result<(), TreasuryError> {
-        let written = self
-            .document(name)
-            .await?
-            .write(&self.client, content)
-            .await?;
-        if written {
-            Ok(())
-        } else {
-            Err(TreasuryError::Changed)
-        }
+    async fn put(&self, name: &'static str, content: &[u8]) -> Result<(), TreasuryError> {
+        replace(self.document(name).await?, content.to_vec()).await
     }
 
     /// Stops all moves that have not begun, with a reason for others to read; `None` lets new ones be decided. Those that were decided and
@@ -138,7 +183,7 @@ impl Treasurer {
     }
 
     async fn stopped(&self) -> Result<Option<String>, TreasuryError> {
-        let content = self.document(STOP).await?.content.unwrap_or_default();
+        let content = self.document(STOP).await?.content;
         let why = String::from_utf8_lossy(&content).into_owned();
         Ok(Some(why).filter(|why| !why.is_empty()))
     }
@@ -160,7 +205,8 @@ impl Treasurer {
         for entry in self.journal().await?.moves {
             if let Ok(id) = parse_id(&entry.id)
                 && !entry.standing.is_over()
-                && let Some(trade) = Trade::find(&self.client, id).await?
+                && let Some(trade) =
+                    Trade::of(&self.storage.pendings(Trade::legs(id).to_vec()).await?)
                 && trade.status == PendingStatus::Pending
             {
                 trades.push((entry, trade));
@@ -169,63 +215,25 @@ impl Treasurer {
         Ok(trades)
     }
 
-    /// The accounts of all pools, with the units of the ledger in a minor unit.
-    async fn accounts(&self, rules: &Rules) -> Result<Vec<(Account, u64)>, TreasuryError> {
-        let found = self.client.lookup_accounts(&rules.accounts()).await?;
-        let ledgers = self.client.ledgers().await?;
-        let both = rules.pools.iter().zip(found);
-        both.map(|(pool, account)| {
-            let wrong = |problem: String| TreasuryError::Pool {
-                pool: pool.id.clone(),
-                problem,
-            };
-            let account =
-                account.ok_or_else(|| wrong(format!("there is no account {}", pool.account)))?;
-            let ledger = ledgers
-                .iter()
-                .find(|ledger| ledger.ledger == account.ledger);
-            let named = ledger.and_then(|ledger| ledger.currency());
-            if let Some(named) = named.filter(|named| *named != pool.currency) {
-                let currency = &pool.currency;
-                return Err(wrong(format!(
-                    "its account's ledger holds {named}, but the rules specify {currency}"
-                )));
-            }
-            let scale = ledger.map_or(0, |ledger| ledger.scale);
-            let more = scale.checked_sub(pool.digits);
-            let unit = more.and_then(|more| 10_u64.checked_pow(more.into()));
-            let unit = unit.ok_or_else(|| {
-                wrong(format!(
-                    "its ledger has {scale} decimals, fewer than {}",
-                    pool.digits
-                ))
-            })?;
-            Ok((account, unit))
-        })
-        .collect()
-    }
-
-    /// Everything that a decision needs.
+    /// The rules, the journal and the pools' ledger accounts. [`Treasurer::preview`] adds what the banks report.
     ///
     /// # Errors
     /// See [`TreasuryError`].
     pub async fn view(&self, now: u64) -> Result<View, TreasuryError> {
-        let document = self.document(RULES).await?;
-        let mut rules = read_rules(&document)?;
-        if rules.limits.prices_until_s == 0 {
-            rules.limits.prices_until_s = document.timestamp() / 1_000_000_000 + PRICES_VALID_S;
-        }
+        let rules = self.effective_rules().await?;
         // Before the accounts: what it says of a move, the balances then show.
         let journal = self.journal().await?;
-        let accounts = self.accounts(&rules).await?;
+        let accounts = pools::accounts(&*self.storage, &rules).await?;
         let mut seen = Vec::with_capacity(accounts.len());
         for (pool, (account, unit)) in rules.pools.iter().zip(&accounts) {
             let mut of_pool = see(pool, account, *unit);
-            if pool.forecast_h > 0 {
+            if pool.forecast_h > 0
+                && let Some(client) = &self.client
+            {
                 let confidence = rules.limits.confidence_per_mille;
                 of_pool.leaves = self
                     .needs
-                    .leaves(&self.client, pool, account, *unit, confidence, now)
+                    .leaves(client, pool, account, *unit, confidence, now)
                     .await?;
             }
             seen.push(of_pool);
@@ -247,37 +255,105 @@ impl Treasurer {
         only: Option<&str>,
         now: u64,
     ) -> Result<Vec<(String, crate::forecast::Forecast)>, TreasuryError> {
-        let rules = self.rules().await?;
-        let accounts = self.accounts(&rules).await?;
+        let rules = self.effective_rules().await?;
+        let accounts = pools::accounts(&*self.storage, &rules).await?;
         let mut forecasts = Vec::new();
+        let Some(client) = &self.client else {
+            return Ok(forecasts);
+        };
         for (pool, (account, unit)) in rules.pools.iter().zip(&accounts) {
             if only.is_some_and(|only| only != pool.id) {
                 continue;
             }
             let forecast = self
                 .needs
-                .forecast(&self.client, pool, account, *unit, now)
+                .forecast(client, pool, account, *unit, now)
                 .await?;
             forecasts.extend(forecast.map(|forecast| (pool.id.clone(), forecast)));
         }
         Ok(forecasts)
     }
 
-    /// What would be moved now. Nothing is changed.
+    /// What the ledger's balances alone call for. For the decision that [`Treasurer::act`] would make, use [`Treasurer::preview`].
     ///
     /// # Errors
     /// See [`TreasuryError`].
     pub async fn plan(&self, now: u64) -> Result<Decision, TreasuryError> {
         let view = self.view(now).await?;
-        // Hundreds of pools are a search of some time.
-        let decided = tokio::task::spawn_blocking(move || {
-            let stopped = view.stopped.as_deref();
-            decide(&view.rules, &view.seen, &view.journal, stopped, now)
-        });
-        let decided = decided
+        self.search(move || {
+            decide(
+                &view.rules,
+                &view.seen,
+                &view.journal,
+                view.stopped.as_deref(),
+                now,
+            )
+        })
+        .await
+    }
+
+    async fn search<T: Send + 'static>(
+        &self,
+        plan: impl FnOnce() -> Result<T, PlanError> + Send + 'static,
+    ) -> Result<T, TreasuryError> {
+        let planned = if self.client.is_some() {
+            // Hundreds of pools are a search of some time.
+            tokio::task::spawn_blocking(plan)
+                .await
+                .map_err(|error| TreasuryError::Rules(error.to_string()))?
+        } else {
+            plan()
+        };
+        planned.map_err(|error| TreasuryError::Rules(error.to_string()))
+    }
+
+    async fn survey(&self, mover: &dyn Mover, now: u64) -> Result<Survey<'_>, TreasuryError> {
+        let mut view = self.view(now).await?;
+        let inspection = mover.inspect(&view, now).await.map_err(uninspected)?;
+        view.journal.charge(&inspection.setbacks);
+        // Read after the journal, which drops a move only once its suspension is stored.
+        let document = self.document(SUSPENSIONS).await?;
+        let mut suspensions = read_suspensions(&document)?;
+        suspensions.update(&view, &inspection);
+        Ok(Survey {
+            view,
+            inspection,
+            suspensions,
+            document,
+        })
+    }
+
+    /// The round that [`Treasurer::act`] would make now. Nothing is changed.
+    ///
+    /// # Errors
+    /// See [`TreasuryError`].
+    pub async fn preview(&self, mover: &dyn Mover, now: u64) -> Result<Round, TreasuryError> {
+        let Survey {
+            view,
+            inspection,
+            suspensions,
+            ..
+        } = self.survey(mover, now).await?;
+        self.search(move || Round::decide_with(view, inspection, &suspensions, now))
             .await
-            .map_err(|error| TreasuryError::Rules(error.to_string()))?;
-        decided.map_err(|error| TreasuryError::Rules(error.to_string()))
+    }
+
+    /// Lifts the suspensions of the ways from one pool to another, over one rail or all. Returns how many there were.
+    ///
+    /// # Errors
+    /// See [`TreasuryError`].
+    pub async fn resume(
+        &self,
+        mover: &dyn Mover,
+        from: &str,
+        to: &str,
+        rail: Option<&str>,
+        now: u64,
+    ) -> Result<usize, TreasuryError> {
+        let mut survey = self.survey(mover, now).await?;
+        let resumed = survey.suspensions.resume(from, to, rail);
+        store_suspensions(survey.document, &survey.suspensions).await?;
+        Ok(resumed)
     }
 
     /// Decides, writes down what is to be moved, and has it moved. Of several treasurers at once one does it.
@@ -285,17 +361,35 @@ impl Treasurer {
     /// # Errors
     /// See [`TreasuryError`]. What was written down and not begun is begun by the next look.
     pub async fn act(&self, mover: &dyn Mover, now: u64) -> Result<Decision, TreasuryError> {
+        Ok(self.round(mover, now).await?.decision)
+    }
+
+    /// [`Treasurer::act`], with everything that led to the decision.
+    ///
+    /// # Errors
+    /// As [`Treasurer::act`].
+    pub async fn round(&self, mover: &dyn Mover, now: u64) -> Result<Round, TreasuryError> {
         self.follow(mover, now).await?;
-        let mut document = self.document(JOURNAL).await?;
-        let mut journal = read_journal(&document)?;
-        let decision = self.plan(now).await?;
-        let chosen = decision
+        let document = self.document(JOURNAL).await?;
+        let Survey {
+            view,
+            inspection,
+            suspensions,
+            document: stored,
+        } = self.survey(mover, now).await?;
+        store_suspensions(stored, &suspensions).await?;
+        let round = self
+            .search(move || Round::decide_with(view, inspection, &suspensions, now))
+            .await?;
+        let mut journal = round.view.journal.clone();
+        let chosen = round
+            .decision
             .moves
             .iter()
             .filter(|proposed| proposed.held.is_none());
         let entries: Vec<Entry> = chosen
             .map(|proposed| Entry {
-                id: format_id(ids::new()),
+                id: format_id(self.storage.new_id()),
                 at: now,
                 currency: proposed.currency.clone(),
                 what: proposed.what.clone(),
@@ -305,22 +399,23 @@ impl Treasurer {
         if !entries.is_empty() {
             journal.add(entries, now);
             // Written before anything moves, and only if nobody else has decided meanwhile.
-            if !document.write(&self.client, &journal.to_bytes()).await? {
-                return Err(TreasuryError::Changed);
-            }
+            replace(document, journal.to_bytes()).await?;
             self.follow(mover, now).await?;
+        } else if journal != read_journal(&document)? {
+            // If another treasurer was first, the next round charges the same returns.
+            (document.replace)(journal.to_bytes()).await?;
         }
-        Ok(decision)
+        Ok(round)
     }
 
     /// Begins what was written down and asks what became of it.
     async fn follow(&self, mover: &dyn Mover, now: u64) -> Result<(), TreasuryError> {
-        let mut document = self.document(JOURNAL).await?;
+        let document = self.document(JOURNAL).await?;
         let mut journal = read_journal(&document)?;
         if journal.moving().next().is_none() {
             return Ok(());
         }
-        let rules = self.rules().await?;
+        let rules = self.effective_rules().await?;
         let mut is_changed = false;
         for entry in &mut journal.moves {
             if entry.standing.is_over() {
@@ -333,7 +428,7 @@ impl Treasurer {
         }
         if is_changed {
             // When somebody else was first, the next look sees what became of the rest.
-            document.write(&self.client, &journal.to_bytes()).await?;
+            (document.replace)(journal.to_bytes()).await?;
         }
         Ok(())
     }
@@ -347,9 +442,16 @@ impl Treasurer {
         stop: impl Future<Output = ()>,
     ) {
         let mut stop = std::pin::pin!(stop);
+        let mut logged = Vec::new();
         loop {
-            if let Err(error) = self.act(mover.as_ref(), clock().await).await {
-                warn!(%error, "treasury round failed; retrying");
+            match self.round(mover.as_ref(), clock().await).await {
+                Ok(round) => {
+                    for way in round.closed.iter().filter(|way| !logged.contains(*way)) {
+                        warn!("{way}");
+                    }
+                    logged = round.closed;
+                }
+                Err(error) => warn!(%error, "treasury round failed; retrying"),
             }
             select! {
                 () = &mut stop => return,
@@ -359,59 +461,54 @@ impl Treasurer {
     }
 }
 
-fn read_rules(document: &Document) -> Result<Rules, TreasuryError> {
-    let content = document.content.as_ref().ok_or(TreasuryError::NoRules)?;
+fn read_rules(document: &Stored<'_>) -> Result<Rules, TreasuryError> {
+    let content = Some(&document.content)
+        .filter(|content| !content.is_empty())
+        .ok_or(TreasuryError::NoRules)?;
     Rules::load(&String::from_utf8_lossy(content))
         .map_err(|error| TreasuryError::Rules(error.to_string()))
 }
 
-fn read_journal(document: &Document) -> Result<Journal, TreasuryError> {
-    let read = Journal::from_bytes(
-        document
-            .content
-            .as_deref()
-            .filter(|content| !content.is_empty()),
-    );
+fn read_journal(document: &Stored<'_>) -> Result<Journal, TreasuryError> {
+    let read =
+        Journal::from_bytes(Some(&document.content[..]).filter(|content| !content.is_empty()));
     read.map_err(|_| TreasuryError::Rules("the journal was written by a newer version".to_owned()))
 }
 
-/// What an account says of a pool.
-fn see(pool: &PoolRule, account: &Account, unit: u64) -> Seen {
-    let posted = (account.debits_posted, account.credits_posted);
-    let pending = (account.debits_pending, account.credits_pending);
-    let holds = |(debits, credits): (u128, u128)| match pool.holds {
-        Holds::Debits => minor(debits, credits, unit),
-        Holds::Credits => minor(credits, debits, unit),
-    };
-    Seen {
-        balance: holds(posted),
-        in_flight: holds(pending),
-        leaves: 0,
+fn read_suspensions(document: &Stored<'_>) -> Result<Suspensions, TreasuryError> {
+    if document.content.is_empty() {
+        return Ok(Suspensions::default());
     }
+    serde_json::from_slice(&document.content).map_err(|_| {
+        TreasuryError::Rules("the suspensions were written by a newer version".to_owned())
+    })
 }
 
-/// What is left of one total after another, in minor units: rounded down, so that nobody plans with money that is not there, and as far as
-/// plans go. Totals only grow, so their difference is taken first.
-fn minor(more: u128, less: u128, unit: u64) -> i64 {
-    let size = i128::try_from(more.abs_diff(less)).unwrap_or(i128::MAX);
-    let net = if more < less { -size } else { size };
-    let most = i128::from(AMOUNT_MAX);
-    let minor = net.div_euclid(unit.max(1).into()).clamp(-most, most);
-    i64::try_from(minor).unwrap_or_default()
+async fn store_suspensions(
+    document: Stored<'_>,
+    suspensions: &Suspensions,
+) -> Result<(), TreasuryError> {
+    if read_suspensions(&document)? == *suspensions {
+        return Ok(());
+    }
+    // JSON can hold its numbers and text.
+    replace(
+        document,
+        serde_json::to_vec(suspensions).unwrap_or_default(),
+    )
+    .await
 }
 
-#[cfg(test)]
-mod tests {
-    use super::minor;
-    use crate::plan::AMOUNT_MAX;
+async fn replace(document: Stored<'_>, content: Vec<u8>) -> Result<(), TreasuryError> {
+    (document.replace)(content)
+        .await?
+        .then_some(())
+        .ok_or(TreasuryError::Changed)
+}
 
-    #[test]
-    fn balances_are_rounded_down_after_they_are_netted() {
-        // 2.00 less 1.99 are no cent of a ledger that counts hundredths of cents.
-        assert_eq!(minor(20_000, 19_999, 100), 0);
-        assert_eq!(minor(19_999, 20_000, 100), -1);
-        assert_eq!(minor(u128::MAX, u128::MAX - 700, 100), 7);
-        assert_eq!(minor(u128::MAX, 0, 1), 1 << 60);
-        assert_eq!(minor(0, u128::MAX, 1).unsigned_abs(), AMOUNT_MAX);
+fn uninspected(error: MoverError) -> TreasuryError {
+    match error.downcast::<Error>() {
+        Ok(error) => TreasuryError::Client(*error),
+        Err(error) => TreasuryError::Inspection(error.to_string()),
     }
 }
