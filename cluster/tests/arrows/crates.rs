@@ -156,6 +156,7 @@ const ROWS: &[Row] = &[
     Row {
         folder: "services/rails",
         ours: &[
+            "farthing-treasury",
             "farthing-support",
             "farthing-test-bank",
             "farthing-reconcile",

@@ -1,4 +1,4 @@
-//! Where payments leave the ledger: brings rails, workflows and the treasury together, which do not know each other.
+//! Where payments leave the ledger: brings rails, workflows and the treasury together.
 
 mod adapters;
 mod banks;

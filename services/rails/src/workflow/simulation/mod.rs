@@ -5,4 +5,5 @@ mod cases;
 mod files;
 mod ledger;
 mod schedules;
+mod treasurer;
 mod world;
