@@ -157,6 +157,8 @@ tests:
     input_series:
       - {series: 'up{job="farthing-treasury", instance="a"}', values: "1x100"}
       - {series: 'farthing_treasury_stopped{job="farthing-treasury", instance="a"}', values: "0x5 1x90"}
+      - {series: 'farthing_treasury_way_held{job="farthing-treasury", from="main", to="pay", rail="sepa", cause="unconfirmed"}', values: "1x90"}
+      - {series: 'farthing_treasury_way_held{job="farthing-treasury", from="pay", to="main", rail="instant", cause="suspended"}', values: "1x90"}
       # One is brought back, the other is not.
       - {series: 'farthing_treasury_pool_outside_minor_units{job="farthing-treasury", instance="a", pool="bank"}', values: "0x5 -500x10 0x80"}
       - {series: 'farthing_treasury_pool_outside_minor_units{job="farthing-treasury", instance="a", pool="rail"}', values: "0x5 -500x90"}
@@ -165,6 +167,17 @@ tests:
       - {series: 'farthing_treasury_spent_minor_units{job="farthing-treasury", instance="a", currency="USD"}', values: "0x90"}
       - {series: 'farthing_treasury_budget_minor_units{job="farthing-treasury", instance="a", currency="USD"}', values: "0x90"}
     alert_rule_test:
+      - {eval_time: 10m, alertname: FarthingCashUnconfirmed, exp_alerts: []}
+      - eval_time: 20m
+        alertname: FarthingCashUnconfirmed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: farthing-treasury, from: main}
+            exp_annotations: {summary: "A move from pool main is held: its bank has not confirmed the funds"}
+      - eval_time: 20m
+        alertname: FarthingWayClosed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: farthing-treasury, from: pay, to: main, rail: instant, cause: suspended}
+            exp_annotations: {summary: "The way from pay to main by instant is suspended"}
       - {eval_time: 1h, alertname: FarthingPoolOutside, exp_alerts: []}
       - eval_time: 3h
         alertname: FarthingPoolOutside

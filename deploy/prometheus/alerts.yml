@@ -238,6 +238,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Pool {{ $labels.pool }} has been outside its band for two hours"
+      - alert: FarthingCashUnconfirmed
+        expr: max by (job, from) (farthing_treasury_way_held{cause="unconfirmed"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A move from pool {{ $labels.from }} is held: its bank has not confirmed the funds"
+      - alert: FarthingWayClosed
+        expr: max by (job, from, to, rail, cause) (farthing_treasury_way_held{cause!="unconfirmed"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The way from {{ $labels.from }} to {{ $labels.to }} by {{ $labels.rail }} is {{ $labels.cause }}"
       - alert: FarthingBudgetSpent
         expr: >
           max by (job, currency) (farthing_treasury_spent_minor_units)

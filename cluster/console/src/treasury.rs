@@ -1,16 +1,16 @@
 //! The pools as a treasurer sees them, and what one would do: nothing is moved here.
 
 use farthing_client::{Client, Error};
-use farthing_treasury::operate::{Treasurer, TreasuryError, View, decide};
+use farthing_rails::workflow::Clock;
+use farthing_rails::workflow::treasury::BankMover;
+use farthing_treasury::operate::{MOVES_CODE, Round, Treasurer, TreasuryError};
 
 /// The treasury at one moment.
 #[derive(Debug)]
 pub(super) struct Glance {
     /// When, in ns.
     pub(super) at: u64,
-    pub(super) view: View,
-    /// What would be moved and why, or why nothing can be planned.
-    pub(super) plan: String,
+    pub(super) round: Round,
 }
 
 /// Why nothing is seen.
@@ -36,29 +36,22 @@ impl From<TreasuryError> for Unseen {
 
 /// Looks at the treasury. It keeps forecasts for an hour, so one is used for long.
 #[derive(Debug)]
-pub(super) struct Watcher(Treasurer);
+pub(super) struct Watcher {
+    treasurer: Treasurer,
+    mover: BankMover,
+}
 
 impl Watcher {
     pub(super) fn new(client: &Client) -> Self {
-        Watcher(Treasurer::new(client))
+        Watcher {
+            treasurer: Treasurer::new(client),
+            mover: BankMover::new(client, MOVES_CODE, Clock::of_cluster().into()),
+        }
     }
 
-    /// What [`Treasurer::plan`] says, with what it was made of.
+    /// What [`Treasurer::preview`] says, with what it was made of.
     pub(super) async fn look(&self, now: u64) -> Result<Glance, Unseen> {
-        let view = self.0.view(now).await?;
-        // Hundreds of pools are a search of some time.
-        let planned = tokio::task::spawn_blocking(move || {
-            let stopped = view.stopped.as_deref();
-            let decision = decide(&view.rules, &view.seen, &view.journal, stopped, now);
-            let plan = decision.map_or_else(|error| error.to_string(), |it| it.explain());
-            Glance {
-                at: now,
-                view,
-                plan,
-            }
-        });
-        planned
-            .await
-            .map_err(|error| Unseen::Wrong(error.to_string()))
+        let round = self.treasurer.preview(&self.mover, now).await?;
+        Ok(Glance { at: now, round })
     }
 }

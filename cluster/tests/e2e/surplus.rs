@@ -136,3 +136,72 @@ fn payments_that_wait_for_each_other_are_settled_with_a_look() {
     cluster.json(["treasury", "run", "--once", "--settle", "978"]);
     assert_eq!(waiting(), serde_json::json!([]));
 }
+
+#[test]
+fn a_rejected_way_is_replaced_by_another_until_an_operator_resumes_it() {
+    use farthing_cluster::settle;
+
+    let rail = |name: &str, account: &str, condition: &str| {
+        format!(
+            "[[rail]]\nname = '{name}'\nadapter = 'simulated'\ncurrencies.EUR.amount_max = 900000\n\
+             settings = {{ bank_account = '{account}', conditions = [{{ {condition} }}] }}\n"
+        )
+    };
+    let rails = [
+        rail(
+            "cheap",
+            "main",
+            "success_rate = 0.0, failures.invalid_destination = 1",
+        ),
+        rail("dear", "main", "success_rate = 1.0"),
+        rail("pay", "pay", "success_rate = 1.0"),
+    ];
+    let registry = Registry::load(&rails.concat()).unwrap();
+    let cluster = Cluster::start_nodes(1, &[]);
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    runtime.block_on(async {
+        let client = cluster.way().client().connect().await.unwrap();
+        prepare(&client).await;
+        let (adapters, _) = settle::connect(&client, &registry, &Clock::of_cluster().into())
+            .await
+            .unwrap();
+        settle::open_accounts(&client, &registry).await.unwrap();
+        fund(&client, rail_account("main", EUR), 500_000).await;
+        let chooser = settle::chooser(registry, Worth::default()).unwrap();
+        tokio::spawn(
+            Worker::new(&client, Config::new(adapters, Arc::new(chooser)))
+                .run(std::future::pending()),
+        );
+    });
+    let rules = "limits = { cool_down_s = 0, cost_per_day.EUR = 100 }
+        ways = [{ from = 'main', to = 'pay', rail = 'cheap', most = 900000 }, { from = 'main', to = 'pay', rail = 'dear', most = 900000, fee = 9 }]
+        pools = [
+          { id = 'main', account = 'main', currency = 'EUR', lowest = 0, target = 0, highest = 900000 },
+          { id = 'pay', account = 'pay', currency = 'EUR', lowest = 5000, target = 9000, highest = 9000, outside = { name = 'Us', account = '42' } },
+        ]";
+    let file = cluster.path().join("treasury.toml");
+    std::fs::write(&file, rules).unwrap();
+    cluster.ok(["treasury", "rules", file.to_str().unwrap()]);
+    let status = || cluster.json(["treasury", "status"]);
+    cluster.wait_for("the pool is funded", |_| {
+        cluster.ok(["treasury", "run", "--once"]);
+        status()["pools"][1]["balance"] == "90.00"
+    });
+    assert!(
+        cluster
+            .ok(["treasury", "explain"])
+            .contains("by cheap is held")
+    );
+    cluster.ok(["treasury", "resume"]);
+    assert_eq!(status()["held"][0]["cause"], "suspended");
+    let resume = |rail| {
+        cluster
+            .run([
+                "treasury", "resume", "--from", "main", "--to", "pay", "--rail", rail,
+            ])
+            .status
+            .success()
+    };
+    assert_eq!(["dear", "cheap", "cheap"].map(resume), [false, true, false]);
+    assert_eq!(status()["held"], serde_json::json!([]));
+}

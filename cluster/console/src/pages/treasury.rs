@@ -45,8 +45,8 @@ async fn contents(shared: &Shared) -> Result<Markup, Failed> {
 }
 
 fn seen(glance: &Glance) -> Markup {
-    let view = &glance.view;
-    let problem = view.rules.problem(&view.seen);
+    let round = &glance.round;
+    let (view, problem) = (&round.view, &round.decision.problem);
     let pools = view.rules.pools.iter().zip(&view.seen).zip(&problem.pools);
     let mut pools: Vec<_> = pools
         .map(|((rule, seen), pool)| (rule.digits, *seen, pool))
@@ -63,6 +63,7 @@ fn seen(glance: &Glance) -> Markup {
                 code { "farthing treasury resume" } " resumes them."
             }
         }
+        @for way in &round.closed { p.banner role="alert" { (way.to_string()) } }
         dl.figures {
             div.alarm[out > 0] { dt { "Pools out of band" } dd { (count(out)) " of " (count(pools.len() as u64)) } }
             div { dt { "Moves in flight" } dd { (count(view.journal.moving().count() as u64)) } }
@@ -88,7 +89,7 @@ fn seen(glance: &Glance) -> Markup {
         h2 { "Recent moves" }
         (moves(view))
         h2 { "Current plan" }
-        ul #plan { @for line in glance.plan.lines() { li { (line) } } }
+        ul #plan { @for line in round.explain().lines() { li { (line) } } }
     }
 }
 
@@ -130,8 +131,8 @@ fn row(digits: u8, seen: &Seen, pool: &Pool) -> Markup {
     html! { tr {
         td { (pool.id) }
         td { (bar(pool, &state)) @if out != 0 { div.alarm { (state) } } }
-        td.number { (money(pool.balance)) }
-        td.number { (money(pool.in_flight)) }
+        td.number { (money(seen.balance)) }
+        td.number { (money(seen.in_flight)) }
         td.number { (money(i64::try_from(seen.leaves).unwrap_or(i64::MAX))) }
         td.number { (money(pool.lowest)) }
         td.number { (money(pool.target)) }

@@ -50,8 +50,18 @@ pub(super) enum TreasuryCommand {
         /// Reason, shown to other operators.
         reason: String,
     },
-    /// Resume moves after `stop`.
-    Resume,
+    /// Resume moves after `stop`, or with --from and --to, a way that was suspended because a bank refused it.
+    Resume {
+        /// The pool that the suspended way pays from.
+        #[arg(long, requires = "to", value_name = "POOL")]
+        from: Option<String>,
+        /// The pool that it pays.
+        #[arg(long, requires = "from", value_name = "POOL")]
+        to: Option<String>,
+        /// Only the way over this rail.
+        #[arg(long, requires = "from", value_name = "RAIL")]
+        rail: Option<String>,
+    },
     /// List the currency conversions that wait for a trade at the bank.
     Trades,
     /// Book a conversion after the bank has made the trade.
@@ -115,7 +125,7 @@ fn refused(error: TreasuryError) -> Failure {
         TreasuryError::Client(error) => failure(error),
         TreasuryError::NoRules => Failure::new(Code::NotFound, "this cluster's treasury has no rules yet")
             .advise("set them with `farthing treasury rules FILE`; see services/treasury/rules.example.toml"),
-        TreasuryError::Changed => Failure::new(Code::RequestRefused, text),
+        TreasuryError::Changed | TreasuryError::Inspection(_) => Failure::new(Code::RequestRefused, text),
         _ => Failure::new(Code::Usage, text),
     }
 }
@@ -137,11 +147,10 @@ impl TreasuryCommand {
             clock.set(&client).await.map_err(failure)?;
         }
         let now = clock.now();
+        let mover = LedgerMover::new(&client, MOVES_CODE, Arc::clone(&clock));
+        let preview = async || treasurer.preview(&mover, now).await.map_err(refused);
         match self {
-            Self::Status => printer.print(&Status::new(
-                treasurer.view(now).await.map_err(refused)?,
-                now,
-            ))?,
+            Self::Status => printer.print(&Status::new(preview().await?, now))?,
             Self::Forecast { pool } => {
                 let flows = treasurer
                     .forecasts(pool.as_deref(), now)
@@ -154,16 +163,15 @@ impl TreasuryCommand {
                 }
                 printer.print(&Flows::new(flows, now))?;
             }
-            Self::Plan => {
-                printer.print(&Decided::moves(treasurer.plan(now).await.map_err(refused)?))?
-            }
-            Self::Explain => {
-                printer.print(&Decided::words(treasurer.plan(now).await.map_err(refused)?))?
-            }
+            Self::Plan => printer.print(&Decided::moves(preview().await?))?,
+            Self::Explain => printer.print(&Decided::words(preview().await?))?,
             Self::Run(args) => {
                 let mover = Arc::new(LedgerMover::new(&client, args.code, Arc::clone(&clock)));
                 if args.once {
-                    let decided = treasurer.act(mover.as_ref(), now).await.map_err(refused)?;
+                    let decided = treasurer
+                        .round(mover.as_ref(), now)
+                        .await
+                        .map_err(refused)?;
                     queue::settle(&client, &args.settle).await;
                     printer.print(&Decided::moves(decided))?;
                     return Ok(ExitCode::SUCCESS);
@@ -204,7 +212,7 @@ impl TreasuryCommand {
                 let rules = rules.map_err(|error| {
                     Failure::new(Code::Usage, format!("{}: {error}", path.display()))
                 })?;
-                let mover = LedgerMover::new(&client, MOVES_CODE, Arc::clone(&clock));
+
                 let checked = mover.check(&rules).await;
                 checked.map_err(|error| Failure::new(Code::Usage, error.to_string()))?;
                 treasurer.set_rules(&rules).await.map_err(refused)?;
@@ -218,9 +226,32 @@ impl TreasuryCommand {
                 treasurer.stop(Some(&reason)).await.map_err(refused)?;
                 printer.say("new moves are suspended until `farthing treasury resume`")?;
             }
-            Self::Resume => {
+            Self::Resume {
+                from: Some(from),
+                to: Some(to),
+                rail,
+            } => {
+                let resumed = treasurer
+                    .resume(&mover, &from, &to, rail.as_deref(), now)
+                    .await;
+                if resumed.map_err(refused)? == 0 {
+                    let what = format!("no such route from {from} to {to} is suspended");
+                    return Err(
+                        Failure::new(Code::NotFound, what).advise("see `farthing treasury status`")
+                    );
+                }
+                printer.say(&format!("moves from {from} to {to} resumed"))?;
+            }
+            Self::Resume { .. } => {
                 treasurer.stop(None).await.map_err(refused)?;
                 printer.say("moves resumed")?;
+                for way in preview()
+                    .await
+                    .map(|round| round.closed)
+                    .unwrap_or_default()
+                {
+                    tell(way.to_string());
+                }
             }
             Self::Trades => printer.print(&trades::Trades::read(&client).await?)?,
             Self::Confirm { id, received } => {

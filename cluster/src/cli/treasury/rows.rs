@@ -3,7 +3,8 @@
 use farthing_client::Client;
 use farthing_treasury::forecast::Forecast;
 use farthing_treasury::gridlock::Settlement;
-use farthing_treasury::operate::{Decision, View};
+use farthing_treasury::operate::Round;
+use farthing_treasury::plan::Move;
 use serde::Serialize;
 
 use super::super::items::scales;
@@ -31,6 +32,20 @@ struct PoolRow {
     /// What is expected to leave within the time that its rule names.
     leaves: String,
     within_band: bool,
+    /// The part of the balance that the bank's reports support, if the pool has statements.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    confirmed: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waiting_payouts: Option<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct HeldRow {
+    from: String,
+    to: String,
+    rail: String,
+    cause: &'static str,
+    reason: String,
 }
 
 #[derive(Debug, Serialize)]
@@ -41,29 +56,42 @@ pub(super) struct Status {
     spent: std::collections::BTreeMap<String, u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     stopped: Option<String>,
+    held: Vec<HeldRow>,
 }
 
 impl Status {
-    pub(super) fn new(view: View, now: u64) -> Self {
-        let problem = view.rules.problem(&view.seen);
+    pub(super) fn new(round: Round, now: u64) -> Self {
+        let (view, problem) = (round.view, round.decision.problem);
         let pools = view.rules.pools.iter().zip(&problem.pools).zip(&view.seen);
-        let pools = pools.map(|((rule, pool), seen)| {
-            let money = |minor| money(minor, rule.digits);
-            PoolRow {
-                pool: rule.id.clone(),
-                currency: rule.currency.clone(),
-                balance: money(seen.balance),
-                in_flight: money(seen.in_flight),
-                lowest: money(pool.lowest),
-                target: money(pool.target),
-                highest: money(pool.highest),
-                leaves: money(i64::try_from(seen.leaves).unwrap_or(i64::MAX)),
-                within_band: (pool.lowest..=pool.highest)
-                    .contains(&seen.balance.saturating_add(seen.in_flight)),
-            }
+        let pools = pools
+            .zip(&round.funds)
+            .map(|(((rule, pool), seen), funds)| {
+                let money = |minor| money(minor, rule.digits);
+                PoolRow {
+                    pool: rule.id.clone(),
+                    currency: rule.currency.clone(),
+                    balance: money(seen.balance),
+                    in_flight: money(seen.in_flight),
+                    lowest: money(pool.lowest),
+                    target: money(pool.target),
+                    highest: money(pool.highest),
+                    leaves: money(i64::try_from(seen.leaves).unwrap_or(i64::MAX)),
+                    within_band: (pool.lowest..=pool.highest)
+                        .contains(&pool.balance.saturating_add(pool.in_flight)),
+                    confirmed: funds.confirmed.map(money),
+                    waiting_payouts: (funds.demand > 0).then(|| money(funds.demand)),
+                }
+            });
+        let held = round.closed.into_iter().map(|way| HeldRow {
+            cause: way.obstacle.name(),
+            reason: way.to_string(),
+            from: way.from,
+            to: way.to,
+            rail: way.rail,
         });
         Status {
             pools: pools.collect(),
+            held: held.collect(),
             moving: view.journal.moving().count(),
             spent: view.journal.spent(now),
             stopped: view.stopped,
@@ -106,6 +134,22 @@ impl Report for Status {
         notes.extend(self.spent.iter().map(|(currency, spent)| {
             format!("Moves have cost {spent} minor units of {currency} in 24 hours.")
         }));
+        for row in &self.pools {
+            let (pool, currency) = (&row.pool, &row.currency);
+            if let Some(confirmed) = &row.confirmed
+                && *confirmed != row.balance
+            {
+                notes.push(format!(
+                    "The bank confirms {confirmed} {currency} in {pool}."
+                ));
+            }
+            if let Some(waiting) = &row.waiting_payouts {
+                notes.push(format!(
+                    "Payouts are waiting for {waiting} {currency} in {pool}."
+                ));
+            }
+        }
+        notes.extend(self.held.iter().map(|way| way.reason.clone()));
         notes.extend(
             self.stopped
                 .iter()
@@ -137,29 +181,40 @@ pub(super) struct Decided {
 }
 
 impl Decided {
-    pub(super) fn moves(decision: Decision) -> Self {
-        let explanation = decision.explain();
-        let moves = decision.moves.into_iter().map(|proposed| MoveRow {
-            from: proposed.what.from,
-            to: proposed.what.to,
-            rail: proposed.what.rail,
-            amount: proposed.what.amount,
-            arriving: proposed.what.arriving,
-            currency: proposed.currency,
-            cost: proposed.what.cost,
-            held: proposed.held.map(|held| held.to_string()),
+    pub(super) fn moves(round: Round) -> Self {
+        let explanation = round.explain();
+        let row = |what: Move, currency, held| MoveRow {
+            from: what.from,
+            to: what.to,
+            rail: what.rail,
+            amount: what.amount,
+            arriving: what.arriving,
+            currency,
+            cost: what.cost,
+            held,
+        };
+        let moves = round.decision.moves.into_iter().map(|proposed| {
+            row(
+                proposed.what,
+                proposed.currency,
+                proposed.held.map(|held| held.to_string()),
+            )
         });
+        let withheld = round
+            .withheld
+            .into_iter()
+            .map(|held| row(held.what, held.currency, Some(held.obstacle.to_string())));
         Decided {
-            moves: moves.collect(),
+            moves: moves.chain(withheld).collect(),
             explanation,
             words: false,
         }
     }
 
-    pub(super) fn words(decision: Decision) -> Self {
+    pub(super) fn words(round: Round) -> Self {
         Decided {
             words: true,
-            ..Self::moves(decision)
+            ..Self::moves(round)
         }
     }
 }

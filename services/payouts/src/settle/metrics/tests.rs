@@ -11,7 +11,9 @@ use farthing_rails::order::{Order, Party};
 use farthing_rails::workflow::heal::Adjustment;
 use farthing_rails::workflow::{Open, Payment, Phase, Progress, Workflow};
 use farthing_support::metrics::page;
-use farthing_treasury::operate::{Entry, Journal, Rules, Seen, Standing as Moved, View};
+use farthing_treasury::operate::{
+    Entry, Inspection, Journal, Round, Rules, Seen, Standing as Moved, View,
+};
 use farthing_treasury::plan::Move;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -104,6 +106,18 @@ fn of_treasury() -> Registry {
         lowest = 100
         target = 200
         highest = 300
+        [[pools]]
+        id = "rail"
+        account = "rail"
+        currency = "EUR"
+        lowest = 0
+        target = 0
+        highest = 0
+        [[ways]]
+        from = "bank"
+        to = "rail"
+        rail = "books"
+        most = 100
     "#;
     let what = Move {
         way: 0,
@@ -125,23 +139,29 @@ fn of_treasury() -> Registry {
     };
     let view = View {
         rules: Rules::load(rules).unwrap(),
-        seen: vec![Seen {
-            balance: 70,
-            in_flight: 10,
-            leaves: 0,
-        }],
+        seen: vec![
+            Seen {
+                balance: 70,
+                in_flight: 10,
+                leaves: 0,
+            },
+            Seen::default(),
+        ],
         journal: Journal {
             moves: vec![moved],
             ..Journal::default()
         },
         stopped: Some("audit".to_owned()),
     };
+    let mut inspection = Inspection::new(&view);
+    inspection.ways[0] = Err("no bank is told".to_owned());
+    let round = Round::decide(view, inspection, NOW).unwrap();
     let looks = Looks::default();
     looks.at(NOW);
     let mut registry = registry();
     registry.register_collector(Box::new(Treasury {
         looks,
-        seen: Last::new(Some((view, NOW))),
+        seen: Last::new(Some((round, NOW))),
     }));
     registry
 }
@@ -180,6 +200,10 @@ fn a_scraper_sees_pools_against_their_bands_and_costs_against_the_budget() {
             500.0,
         ),
         ("farthing_treasury_stopped", 1.0),
+        (
+            r#"farthing_treasury_way_held{from="bank",to="rail",rail="books",cause="unsafe"}"#,
+            1.0,
+        ),
         (
             "farthing_treasury_looked_timestamp_seconds",
             (NOW / SECOND_NS) as f64,

@@ -1,12 +1,14 @@
 //! Figures of the treasury.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use farthing_treasury::operate::{Standing, Treasurer, View};
+use farthing_rails::workflow::Clock;
+use farthing_rails::workflow::treasury::BankMover;
+use farthing_treasury::operate::{MOVES_CODE, Round, Standing, Treasurer};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 use tokio::net::TcpListener;
@@ -52,12 +54,17 @@ pub fn of_treasury(
         looks: looks.clone(),
         seen: seen.clone(),
     }));
+    let mover = treasurer
+        .client()
+        .map(|client| BankMover::new(client, MOVES_CODE, Clock::of_cluster().into()));
     let looking = async move {
         loop {
             let now = clock();
             // When nothing is seen, the figures say for how long.
-            if let Ok(view) = treasurer.view(now).await {
-                seen.set(Some((view, now)));
+            if let Some(mover) = &mover
+                && let Ok(round) = treasurer.preview(mover, now).await
+            {
+                seen.set(Some((round, now)));
             }
             tokio::time::sleep(PAUSE).await;
         }
@@ -68,7 +75,7 @@ pub fn of_treasury(
 #[derive(Debug)]
 pub(super) struct Treasury {
     pub(super) looks: Looks,
-    pub(super) seen: Last<Option<(View, u64)>>,
+    pub(super) seen: Last<Option<(Round, u64)>>,
 }
 
 impl Collector for Treasury {
@@ -87,7 +94,7 @@ impl Collector for Treasury {
                 one(silent_s),
             )?;
             match seen {
-                Some((view, now)) => of_view(&mut figures, view, *now),
+                Some((round, now)) => of_round(&mut figures, round, *now),
                 None => Ok(()),
             }
         })
@@ -98,13 +105,15 @@ fn label(name: &'static str, value: &str) -> Labels {
     vec![(name, value.to_owned())]
 }
 
-fn of_view(figures: &mut Encoder<'_>, view: &View, now: u64) -> fmt::Result {
-    let problem = view.rules.problem(&view.seen);
-    let pools = problem.pools.iter().zip(&view.seen);
-    let values = pools.flat_map(|(pool, seen)| {
+fn of_round(figures: &mut Encoder<'_>, round: &Round, now: u64) -> fmt::Result {
+    let (view, problem) = (&round.view, &round.decision.problem);
+    let pools = problem.pools.iter().zip(&view.seen).zip(&round.funds);
+    let values = pools.flat_map(|((pool, seen), funds)| {
         let values = [
-            ("balance", pool.balance as f64),
-            ("in_flight", pool.in_flight as f64),
+            ("balance", seen.balance as f64),
+            ("in_flight", seen.in_flight as f64),
+            ("unconfirmed", funds.unconfirmed() as f64),
+            ("waiting_payouts", funds.demand as f64),
             ("leaves", seen.leaves as f64),
             ("lowest", pool.lowest as f64),
             ("target", pool.target as f64),
@@ -124,7 +133,7 @@ fn of_view(figures: &mut Encoder<'_>, view: &View, now: u64) -> fmt::Result {
     });
     figures.gauge(
         "treasury_pool_minor_units",
-        "Pool balance, inbound funds, expected outflow, and band raised by that outflow, in minor units of its currency",
+        "Pool balance, inbound funds, unconfirmed funds, waiting payouts, expected outflow, and band raised by the last two, in minor units of its currency",
         values,
     )?;
     let outside = problem.pools.iter().map(|pool| {
@@ -136,6 +145,22 @@ fn of_view(figures: &mut Encoder<'_>, view: &View, now: u64) -> fmt::Result {
         "treasury_pool_outside_minor_units",
         "Amount by which a pool, including inbound funds, is above its band or below it (negative); 0 within the band",
         outside,
+    )?;
+    let held = round.closed.iter().map(|way| {
+        [
+            label("from", &way.from),
+            label("to", &way.to),
+            label("rail", &way.rail),
+            label("cause", way.obstacle.name()),
+        ]
+        .concat()
+    });
+    figures.gauge(
+        "treasury_way_held",
+        "1 for each way that is held, with the cause: unconfirmed, suspended or unsafe",
+        BTreeSet::from_iter(held)
+            .into_iter()
+            .map(|labels| (labels, 1.0)),
     )?;
     let names = [
         ("decided", Standing::Decided),
