@@ -1,10 +1,11 @@
-//! An account given by its id or its name.
+//! An account given by its id, its name, or the name of its bank account.
 
 use std::fmt;
 
 use farthing_client::{AccountId, Client};
 use farthing_ledger::billing::is_name;
 
+use super::bank::cash_account;
 use super::items::Freshness;
 use super::values;
 use super::views::is_unsupported;
@@ -16,10 +17,25 @@ use crate::output::uuid;
 pub(super) enum AccountRef {
     Id(AccountId),
     Name(String),
+    /// `bank/NAME` or `bank/NAME/LEDGER`. No account name has a slash.
+    Bank {
+        name: String,
+        ledger: Option<u32>,
+    },
 }
 
 impl AccountRef {
     pub(super) fn parse(text: &str) -> Result<Self, String> {
+        if let Some(rest) = text.strip_prefix("bank/") {
+            let (name, ledger) = rest.split_once('/').unzip();
+            return Ok(Self::Bank {
+                name: name.unwrap_or(rest).to_owned(),
+                ledger: ledger
+                    .map(str::parse)
+                    .transpose()
+                    .map_err(|_| "expected bank/NAME, or bank/NAME/LEDGER with a ledger number")?,
+            });
+        }
         match values::id(text) {
             Ok(id) => Ok(Self::Id(AccountId(id))),
             Err(_) if is_name(text) => Ok(Self::Name(text.to_owned())),
@@ -36,6 +52,9 @@ impl AccountRef {
         let name = match self {
             Self::Id(id) => return Ok(Some(*id)),
             Self::Name(name) => name,
+            Self::Bank { name, ledger } => {
+                return Ok(Some(cash_account(client, name, *ledger).await?.id));
+            }
         };
         match freshness.billing(client).resolve(name).await {
             Err(error) if is_unsupported(&error) => Ok(None),
@@ -48,9 +67,13 @@ impl AccountRef {
         client: &Client,
         freshness: Freshness,
     ) -> Result<AccountId, Failure> {
-        self.find(client, freshness)
-            .await?
-            .ok_or_else(|| self.not_found())
+        match (self.find(client, freshness).await?, self) {
+            (Some(id), _) => Ok(id),
+            (None, Self::Name(name)) if cash_account(client, name, None).await.is_ok() => Err(self
+                .not_found()
+                .advise(format!("for the bank account, write bank/{name}"))),
+            (None, _) => Err(self.not_found()),
+        }
     }
 
     pub(super) async fn resolve(&self, client: &Client) -> Result<AccountId, Failure> {
@@ -62,12 +85,17 @@ impl AccountRef {
     }
 }
 
-/// The form that the billing calls take.
+/// The form that the billing calls take, after [`expand_bank`].
 impl fmt::Display for AccountRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Id(id) => f.write_str(&uuid(id.0)),
             Self::Name(name) => f.write_str(name),
+            Self::Bank { name, ledger: None } => write!(f, "bank/{name}"),
+            Self::Bank {
+                name,
+                ledger: Some(ledger),
+            } => write!(f, "bank/{name}/{ledger}"),
         }
     }
 }
@@ -80,4 +108,12 @@ pub(super) async fn resolve_optional(
         Some(account) => account.resolve(client).await.map(Some),
         None => Ok(None),
     }
+}
+
+/// Replaces `bank/NAME` with its id. Nodes resolve every other name themselves.
+pub(super) async fn expand_bank(client: &Client, account: &mut String) -> Result<(), Failure> {
+    if let Ok(bank @ AccountRef::Bank { .. }) = AccountRef::parse(account) {
+        *account = uuid(bank.resolve(client).await?.0);
+    }
+    Ok(())
 }

@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use farthing_client::Client;
 use farthing_client::billing::wire::{AccountAction, AccountStateChange};
 
-use super::account_ref::AccountRef;
+use super::account_ref::{AccountRef, expand_bank};
 use super::account_rows::Accounts;
 use super::keyed::{Keyed, keyed_failure};
 use crate::failure::Failure;
@@ -47,7 +47,7 @@ impl StateCommand {
             Self::Close { target, sweep_to } => (AccountAction::Close, target, sweep_to),
             Self::Reopen(target) => (AccountAction::Reopen, target, None),
         };
-        let change = AccountStateChange {
+        let mut change = AccountStateChange {
             metadata: keyed.notes.metadata()?,
             key: keyed.chosen_key(),
             account: account.to_string(),
@@ -57,6 +57,9 @@ impl StateCommand {
                 .unwrap_or_default(),
             description: keyed.notes.description.unwrap_or_default(),
         };
+        for account in [&mut change.account, &mut change.sweep_to] {
+            expand_bank(client, account).await?;
+        }
         let sent = client.billing().change_account_state(change.clone()).await;
         if sent
             .map_err(|error| keyed_failure("change", &change.key, error))?

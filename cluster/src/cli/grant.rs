@@ -132,7 +132,9 @@ impl FromStr for Granted {
                     names.clear();
                     for text in value.split(',') {
                         match AccountRef::parse(text) {
-                            Ok(name @ AccountRef::Name(_)) if !text.contains("..") => {
+                            Ok(name @ (AccountRef::Name(_) | AccountRef::Bank { .. }))
+                                if !text.contains("..") =>
+                            {
                                 names.push(name)
                             }
                             _ => ranges.push(range(text)?),

@@ -6,6 +6,7 @@ use clap::Args;
 use farthing_client::billing::{Decision, ItemResult, TransactionResult, wire};
 use farthing_client::{Client, Error, ids};
 
+use super::account_ref::expand_bank;
 use super::notes::Notes;
 use super::transfer_rows::Transfers;
 use super::wallet::{cause, print_balances};
@@ -47,10 +48,19 @@ impl Keyed {
         &self,
         client: &Client,
         printer: Printer,
-        legs: Vec<wire::Leg>,
+        mut legs: Vec<wire::Leg>,
         spender: String,
         shows_balances: bool,
     ) -> Result<ExitCode, Failure> {
+        for leg in &mut legs {
+            for account in [
+                &mut leg.debit_account,
+                &mut leg.credit_account,
+                &mut leg.controlling_payee,
+            ] {
+                expand_bank(client, account).await?;
+            }
+        }
         let metadata = self.notes.metadata()?;
         let key = self.chosen_key();
         let first_amount = legs.first().and_then(|leg| leg.amount.clone());

@@ -174,7 +174,7 @@ enum Everyday {
     /// Show payment rails, fees and routing.
     #[command(subcommand)]
     Rails(rails::RailsCommand),
-    /// Resolve unmatched deposits and quarantined bank files.
+    /// List, fund and prove bank accounts, and resolve unmatched deposits and quarantined files.
     #[command(subcommand)]
     Bank(bank::BankCommand),
     /// Monitor, forecast and rebalance liquidity.

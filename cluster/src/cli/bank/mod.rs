@@ -1,5 +1,6 @@
-//! `farthing bank`: what file rails leave for an operator.
+//! `farthing bank`: bank accounts, and what file rails leave for an operator.
 
+mod accounts;
 mod proof;
 
 use std::process::ExitCode;
@@ -10,6 +11,7 @@ use farthing_rails::workflow::files::{
 };
 use serde::Serialize;
 
+pub(super) use self::accounts::cash_account;
 use super::account_ref::{AccountRef, resolve_optional};
 use super::globals::Globals;
 use super::values::id;
@@ -19,6 +21,10 @@ use crate::output::{Align, Printer, Report, Table};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum BankCommand {
+    /// List the bank accounts and their cash. Other commands take one as the account `bank/NAME`.
+    Accounts,
+    /// Record money that you have paid into a bank account. It sends nothing to a bank.
+    Fund(accounts::Fund),
     #[command(flatten)]
     Proof(proof::ProofCommand),
     /// Show the reference that payers use to top up a wallet (ISO 11649).
@@ -43,7 +49,7 @@ pub(super) enum BankCommand {
         /// Account to credit, by id or name.
         #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT", required_unless_present = "already_booked")]
         to: Option<AccountRef>,
-        /// Reverse the credit because the ledger already has this money, as a deposit, rail funding or a return.
+        /// Reverse the credit because the ledger already has this money, as a deposit, funding or a return.
         #[arg(long, conflicts_with = "to")]
         already_booked: bool,
     },
@@ -85,6 +91,8 @@ impl BankCommand {
     ) -> Result<ExitCode, Failure> {
         let client = globals.connect().await?;
         match self {
+            Self::Accounts => printer.print(&accounts::Accounts::read(&client).await?)?,
+            Self::Fund(fund) => return fund.run(&client, printer).await,
             Self::Proof(command) => return command.run(&client, printer).await,
             Self::Reference { account } => {
                 let id = account.resolve(&client).await?;
@@ -174,11 +182,12 @@ fn refused(error: Error) -> Failure {
 #[serde(transparent)]
 struct Credits(Vec<suspense::Credit>);
 
-impl Report for Credits {
-    fn table(&self) -> Table {
+impl Credits {
+    /// CSV and JSON call the bank account `rail`.
+    fn with_heading(&self, heading: &'static str) -> Table {
         let mut table = Table::new(&[
             ("id", Align::Left),
-            ("rail", Align::Left),
+            (heading, Align::Left),
             ("amount", Align::Right),
             ("currency", Align::Left),
             ("bank reference", Align::Left),
@@ -197,6 +206,16 @@ impl Report for Credits {
             ]);
         }
         table
+    }
+}
+
+impl Report for Credits {
+    fn table(&self) -> Table {
+        self.with_heading("rail")
+    }
+
+    fn display_table(&self) -> Table {
+        self.with_heading("bank account")
     }
 
     fn prose(&self) -> Option<String> {

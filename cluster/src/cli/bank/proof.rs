@@ -16,10 +16,10 @@ use crate::output::{Align, Printer, Report, Table};
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum ProofCommand {
-    /// Explain the bank's closing balance. Exits 1 if there is a remainder, an exception or no recent statement.
+    /// Explain a bank account's closing balance. Exits 1 if there is a remainder, an exception, an overdue move or no recent statement.
     Proof {
-        /// Rail name.
-        #[arg(value_name = "RAIL")]
+        /// The bank account, or one of its rails.
+        #[arg(value_name = "NAME")]
         rail: String,
         /// Turn the remainder into an exception, if the bank cannot deliver a missing statement.
         #[arg(long)]
@@ -181,6 +181,9 @@ impl Report for Explained {
             table.row(total("remainder", remainder, None));
             table.row(total("bank balance", balance, proof.statement_date.clone()));
         }
+        for item in &proof.moves {
+            table.row(row("incoming move", item));
+        }
         table
     }
 
@@ -189,8 +192,12 @@ impl Report for Explained {
             "The proof needs a camt.053, MT940 or final BAI2 statement with a closing balance."
                 .to_owned()
         });
+        let moves = (!self.0.moves.is_empty()).then(|| {
+            "Incoming moves are listed for information, and are not part of the sum.".to_owned()
+        });
         missing
             .into_iter()
+            .chain(moves)
             .chain(self.0.alert.iter().map(|alert| format!("Alert: {alert}.")))
             .collect()
     }
@@ -200,13 +207,24 @@ impl Report for Explained {
 #[serde(transparent)]
 struct Exceptions(Vec<Difference>);
 
-impl Report for Exceptions {
-    fn table(&self) -> Table {
-        let mut table = table("rail");
+impl Exceptions {
+    /// CSV and JSON call the bank account `rail`.
+    fn with_heading(&self, heading: &'static str) -> Table {
+        let mut table = table(heading);
         for item in &self.0 {
             table.row(row(&item.rail, item));
         }
         table
+    }
+}
+
+impl Report for Exceptions {
+    fn table(&self) -> Table {
+        self.with_heading("rail")
+    }
+
+    fn display_table(&self) -> Table {
+        self.with_heading("bank account")
     }
 
     fn prose(&self) -> Option<String> {

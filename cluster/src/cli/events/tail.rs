@@ -11,7 +11,7 @@ use farthing_client::billing::{DecodedKind, PollDecodedEventsRequest};
 use farthing_client::events::{EventFilter, EventKind, EventsOptions, Subscription};
 
 use super::line::{Line, text};
-use crate::cli::account_ref::AccountRef;
+use crate::cli::account_ref::{AccountRef, expand_bank};
 use crate::connect::{failure, may_pass};
 use crate::failure::{Code, Failure};
 use crate::output::{self, Format, Printer};
@@ -97,14 +97,16 @@ impl Tail {
                 .map_err(failure)?
                 .newest_sequence;
         }
+        let mut account = self
+            .account
+            .first()
+            .map(ToString::to_string)
+            .unwrap_or_default();
+        expand_bank(client, &mut account).await?;
         Ok(PollDecodedEventsRequest {
             after_sequence,
             until_sequence: self.until.unwrap_or(0),
-            account: self
-                .account
-                .first()
-                .map(ToString::to_string)
-                .unwrap_or_default(),
+            account,
             ledger: self.ledger.unwrap_or(0),
             kinds: self.kind,
             name_prefixes: self.name_prefix,

@@ -32,6 +32,7 @@ pub(super) struct ReconcileArgs {
     #[arg(long, value_name = "FILE")]
     statement: PathBuf,
     /// Account to reconcile.
+    /// A bank account is `bank/NAME`.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: AccountRef,
     /// File format [default: auto-detected].
