@@ -1,6 +1,7 @@
 //! The operations of the API. Handler names are public: they are the OpenAPI operation ids.
 
 mod accounts;
+mod bank_accounts;
 mod bulk;
 mod events;
 mod ledgers;
@@ -77,6 +78,8 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/payouts/{id}", payouts::get_payout, "Get one of the caller's payouts");
     api.add(Post, "/v1/payouts/{id}/cancel", payouts::cancel_payout, "Cancel a payout that has not been sent");
 
+    api.add(Get, "/v1/bank-accounts", bank_accounts::list_bank_accounts, "List bank accounts and their cash");
+    api.add(Get, "/v1/bank-accounts/{name}/proof", bank_accounts::get_proof_of_cash, "Explain a bank account's closing balance");
     api.add(Get, "/v1/events", events::list_events, "List events, or follow them with Accept: text/event-stream");
     api.add(Get, "/v1/events/decoded", events::decoded::list_decoded_events, "List or follow decoded events: one per transaction");
     api
