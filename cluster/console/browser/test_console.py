@@ -290,7 +290,7 @@ def test_service_accounts_are_labelled(page, ledger):
         page.goto(ledger.address.split("?")[0] + path)
         links = set(page.locator("main a").all_inner_texts())
         assert {"Payouts in transit", "Rail fees"} <= links, path
-        assert "Funds at rail partner" in links, path
+        assert "Funds in bank account partner" in links, path
 
 
 def test_events_come_by_themselves(page, ledger):

@@ -5,6 +5,7 @@
 //! was given may see. Pages are made here, and are whole without scripts; scripts only draw and keep figures new. It deliberately does
 //! not know how a node works or where a cluster comes from. Start reading at [`serve`].
 
+mod banks;
 mod door;
 mod edges;
 mod kept;

@@ -12,6 +12,7 @@ use maud::Markup;
 use tokio::sync::watch;
 
 use super::Beside;
+use super::banks::Banks;
 use super::edges::EdgeLook;
 use super::kept::Kept;
 use super::payments::Open;
@@ -36,6 +37,7 @@ pub(super) struct Shared {
     watcher: Watcher,
     treasury: Kept<Result<Arc<Glance>, Unseen>>,
     rails_seen: Kept<Result<Markup, Error>>,
+    banks: Kept<Banks>,
 }
 
 impl Shared {
@@ -55,6 +57,7 @@ impl Shared {
             open: Kept::default(),
             treasury: Kept::default(),
             rails_seen: Kept::default(),
+            banks: Kept::default(),
         }
     }
 
@@ -78,6 +81,12 @@ impl Shared {
     /// The page about rails, which is the same for all.
     pub(super) fn rails_seen(&self) -> &Kept<Result<Markup, Error>> {
         &self.rails_seen
+    }
+
+    pub(super) async fn banks(&self) -> Banks {
+        self.banks
+            .get(async || Banks::read(self.client(), self.rails()).await)
+            .await
     }
 
     /// The time by which payments are due and rails open, in ns.

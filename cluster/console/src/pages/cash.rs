@@ -1,4 +1,4 @@
-//! The proof of cash of each file rail, with its exceptions.
+//! The proof of cash of each bank account, with its exceptions.
 
 use farthing_rails::workflow::files::proof::{self, Amount, Proof};
 use maud::{Markup, html};
@@ -22,11 +22,12 @@ fn rail(proof: &Proof) -> Markup {
         )
     };
     html! {
-        h2 { "Cash at " (proof.rail) }
+        h2 { "Cash in bank account " (proof.rail) }
         dl.figures.many {
             div { dt { "Bank balance " (proof.statement_date.as_deref().unwrap_or_default()) } dd { (money(proof.bank_balance)) } }
             div { dt { "Our balance" } dd { (money(Some(proof.our_balance))) } }
             div { dt { "Items in transit" } dd { (proof.in_transit.len()) } }
+            div { dt { "Incoming moves" } dd { (proof.moves.len()) } }
             div.alarm[!proof.exceptions.is_empty()] { dt { "Exceptions" } dd { (proof.exceptions.len()) } }
             div.alarm[proof.remainder.is_some_and(|amount| amount.minor != 0)] { dt { "Remainder" } dd { (money(proof.remainder)) } }
         }

@@ -36,10 +36,11 @@ pub(super) async fn accounts(
 ) -> Result<Vec<(Account, AccountView)>, Error> {
     let ids: Vec<String> = accounts.iter().map(|it| id(it.id.0)).collect();
     let mut views = if_supported(shared.client().billing().accounts(&ids).await)?.into_iter();
+    let banks = shared.banks().await;
     let rows = accounts.iter().map(|account| {
         let mut view = views.next().flatten().unwrap_or_default();
         if view.name.is_empty() {
-            view.name = labels::of_account(shared, account).unwrap_or_default();
+            view.name = labels::of_account(shared, &banks, account).unwrap_or_default();
         }
         // Totals and available balance must come from the same read.
         let newer = view

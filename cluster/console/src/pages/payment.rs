@@ -6,9 +6,10 @@ use axum::extract::{Path, State};
 use farthing_client::queries::QueryOptions;
 use farthing_client::{AccountId, Error, Ledger, Order, Transfer, TransferFilter};
 use farthing_rails::workflow::heal::Adjustment;
-use farthing_rails::workflow::{Attempt, Note, Phase, Workflow, books, workflow_key};
+use farthing_rails::workflow::{Attempt, Desk, Note, Phase, Workflow, books, workflow_key};
 use maud::{Markup, html};
 
+use super::super::banks::Banks;
 use super::super::payments::{Need, need};
 use super::super::shared::Shared;
 use super::super::text::{self, account_path, id, minor, moment};
@@ -52,15 +53,17 @@ pub(in super::super) async fn page(
     let client = shared.client();
     let transfers = client.query_transfers_page(&filter, &options, "").await?;
     let ledgers = shared.ledgers([workflow.payment.ledger]).await?;
+    let banks = shared.banks().await;
+    let created_at = Desk::new(client).created_at(sought).await.ok();
     Ok(document(
         &format!("Payout {}", id(sought)),
         &html! {
             (advice(&workflow, shared.now()))
-            (figures(&workflow, shared.now()))
+            (figures(&workflow, created_at, shared.now()))
             h2 { "Failures" }
             (history(&workflow))
             h2 { "Transfers" }
-            (money(&workflow, &transfers.rows, &ledgers))
+            (money(&workflow, &transfers.rows, &ledgers, &banks))
             @if transfers.next.is_some() { p { "Showing the newest " (ROWS) "." } }
         },
     ))
@@ -87,7 +90,7 @@ fn advice(workflow: &Workflow, now: u64) -> Markup {
     }
 }
 
-fn figures(workflow: &Workflow, now: u64) -> Markup {
+fn figures(workflow: &Workflow, created_at: Option<u64>, now: u64) -> Markup {
     let payment = &workflow.payment;
     let (digits, currency) = (payment.currency.digits(), payment.currency.as_str());
     let money = |amount: u64| minor(i64::try_from(amount).unwrap_or(i64::MAX), digits, currency);
@@ -108,7 +111,7 @@ fn figures(workflow: &Workflow, now: u64) -> Markup {
             div { dt { "To" } dd { (to.name) br; small { (to.account) @if !to.bank.is_empty() { ", " (to.bank) } } } }
             @if !payment.remittance.is_empty() { div { dt { "Reference" } dd { (payment.remittance) } } }
             div { dt { "From" } dd { a href=(account_path(payment.account)) { (id(payment.account.0)) } } }
-            div { dt { "Started" } dd { (moment(workflow.since)) } }
+            @if let Some(at) = created_at { div { dt { "Started" } dd { (moment(at)) } } }
             @match ended {
                 Some(at) => div { dt { "Ended" } dd { (moment(at)) } },
                 None => div { dt { "Retry deadline" } dd { (moment(workflow.deadline())) } },
@@ -136,7 +139,12 @@ fn order(attempt: &Attempt, fee: &str) -> Markup {
 }
 
 /// Its transfers, with the accounts named after what they are to it.
-fn money(workflow: &Workflow, transfers: &[Transfer], ledgers: &BTreeMap<u32, Ledger>) -> Markup {
+fn money(
+    workflow: &Workflow,
+    transfers: &[Transfer],
+    ledgers: &BTreeMap<u32, Ledger>,
+    banks: &Banks,
+) -> Markup {
     let ledger = workflow.payment.ledger;
     let mut names = BTreeMap::from([
         (workflow.payment.account, "the payer".to_owned()),
@@ -145,7 +153,15 @@ fn money(workflow: &Workflow, transfers: &[Transfer], ledgers: &BTreeMap<u32, Le
     ]);
     let noted = workflow.history.iter().map(|note| &note.rail);
     let rails = noted.chain(attempt(workflow).map(|attempt| &attempt.rail));
-    for rail in rails.filter(|rail| !rail.is_empty()) {
+    for rail in rails
+        .map(String::as_str)
+        .filter(|rail| !rail.is_empty())
+        .chain(banks.names())
+    {
+        names.insert(
+            books::incoming_account(rail, ledger),
+            format!("in transit to {rail}"),
+        );
         names.insert(books::rail_account(rail, ledger), format!("at {rail}"));
         names.insert(books::owed_account(rail, ledger), format!("owed to {rail}"));
     }

@@ -1,4 +1,4 @@
-//! Rails: what we have at each, and of those that were named, when they are open and what they take.
+//! The bank accounts with their balances, and the hours, limits and fees of the configured rails.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,10 +7,13 @@ use farthing_client::queries::QueryOptions;
 use farthing_client::{Account, AccountFilter, AccountId, Error, Ledger};
 use farthing_rails::failure::Class;
 use farthing_rails::registry::{Fee, Rail, Registry};
-use farthing_rails::workflow::books::{RAIL_CODE, fees_account, owed_account, rail_account};
+use farthing_rails::workflow::books::{
+    RAIL_CODE, fees_account, incoming_account, owed_account, rail_account,
+};
 use farthing_rails::workflow::{Phase, Workflow};
 use maud::{Markup, html};
 
+use super::super::banks::Banks;
 use super::super::payments::Open;
 use super::super::shared::Shared;
 use super::super::text::{account_path, count, id, minor, moment, money};
@@ -43,11 +46,15 @@ struct Busy {
     silent: u64,
 }
 
-fn busy(open: &Open, now: u64) -> BTreeMap<&str, Busy> {
+/// By bank account.
+fn busy<'a>(banks: &'a Banks, open: &'a Open, now: u64) -> BTreeMap<&'a str, Busy> {
     let mut rails = BTreeMap::<&str, Busy>::new();
     for workflow in &open.payments {
         if let Phase::Sent(attempt) = &workflow.phase {
-            rails.entry(&attempt.rail).or_default().orders += 1;
+            rails
+                .entry(banks.account_of(&attempt.rail))
+                .or_default()
+                .orders += 1;
         }
         let recent = workflow.history.iter().filter(|note| {
             let is_its = matches!(
@@ -57,14 +64,17 @@ fn busy(open: &Open, now: u64) -> BTreeMap<&str, Busy> {
             is_its && note.at.saturating_add(HOUR_NS) > now
         });
         for note in recent {
-            rails.entry(&note.rail).or_default().silent += 1;
+            rails
+                .entry(banks.account_of(&note.rail))
+                .or_default()
+                .silent += 1;
         }
     }
     rails
 }
 
 /// Accounts are named after rails in a way that cannot be read back, so that names come from where they are used.
-fn names<'a>(registry: &'a Registry, open: &'a Open) -> BTreeSet<&'a str> {
+fn names<'a>(banks: &'a Banks, open: &'a Open) -> BTreeSet<&'a str> {
     let of = |workflow: &'a Workflow| {
         let attempt = match &workflow.phase {
             Phase::Sent(attempt) | Phase::Paid { attempt, .. } => Some(attempt.rail.as_str()),
@@ -74,8 +84,10 @@ fn names<'a>(registry: &'a Registry, open: &'a Open) -> BTreeSet<&'a str> {
         let wanted = workflow.payment.rail.as_deref();
         noted.chain(attempt).chain(wanted)
     };
-    let known = registry.rails.iter().map(|rail| rail.name.as_str());
-    known.chain(open.payments.iter().flat_map(of)).collect()
+    banks
+        .names()
+        .chain(open.payments.iter().flat_map(of))
+        .collect()
 }
 
 async fn contents(shared: &Shared) -> Result<Markup, Failed> {
@@ -98,8 +110,9 @@ async fn look(shared: &Shared) -> Result<Markup, Error> {
     let ledgers = shared
         .ledgers(found.rows.iter().map(|account| account.ledger))
         .await?;
-    let names = names(shared.rails(), &open);
-    let busy = busy(&open, now);
+    let banks = shared.banks().await;
+    let names = names(&banks, &open);
+    let busy = busy(&banks, &open, now);
     let mut rows: Vec<(Option<&str>, &Account)> = found
         .rows
         .iter()
@@ -108,11 +121,17 @@ async fn look(shared: &Shared) -> Result<Markup, Error> {
             (names.iter().find(is_its).copied(), account)
         })
         .collect();
+    // A rail that has joined a bank account leaves an empty account behind.
+    rows.retain(|(name, account)| {
+        name.is_none_or(|name| banks.account_of(name) == name)
+            || account.debits_posted != account.credits_posted
+    });
     rows.sort_by_key(|(name, account)| (name.is_none(), *name, account.ledger));
     let used: BTreeSet<u32> = rows.iter().map(|(_, account)| account.ledger).collect();
     let owed = rows
         .iter()
-        .filter_map(|(name, account)| Some(owed_account((*name)?, account.ledger)));
+        .filter_map(|(name, account)| Some(((*name)?, account.ledger)))
+        .flat_map(|(name, ledger)| [owed_account(name, ledger), incoming_account(name, ledger)]);
     let others: Vec<AccountId> = owed.chain(used.iter().copied().map(fees_account)).collect();
     let others = match others.is_empty() {
         true => Vec::new(),
@@ -125,12 +144,24 @@ async fn look(shared: &Shared) -> Result<Markup, Error> {
             .get(&id)
             .map_or(0, |it: &Account| net(it.credits_posted, it.debits_posted))
     };
+    let arriving = |name, cash: &Account| {
+        let incoming = others
+            .get(&incoming_account(name, cash.ledger))
+            .copied()
+            .unwrap_or_default();
+        net(
+            incoming.debits_posted + incoming.debits_pending,
+            incoming.credits_posted,
+        )
+        .saturating_add(cash.debits_pending)
+    };
     Ok(html! {
         @if rows.is_empty() { p { "No rail has an account yet: " code { "farthing workflow run" } " creates them." } }
         @else { div.wide { table {
             thead { tr {
-                th scope="col" { "Rail" }
-                @for name in ["Ledger", "Balance", "Reserved", "Available", "Owed to rail", "Open orders", "No response, last hour"] {
+                th scope="col" { "Bank account" }
+                th scope="col" { "Rails" }
+                @for name in ["Ledger", "Balance", "Reserved", "Available", "Arriving", "Owed", "Open orders", "No response, last hour"] {
                     th.number scope="col" { (name) }
                 }
             } }
@@ -140,10 +171,12 @@ async fn look(shared: &Shared) -> Result<Markup, Error> {
                 @let seen = name.and_then(|name| busy.get(name)).copied().unwrap_or_default();
                 tr {
                     td { a href=(account_path(account.id)) { @match name { Some(name) => (name), None => (id(account.id.0)) } } }
+                    td { @if let Some(name) = name { (banks.rails_of(name).join(", ")) } }
                     td.number { (account.ledger) }
                     td.number { (money(have)) }
                     td.number { (money(account.credits_pending)) }
                     td.number { (money(have.saturating_sub(account.credits_pending))) }
+                    td.number { @if let Some(name) = name { (money(arriving(name, account))) } }
                     td.number { @if let Some(name) = name { (money(credits(owed_account(name, account.ledger)))) } }
                     td.number { (count(seen.orders)) }
                     td.number.alarm[seen.silent > 0] { (count(seen.silent)) @if seen.silent == 1 { " time" } @else { " times" } }
