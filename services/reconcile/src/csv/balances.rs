@@ -98,6 +98,13 @@ impl Balances {
         self.newest_first.push(stated, Net::ZERO.minus(self.total));
     }
 
+    /// How often the running balance does not follow from the amounts.
+    pub(super) fn break_count(&self) -> u64 {
+        self.oldest_first
+            .break_count
+            .min(self.newest_first.break_count)
+    }
+
     pub(super) fn finish(self, scale: u8) -> (Ends, Vec<Control>) {
         let control = |kind, stated: Stated, found: Net| {
             Control::new(

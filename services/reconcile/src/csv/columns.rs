@@ -17,6 +17,7 @@ pub(super) struct Places {
     pub(super) description: Option<Column>,
     pub(super) status: Option<Column>,
     pub(super) balance: Option<Column>,
+    pub(super) fee: Option<Column>,
     balances: Vec<usize>,
     /// See [`Finder::detected`].
     pub(super) detected: bool,
@@ -74,10 +75,6 @@ impl Finder<'_> {
 
     pub(super) fn balance(&self) -> Option<Column> {
         self.usual(names::RUNNING_BALANCE, |_| true).ok()?
-    }
-
-    fn has_fees(&self) -> bool {
-        !matches!(self.usual(names::FEE, |_| true), Ok(None))
     }
 
     fn status(&self) -> Result<Option<Column>, Error> {
@@ -175,14 +172,13 @@ impl Places {
             Some(name) => finder.given(name)?,
             None => finder.status()?,
         };
+        let fee = names::FEE
+            .iter()
+            .find_map(|name| header.find_with_unit(name).ok()?);
+        let reads_only_fees = fee.as_ref() == Some(amounts.columns().0);
         let balance = match &options.balance {
             Some(name) => finder.given(name)?,
-            // A balance that includes unread fees does not follow from the amounts.
-            None if finder.has_fees()
-                && !amounts.columns().0.name.to_lowercase().starts_with("net") =>
-            {
-                None
-            }
+            None if reads_only_fees => None,
             None => finder.balance(),
         };
         if references.is_empty() && options.references.is_none() {
@@ -196,6 +192,7 @@ impl Places {
             description,
             status,
             balance,
+            fee: fee.filter(|_| !reads_only_fees),
             balances: (0..header.names().len())
                 .filter(|at| names::BALANCE.occur_in(&header.names()[*at]))
                 .collect(),
@@ -251,7 +248,7 @@ impl Places {
     }
 
     /// What the user should know about columns that were detected.
-    pub(super) fn remarks(&self, header: &Header, options: &TableOptions) -> Vec<String> {
+    pub(super) fn remarks(&self, options: &TableOptions) -> Vec<String> {
         let found_direction =
             options.direction.is_none() && matches!(self.amounts, Amounts::Directed { .. });
         if !self.detected && !found_direction {
@@ -272,17 +269,7 @@ impl Places {
                 format!("{role} {}", names.join(", "))
             });
         }
-        let mut remarks = vec![format!("columns: {}", parts.join("; "))];
-        if let Some(fee) = names::FEE
-            .iter()
-            .find_map(|name| header.find_with_unit(name).ok()?)
-        {
-            remarks.push(format!(
-                "the column {} is not read; --amount-column selects gross or net amounts",
-                quoted(&fee)
-            ));
-        }
-        remarks
+        vec![format!("columns: {}", parts.join("; "))]
     }
 }
 

@@ -6,8 +6,9 @@ use farthing_table::{
 
 use super::TableOptions;
 use super::amounts::Amounts;
-use super::balances::{Balances, End};
-use super::columns::Places;
+use super::balances::End;
+use super::columns::{Places, quoted};
+use super::fees::{Fee, Fees};
 use super::signs::{self, Doubts};
 use super::status::{Statuses, is_pending};
 use super::stream::convert;
@@ -33,7 +34,7 @@ pub(super) struct Entries<'a> {
     statuses: Statuses<'a>,
     doubts: Doubts,
     skipped_span: Option<Span>,
-    balances: Balances,
+    fees: Fees,
     /// The first balance that could not be read.
     unread_balance: Option<table::Error>,
 }
@@ -65,24 +66,33 @@ impl<'a> Entries<'a> {
             options,
             statuses: Statuses::new(&options.skip_statuses),
             doubts: Doubts::default(),
-            balances: Balances::new(),
+            fees: Fees::new(places.fee.is_some()),
             unread_balance: None,
             skipped_span: None,
         })
     }
 
-    pub(super) fn finish(self, remarks: &mut Vec<String>) -> Result<Statement, StatementError> {
+    pub(super) fn finish(mut self, remarks: &mut Vec<String>) -> Result<Statement, StatementError> {
         self.doubts.check()?;
         remarks.extend(self.statuses.note());
         remarks.extend(
             self.unread_balance
                 .map(|error| format!("unreadable balances are not checked: {error}")),
         );
-        let (ends, controls) = self.balances.finish(self.reading.scale);
-        Ok(self
-            .builder
-            .finish()?
-            .with_table_facts(ends, controls, self.skipped_span))
+        let outcome = self
+            .fees
+            .finish(&mut self.builder, self.place.entry, self.reading.scale)?;
+        remarks.extend(
+            self.places
+                .fee
+                .iter()
+                .map(|fee| format!("the column {} {}", quoted(fee), outcome.remark)),
+        );
+        Ok(self.builder.finish()?.with_table_facts(
+            outcome.ends,
+            outcome.controls,
+            self.skipped_span,
+        ))
     }
 
     pub(super) fn push(&mut self, row: Row<'_>) -> Result<(), StatementError> {
@@ -155,15 +165,21 @@ impl<'a> Entries<'a> {
                 .map_err(|error| self.convert(error))?,
             None => Span::UNKNOWN,
         };
+        let fee = self.fee(row);
         if currency
             .zip(own)
             .is_none_or(|(currency, own)| currency.eq_ignore_ascii_case(own))
         {
-            let change = Net::of(direction, amount.units);
-            match self.balance(row) {
-                None if is_pending(status) => self.balances.push_pending(change),
-                balance => self.balances.push_entry(place.line, span, change, balance),
-            }
+            let balance = self.balance(row);
+            self.fees
+                .push_entry(
+                    Net::of(direction, amount.units),
+                    fee,
+                    |balances, change| match balance {
+                        None if is_pending(status) => balances.push_pending(change),
+                        balance => balances.push_entry(place.line, span, change, balance),
+                    },
+                );
         }
         let mut references = Vec::new();
         for column in &places.references {
@@ -177,6 +193,15 @@ impl<'a> Entries<'a> {
         let description = self
             .optional(row, places.description.as_ref())?
             .unwrap_or_default();
+        if fee != Net::ZERO {
+            self.fees.rows.push(Fee {
+                value: fee,
+                line: place.line,
+                span,
+                currency: currency.map(str::to_owned),
+                references: references.iter().map(|text| (*text).to_owned()).collect(),
+            });
+        }
         self.builder.push(&NewEntry {
             amount: amount.units,
             direction,
@@ -202,6 +227,20 @@ impl<'a> Entries<'a> {
             all.first_ns = all.first_ns.min(span.first_ns);
             all.last_ns = all.last_ns.max(span.last_ns);
         }
+    }
+
+    /// A fee that cannot be read counts as none. If it moved money, the balances then fail their check.
+    fn fee(&self, row: Row<'_>) -> Net {
+        let read = |column| {
+            let (amount, mark) = row
+                .marked_amount(column, self.number_format, self.reading.scale)
+                .ok()?;
+            Some(Net::of(
+                signs::direction(amount, mark, Direction::Credit)?,
+                amount.units,
+            ))
+        };
+        self.places.fee.as_ref().and_then(read).unwrap_or(Net::ZERO)
     }
 
     /// The row's cell in the balance column.
@@ -245,7 +284,7 @@ impl<'a> Entries<'a> {
             .ok()
             .map(|movement| Net::of(movement.direction, movement.amount.units));
         if let Some(balance) = self.balance(row).or(as_amount) {
-            self.balances.push_row(row.line(), end, balance);
+            self.fees.push_row(row.line(), end, balance);
         }
     }
 

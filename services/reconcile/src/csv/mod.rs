@@ -7,6 +7,7 @@ mod amounts;
 mod balances;
 mod columns;
 mod entries;
+mod fees;
 mod names;
 mod options;
 mod signs;

@@ -69,8 +69,9 @@ pub(super) const STATUS: Words = Words(
     "balance impact, auswirkung auf guthaben, impact sur le solde, status, transaction status, payment status, \
      buchungsstatus, statut, estado, stato, state",
 );
-pub(super) const FEE: Words =
-    Words("fee, fees, amount (fee), gebühr, entgelt, frais, comisión, tariffa");
+pub(super) const FEE: Words = Words(
+    "fee, fees, fee amount, total fees, transaction fee, amount (fee), gebühr, gebühren, entgelt, frais, comisión, tariffa",
+);
 
 /// Parts of the names of balance columns.
 pub(super) const BALANCE: Words = Words("balance, saldo, solde, kontostand");

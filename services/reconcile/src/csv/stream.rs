@@ -63,7 +63,8 @@ pub(super) fn read(
             }
             row.check().map_err(|error| convert(error, entry))?;
             let (first, second) = places.amounts.columns();
-            for column in [first].into_iter().chain(second) {
+            let fee = places.fee.as_ref().filter(|_| places.balance.is_some());
+            for column in [first].into_iter().chain(second).chain(fee) {
                 numbers.observe(row, column);
             }
             if let Some(column) = &places.time {
@@ -94,7 +95,7 @@ pub(super) fn read(
         let Some(row) = row else { break };
         entries.push(row)?;
     }
-    let mut remarks = places.remarks(table.header(), options);
+    let mut remarks = places.remarks(options);
     if options.table.time_format.is_none() && entries.time_format != TimeFormat::Iso {
         remarks.push(format!(
             "times are read as {} (--time-format)",

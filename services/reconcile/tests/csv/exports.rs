@@ -164,3 +164,54 @@ fn balances_are_read_in_either_order_and_checked() {
         assert_eq!(found.concat(), failed, "{rows}");
     }
 }
+
+#[test]
+fn the_balances_decide_whether_a_fee_is_an_entry() {
+    for (rows, fees, passes) in [
+        (
+            "@,a,500,0,500\n@,b,-100,3.10,396.90\n",
+            &[(DEBIT, 310)][..],
+            true,
+        ),
+        (
+            "@,b,-100,3.10,396.90\n@,a,500,,500\n",
+            &[(DEBIT, 310)],
+            true,
+        ),
+        (
+            "@,a,500,-3.10,496.90\n@,b,-100,0.60,397.50\n",
+            &[(DEBIT, 310), (CREDIT, 60)],
+            true,
+        ),
+        (
+            "@,Opening balance,,,0\n@,a,500,3.10,\n@,b,-100,,\n@,Closing balance,,,396.90\n",
+            &[(DEBIT, 310)],
+            true,
+        ),
+        ("@,a,500,0,500\n@,b,-103.10,3.10,396.90\n", &[], true),
+        ("@,a,500,0,500\n@,b,-100,3.10,390\n", &[], false),
+        ("@,a,500,0,500\n@,b,-100,some,396.90\n", &[], false),
+    ] {
+        let (statement, _) = read(&dated(&format!(
+            "Date,Description,Amount,Fee,Balance\n{rows}"
+        )))
+        .unwrap();
+        assert_eq!(&movements(&statement)[2..], fees, "{rows}");
+        assert_eq!(
+            statement.controls().iter().all(|control| control.passed),
+            passes,
+            "{rows}"
+        );
+    }
+}
+
+#[test]
+fn a_fee_in_the_oldest_row_shows_in_the_closing_balance() {
+    let (statement, _) = read(&dated("Date,Amount,Fee,Balance\n@,100,3.10,96.90\n")).unwrap();
+    let mut report = reconcile(&statement, &[], &Options::default()).unwrap();
+    let checks = report.compare_balances(Default::default());
+    assert_eq!(
+        Vec::from_iter(checks.iter().map(|check| check.statement.to_string())),
+        ["96.90"]
+    );
+}
