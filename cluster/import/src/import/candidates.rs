@@ -14,9 +14,11 @@ use super::compare::lookup;
 use super::derive::numbered;
 use super::directory::Directory;
 use super::listing::{full_pages, visit_all};
+use super::parties::Parties;
 use super::plan::Options;
 use super::repeats::PARTITION_ROWS;
 use super::rules::{Rule, has_seconds};
+use super::scan::Scan;
 use super::spool::{Payment, Spool, State, Writer};
 use super::{spelling, time};
 use crate::connect::patiently;
@@ -31,6 +33,7 @@ pub(super) struct Candidates {
     pub(super) booked: Spool,
     /// No new row has seconds, so the file may have lost them.
     pub(super) shortened: bool,
+    pub(super) parties: Parties,
 }
 
 struct Search<'a> {
@@ -48,6 +51,7 @@ pub(super) async fn collect(
     client: &Client,
     options: &Options,
     directory: &Directory,
+    scan: &Scan,
     new: &Spool,
 ) -> Result<Candidates, Failure> {
     let (mut keys, mut shortened) = (Bloom::new(), true);
@@ -98,8 +102,10 @@ pub(super) async fn collect(
                 .await?;
         }
     }
+    let booked = search.found.finish()?;
     Ok(Candidates {
-        booked: search.found.finish()?,
+        parties: Parties::read(client, options, scan, &booked).await?,
+        booked,
         shortened,
     })
 }

@@ -107,7 +107,7 @@ pub async fn check(
             &mut counts,
         )
         .await?;
-        copies = copies::find(client, options, &directory, &scan.spool, new).await?;
+        copies = copies::find(client, options, &directory, &scan, new).await?;
     } else {
         counts.new = scan.spool.count - counts.repeated - counts.changes.count;
         counts.new_amount = scan.amount - counts.repeated_amount;

@@ -15,6 +15,7 @@ use super::plan::{Options, Plan};
 use super::repeats::PARTITION_ROWS;
 use super::rows::{BadRow, ROWS_LISTED};
 use super::rules::{Evidence, share_account};
+use super::scan::Scan;
 use super::spool::Spool;
 use super::time;
 use crate::failure::{Code, Failure};
@@ -57,19 +58,19 @@ impl Copies {
     }
 }
 
-/// Examines every new row. In `new`, `line` is the row's index in `file`.
+/// Examines every new row. In `new`, `line` is the row's index in the file.
 pub(super) async fn find(
     client: &Client,
     options: &Options,
     directory: &Directory,
-    file: &Spool,
+    scan: &Scan,
     new: Spool,
 ) -> Result<Copies, Failure> {
     if new.count == 0 {
         return Ok(Copies::default());
     }
-    let candidates = candidates::collect(client, options, directory, &new).await?;
-    let (plan, file) = (options.plan.clone(), file.clone());
+    let candidates = candidates::collect(client, options, directory, scan, &new).await?;
+    let (plan, file) = (options.plan.clone(), scan.spool.clone());
     joined(spawn_blocking(move || {
         judge(&plan, &file, &new, &candidates)
     }))

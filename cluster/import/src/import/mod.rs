@@ -31,6 +31,7 @@ mod names;
 mod notes;
 mod opening;
 mod pairing;
+mod parties;
 mod permissions;
 mod plan;
 mod preview;

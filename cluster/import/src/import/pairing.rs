@@ -25,9 +25,14 @@ pub(super) fn pair(
         if matches!(rule, Rule::Shortened(_)) && !candidates.shortened {
             continue;
         }
-        let transfers = booked.split(parts, |transfer| {
+        // These rules cannot compare names.
+        let is_blind = matches!(rule, Rule::AccountNumbers | Rule::Time);
+        let key = |transfer: &Payment| {
             rule.booked_key(transfer)
-                .filter(|_| !taken[transfer.line as usize])
+                .filter(|_| !(is_blind && candidates.parties.rule_out(transfer)))
+        };
+        let transfers = booked.split(parts, |transfer| {
+            key(transfer).filter(|_| !taken[transfer.line as usize])
         })?;
         let rows = new.split(parts, |row| {
             rule.key(row).filter(|_| !paired[row.line as usize])
@@ -36,7 +41,7 @@ pub(super) fn pair(
             // One frequent key can overfill a partition, which is then joined block by block.
             let starts: Vec<u64> = transfers.chunks(0).collect();
             for block in starts.chunks((2 * partition_rows as usize).div_ceil(BATCH_ITEMS)) {
-                let mut groups = groups(rule, transfers, block, &taken)?;
+                let mut groups = groups(rule, key, transfers, block, &taken)?;
                 if groups.is_empty() {
                     continue;
                 }
@@ -63,6 +68,7 @@ type Groups = HashMap<u128, VecDeque<Payment>, RandomState>;
 /// The unpaired transfers of some chunks, by key.
 fn groups(
     rule: Rule,
+    key: impl Fn(&Payment) -> Option<u128>,
     transfers: &Spool,
     starts: &[u64],
     taken: &[bool],
@@ -71,7 +77,7 @@ fn groups(
     for start in starts {
         for transfer in transfers.read(*start)? {
             if !taken[transfer.line as usize]
-                && let Some(key) = rule.booked_key(&transfer)
+                && let Some(key) = key(&transfer)
             {
                 groups
                     .entry(key)
@@ -156,6 +162,7 @@ mod tests {
         let candidates = Candidates {
             booked: billing_run(booked, State::Existing),
             shortened: true,
+            parties: Default::default(),
         };
         let rows = [(9_001, 9_001), (9_002, 4_500), (9_003, 4_500), (9_004, 7)];
         let new = billing_run(rows.into_iter(), State::New);

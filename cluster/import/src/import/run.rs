@@ -118,6 +118,7 @@ impl Checked {
         let Sending { tally, display, .. } = sending;
         drop(display);
         let mut report = self.report(tally, sent?);
+        super::parties::remember(client, &self).await?;
         report.top = largest(client, &self).await?;
         Ok(report)
     }
