@@ -154,6 +154,21 @@ fn rails_say_what_a_payment_costs_and_which_one_takes_it() {
 }
 
 #[test]
+fn an_operator_can_prefer_the_cheapest_or_the_fastest_rail() {
+    for (goal, within, rail) in [
+        ("cheapest", "24h", "sepa-credit"),
+        ("cheapest", "1h", "sepa-instant"),
+        ("fastest", "240h", "sepa-instant"),
+    ] {
+        let friday = "2026-09-25T18:00:00Z";
+        let chosen = rails(&[
+            "route", "90000", "EUR", "--at", friday, "--within", within, "--prefer", goal,
+        ]);
+        assert_eq!(chosen["rail"], rail, "{goal} {within}");
+    }
+}
+
+#[test]
 fn small_payments_are_collected_until_they_are_worth_a_fee() {
     let advice = |count: &str, amount: &str| {
         let collected = [
