@@ -43,6 +43,11 @@ impl Item {
             .collect()
     }
 
+    /// The credit that another format has shown and this one has not.
+    pub(super) fn reported_elsewhere(&self, view: &str) -> i128 {
+        self.reported().credit - self.view(view).credit
+    }
+
     /// Whether an entry of this day can be the move's. A bank's date may be a day behind UTC.
     pub(crate) fn had_started(&self, day: super::Day) -> bool {
         self.started <= day + 1
@@ -144,6 +149,63 @@ impl Cash<'_> {
         if line.views.contains(&STATED) {
             self.chain
                 .set(explained_key(self.rail, line.day, line.amount, 0), &true);
+        }
+    }
+
+    /// Whether a credit that does not name a move may count for it. A late notification is no new money: the statement may have given
+    /// that credit to an equal move.
+    pub(super) fn may_arrive(
+        &self,
+        item: &Item,
+        view: &str,
+        amount: i128,
+        day: super::Day,
+    ) -> bool {
+        view == STATED || day > self.head.statements.day || amount <= item.reported_elsewhere(view)
+    }
+
+    /// Corrects a match by amount that chose the wrong one of two equal moves. That shows when the move fails, or gets its own credit.
+    pub(super) fn reassign_arrivals(&mut self, has_room: impl Fn(&Self) -> bool) {
+        let mut moves = self.select(|item| item.kind == Kind::Move);
+        for id in moves.clone() {
+            let mut views = Vec::from_iter(self.items[&id].views.keys().cloned());
+            views.sort_by_key(|view| view != STATED);
+            for view in views {
+                while has_room(self) {
+                    let item = &self.items[&id];
+                    let (surplus, day) = (
+                        item.views[&view].net() - item.expected().credit,
+                        item.bank_day,
+                    );
+                    if surplus <= 0 {
+                        break;
+                    }
+                    moves.sort_by_key(|other| self.items[other].reported_elsewhere(&view) == 0);
+                    let found = moves.iter().find_map(|other| {
+                        let target = &self.items[other];
+                        let lacks = target.expected().credit - target.view(&view).net();
+                        let fits = |amount: &i128| {
+                            (1..=lacks).contains(amount)
+                                && surplus % amount == 0
+                                && (*amount == surplus || item.parts.contains(amount))
+                                && target.had_started(day)
+                                && self.may_arrive(target, &view, *amount, day)
+                        };
+                        Some((*other, target.awaited(&view).into_iter().find(fits)?))
+                    });
+                    let unstated = surplus.min(item.views[&view].net() - item.view(STATED).net());
+                    let amount = match found {
+                        Some((other, amount)) => {
+                            self.report(other, &view, Flow::of(amount), day);
+                            amount
+                        }
+                        // The statements have given it to another move.
+                        None if unstated > 0 && day <= self.complete_until() => unstated,
+                        None => break,
+                    };
+                    self.edit(id).views.entry(view.clone()).or_default().credit -= amount;
+                }
+            }
         }
     }
 

@@ -57,7 +57,11 @@ impl Item {
             Kind::Order | Kind::Payout if self.kind != Kind::Entry => false,
             // The reversal of a credit pays no payout.
             Kind::Order | Kind::Payout if self.reported().net() < 0 => {
-                self.wallet == 0 && !self.is_return
+                // Another format has dated the payout's debit. Only if that day's statement lacks it can it come later.
+                let is_dated = other.reported().debit > 0 && other.reported().credit == 0;
+                let is_other_day =
+                    other.bank_day != self.day() && other.bank_day > complete_until.min(self.day());
+                self.wallet == 0 && !self.is_return && !(is_dated && is_other_day)
             }
             // Somebody else's money must not hide what the bank owes. An operator may have cleared the credit as already booked.
             Kind::Order | Kind::Payout => self.is_return || !is_zero(&self.booked),
@@ -78,6 +82,7 @@ impl Cash<'_> {
         for view in [STATED].into_iter().chain(views.iter().map(String::as_str)) {
             self.explain(view, has_room);
         }
+        self.reassign_arrivals(has_room);
         self.cancel_pairs(has_room);
         self.settle_opening(has_room);
         let day = self.head.statements.day;
@@ -139,7 +144,16 @@ impl Cash<'_> {
             .open_items()
             .filter(|(_, item)| !matches!(item.kind, Kind::Opening | Kind::Accrual))
             .collect();
-        open.sort_by_key(|(_, item)| (item.suspended != 0, item.kind == Kind::Move, item.day()));
+        // Of equal moves, every format must choose the same one, or one credit would count for two.
+        open.sort_by_key(|(_, item)| {
+            let is_move = item.kind == Kind::Move;
+            (
+                item.suspended != 0,
+                is_move,
+                is_move && item.reported_elsewhere(view) == 0,
+                item.day(),
+            )
+        });
         for (id, item) in open {
             let lacks = item.lacks(view);
             for part in item.parts.iter().filter(|part| **part < lacks.credit) {
@@ -173,6 +187,16 @@ impl Cash<'_> {
         by_amount
     }
 
+    /// The last statement's day if none before it is missing, or else 0.
+    pub(super) fn complete_until(&self) -> Day {
+        let statements = &self.head.statements;
+        if statements.closing() == Some(statements.running) {
+            statements.day
+        } else {
+            0
+        }
+    }
+
     fn explain(&mut self, view: &str, has_room: impl Fn(&Self) -> bool) {
         let mut sources = self.select(|item| {
             item.is_unexplained()
@@ -184,12 +208,7 @@ impl Cash<'_> {
             return;
         }
         sources.sort_by_key(|id| self.items[id].wallet == 0);
-        let statements = &self.head.statements;
-        let complete_until = if statements.closing() == Some(statements.running) {
-            statements.day
-        } else {
-            0
-        };
+        let complete_until = self.complete_until();
         let mut expectations = self.expectations(view);
         for id in sources {
             let source = self.items[&id].clone();
@@ -198,6 +217,8 @@ impl Cash<'_> {
                 let target = &self.items[other];
                 *other != id
                     && source.may_be(target, complete_until)
+                    && (target.kind != Kind::Move
+                        || self.may_arrive(target, view, *amount, source.day()))
                     && is_zero(&Flow::of(*amount).beyond(target.lacks(view)))
             };
             let Some(groups) = expectations.get_mut(&amount).filter(|_| has_room(self)) else {

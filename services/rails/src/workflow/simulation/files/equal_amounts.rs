@@ -1,0 +1,86 @@
+//! Entries without a reference, while several items have their amount.
+
+use super::pair::{OTHER_ACCOUNT, Pair, SECOND};
+use super::*;
+use crate::workflow::moves;
+
+const CENTS: i64 = 30_000;
+
+/// Returns after the sending bank has debited both.
+async fn two_moves(deposits: &str) -> (Pair, Vec<Order>) {
+    let mut pair = Pair::new(Site::sepa(deposits).await, OTHER_ACCOUNT, SECOND, "")
+        .await
+        .unwrap();
+    pair.fund(SECOND, FUNDS);
+    pair.end_day().await;
+    for id in [77, 78] {
+        let payment = Payment {
+            account: books::incoming_account(RAIL, LEDGER),
+            amount: CENTS as u64,
+            rail: Some(SECOND.into()),
+            ..pair.site.payment(id)
+        };
+        let world = &pair.site.world;
+        moves::start(&*world.ledger, id, payment, DAY_S, world.clock.now())
+            .await
+            .unwrap();
+    }
+    let orders = pair.orders().await;
+    for order in &orders {
+        pair.other.post(entry_for(order, -CENTS, Mark::None));
+    }
+    pair.work().await;
+    pair.end_day().await;
+    (pair, orders)
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_credit_counts_for_one_move_in_any_order_of_reports() {
+    for deposits in [String::new(), deposits_from("camt.054")] {
+        for (order_of_reports, other) in [([0, 1], 0), ([1, 0], 0), ([0, 1], 1), ([1, 0], 1)] {
+            for is_returned in [false, true] {
+                let (mut pair, orders) = two_moves(&deposits).await;
+                pair.site.bank.post(credit(CENTS, ""));
+                pair.site.bank.close_day();
+                pair.other.close_day();
+                pair.site.catch_up().await;
+                let reports = pair.site.bank.reports();
+                for at in order_of_reports {
+                    pair.site.deliver(reports[at].clone());
+                    pair.work().await;
+                    assert!(
+                        pair.site.at_bank() <= (FUNDS + CENTS).into(),
+                        "{deposits} {order_of_reports:?}"
+                    );
+                }
+                match is_returned {
+                    true => pair
+                        .other
+                        .post(entry_for(&orders[other], CENTS, Mark::Return)),
+                    false => pair
+                        .site
+                        .bank
+                        .post(entry_for(&orders[other], CENTS, Mark::None)),
+                }
+                pair.end_day().await;
+                pair.assert_clean(if is_returned { CENTS } else { 2 * CENTS })
+                    .await;
+            }
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unnamed_debit_is_not_a_payout_that_the_bank_dates_later() {
+    let mut site = Site::sepa("").await;
+    let (_, order) = site.pay(1).await;
+    site.bank.post(credit(-order.cents, ""));
+    site.bank.close_day();
+    let statement = site.bank.reports().pop().unwrap();
+    site.catch_up().await;
+    site.post(&[entry_for(&order, -order.cents, Mark::None)])
+        .await;
+    site.read(statement).await;
+    assert!(site.apply(site.transfer(EQUITY, books::rail_account(RAIL, LEDGER), order.cents)));
+    site.assert_ends_with(90_000, &[]).await;
+}
