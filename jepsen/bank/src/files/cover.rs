@@ -187,3 +187,75 @@ impl FileBank {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Banks, Route};
+    use super::*;
+
+    /// On a Friday, after statements of 50,000.00 for `main` and 1,000.00 for `pay`.
+    fn banks() -> Banks {
+        let mut banks = Banks::new(0);
+        for (name, cents) in [("main", 5_000_000), ("pay", 100_000)] {
+            let mut bank = FileBank::new(0, false, 0, cents).with_account(name, "EUR");
+            bank.rejections = 0.0;
+            bank.close_day();
+            bank.reports();
+            banks.open(name, bank);
+        }
+        banks.close_day();
+        banks
+    }
+
+    const MOVE: &str =
+        r#"<MsgId>F<CdtTrfTxInf><EndToEndId>A<InstdAmt Ccy="EUR">9000.00<CdtrAcct><Id><IBAN>pay<"#;
+
+    #[test]
+    fn a_debit_counts_against_the_orders_recorded_after_it_was_read() {
+        for (is_read, expected) in [
+            (false, ""),
+            (true, "overdrawn: order A of 900000 cents leaves -400000"),
+        ] {
+            let mut banks = banks();
+            banks["main"].post(Entry {
+                cents: -4_500_000,
+                ..Entry::default()
+            });
+            banks.close_day();
+            banks["main"].reports();
+            let unread = banks["main"].knowledge();
+            banks["main"].mark_read(unread);
+            banks.take(
+                "main",
+                MOVE,
+                Route {
+                    recorded: (!is_read).then_some(unread),
+                    ..Route::default()
+                },
+            );
+            assert_eq!(banks["main"].overdrafts().concat(), expected);
+        }
+    }
+
+    #[test]
+    fn a_move_is_spendable_once_and_only_after_its_report() {
+        let mut banks = banks();
+        banks.take("main", MOVE, Route::after_days(1));
+        assert!(banks["main"].check_spendable(4_100_001).is_err());
+        for _ in ["Friday", "Saturday", "Sunday"] {
+            assert!(banks.violations(|name| banks[name].balance.into())[0].contains("in transit"));
+            banks.close_day();
+            banks["pay"].reports();
+            assert!(banks["pay"].check_spendable(100_001).is_err());
+        }
+        banks["pay"].notify();
+        banks["pay"].reports();
+        assert_eq!(banks["pay"].check_spendable(1_000_000), Ok(()));
+        assert!(banks["pay"].check_spendable(1_000_001).is_err());
+        let counted_twice = |name: &str| if name == "pay" { 1_900_000 } else { 4_100_000 };
+        assert_eq!(
+            banks.violations(counted_twice),
+            ["pay: unlisted difference: -900000 cents"]
+        );
+    }
+}

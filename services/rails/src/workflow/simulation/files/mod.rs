@@ -2,10 +2,18 @@
 
 mod custody;
 mod deposits;
+mod equal_amounts;
+mod itemised;
+mod moves;
+mod pair;
+mod rebalancing;
 mod reports;
+mod routing;
 mod schedules;
 mod sending;
+mod shared;
 mod store;
+mod treasury;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -78,13 +86,99 @@ fn credit(cents: i64, text: &str) -> Entry {
     }
 }
 
-async fn open_rail(
+fn run_command(world: &World, command: &Command<'_>) {
+    let mut items = Vec::new();
+    command.write_to(&mut items);
+    assert_eq!(
+        world
+            .ledger
+            .apply(RequestBuilder::new(b"").billing(command.item_count(), &items))[0][0]
+            .status,
+        0
+    );
+}
+
+fn open_wallet(world: &World, id: u128, ledger: u32) {
+    let account = Account {
+        id: AccountId(id),
+        ledger,
+        code: 10,
+        flags: AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS,
+        ..Account::default()
+    };
+    let text = &format!("users:{id}");
+    run_command(
+        world,
+        &Command::Open(OpenAccount {
+            account,
+            name: Some(Name { text, hash: 0 }),
+            ..OpenAccount::default()
+        }),
+    );
+}
+
+fn payment(id: u128, is_ach: bool) -> Payment {
+    let (currency, account, bank) = if is_ach {
+        ("USD", "12345678", "021000021")
+    } else {
+        ("EUR", "DE89370400440532013000", "")
+    };
+    let creditor = Party {
+        name: format!("P{id}"),
+        account: account.into(),
+        bank: bank.into(),
+    };
+    Payment {
+        account: AccountId(7),
+        ledger: LEDGER,
+        code: 1,
+        currency: currency.parse().unwrap(),
+        amount: 10_000,
+        debtor: creditor.clone(),
+        creditor,
+        remittance: String::new(),
+        deadline_s: 86_400,
+        rail: None,
+    }
+}
+
+async fn start(world: &World, id: u128, payment: Payment) {
+    if let Ok(Some(slot)) = world.ledger.free_slot().await {
+        let payout = Payout::new(Workflow::new(id, payment, 1, slot, world.clock.now()));
+        let _ = chain::write(
+            &*world.ledger,
+            &[&payout],
+            vec![books::hold(&payout.workflow)],
+        )
+        .await;
+    }
+}
+
+fn carrier(
     world: &World,
     registry: &Registry,
-    is_ach: bool,
-    directories: &Arc<Mutex<Directories>>,
-) -> Arc<FileRail> {
-    let format = if is_ach {
+    rails: &BTreeMap<&str, Arc<FileRail>>,
+) -> Arc<Carrier> {
+    let router = Router::new(registry, route::Config::default(), 1).unwrap();
+    let chooser = Arc::new(Routed::new(registry.clone(), router, Worth::default()));
+    let adapters = rails
+        .iter()
+        .map(|(name, rail)| ((*name).to_owned(), rail.clone() as Arc<dyn Adapter>))
+        .collect();
+    let config = Config {
+        clock: world.clock.clone(),
+        ..Config::new(adapters, chooser)
+    };
+    Arc::new(Carrier::new(
+        world.ledger.clone(),
+        config,
+        Arc::default(),
+        world.progress.clone(),
+    ))
+}
+
+fn file_format(is_ach: bool, debtor: Party) -> Format {
+    if is_ach {
         Format::Ach(Originator {
             bank: "091000019".parse().unwrap(),
             bank_name: "Bank".into(),
@@ -94,16 +188,27 @@ async fn open_rail(
             to_companies: false,
         })
     } else {
-        let debtor = Some(Party {
+        Format::Pain001(Profile {
+            debtor: Some(debtor),
+            ..Profile::default()
+        })
+    }
+}
+
+async fn open_rail(
+    world: &World,
+    registry: &Registry,
+    is_ach: bool,
+    directories: &Arc<Mutex<Directories>>,
+) -> Arc<FileRail> {
+    let format = file_format(
+        is_ach,
+        Party {
             name: "Example BV".into(),
             account: ACCOUNT.into(),
             bank: "ABNANL2A".into(),
-        });
-        Format::Pain001(Profile {
-            debtor,
-            ..Profile::default()
-        })
-    };
+        },
+    );
     let rail = registry.rail(RAIL).unwrap();
     let mut files = rail.settings.clone();
     files.remove("debtor");
@@ -169,12 +274,7 @@ impl Site {
                 .ledgers(&[Ledger::new(LEDGER, currency, 2)])
                 .accounts(&accounts),
         );
-        let directories = Arc::new(Mutex::new(Directories {
-            files: BTreeMap::new(),
-            takes_on_close: false,
-            is_faulty: false,
-            random: farthing_testkit::Random::new(seed),
-        }));
+        let directories = Directories::new(seed);
         let rail = open_rail(&world, &registry, is_ach, &directories).await;
         let bank = FileBank::new(seed, is_ach, (world.now_ms() / 1_000 / DAY_S) as i64, FUNDS);
         let mut site = Self {
@@ -186,19 +286,8 @@ impl Site {
             delivered: 0,
         };
         for id in WALLETS {
-            let account = Account {
-                id: AccountId(id),
-                code: 10,
-                flags: AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS,
-                ..accounts[0]
-            };
-            let text = &format!("users:{id}");
-            site.command(&Command::Open(OpenAccount {
-                account,
-                name: Some(Name { text, hash: 0 }),
-                ..OpenAccount::default()
-            }));
-            site.apply(site.transfer(EQUITY, account.id, 100_000));
+            open_wallet(&site.world, id, LEDGER);
+            site.apply(site.transfer(EQUITY, AccountId(id), 100_000));
         }
         site.fund(FUNDS);
         site.end_day().await;
@@ -206,15 +295,7 @@ impl Site {
     }
 
     fn command(&self, command: &Command<'_>) {
-        let mut items = Vec::new();
-        command.write_to(&mut items);
-        assert_eq!(
-            self.world
-                .ledger
-                .apply(RequestBuilder::new(b"").billing(command.item_count(), &items))[0][0]
-                .status,
-            0
-        );
+        run_command(&self.world, command);
     }
 
     fn transfer(
@@ -269,56 +350,19 @@ impl Site {
 
     /// A payment of 100.00 from `users:7` to the payee `P<id>`, with the default deadline.
     fn payment(&self, id: u128) -> Payment {
-        let (currency, account, bank) = if self.bank.is_ach {
-            ("USD", "12345678", "021000021")
-        } else {
-            ("EUR", "DE89370400440532013000", "")
-        };
-        let creditor = Party {
-            name: format!("P{id}"),
-            account: account.into(),
-            bank: bank.into(),
-        };
-        Payment {
-            account: AccountId(7),
-            ledger: LEDGER,
-            code: 1,
-            currency: currency.parse().unwrap(),
-            amount: 10_000,
-            debtor: creditor.clone(),
-            creditor,
-            remittance: String::new(),
-            deadline_s: 86_400,
-            rail: None,
-        }
+        payment(id, self.bank.is_ach)
     }
 
     async fn start(&self, id: u128, payment: Payment) {
-        if let Ok(Some(slot)) = self.world.ledger.free_slot().await {
-            let payout = Payout::new(Workflow::new(id, payment, 1, slot, self.world.clock.now()));
-            let _ = chain::write(
-                &*self.world.ledger,
-                &[&payout],
-                vec![books::hold(&payout.workflow)],
-            )
-            .await;
-        }
+        start(&self.world, id, payment).await;
     }
 
     fn carrier(&self) -> Arc<Carrier> {
-        let router = Router::new(&self.registry, route::Config::default(), 1).unwrap();
-        let chooser = Arc::new(Routed::new(self.registry.clone(), router, Worth::default()));
-        let adapters = BTreeMap::from([(RAIL.to_owned(), self.rail.clone() as Arc<dyn Adapter>)]);
-        let config = Config {
-            clock: self.world.clock.clone(),
-            ..Config::new(adapters, chooser)
-        };
-        Arc::new(Carrier::new(
-            self.world.ledger.clone(),
-            config,
-            Arc::default(),
-            self.world.progress.clone(),
-        ))
+        carrier(
+            &self.world,
+            &self.registry,
+            &[(RAIL, self.rail.clone())].into(),
+        )
     }
 
     async fn restart(&mut self) {
@@ -344,15 +388,7 @@ impl Site {
 
     /// Takes the files out of these directories.
     fn take(&self, directories: &[&str]) -> Vec<String> {
-        let files = &mut lock(&self.directories).files;
-        let taken = files.extract_if(.., |path, _| {
-            directories
-                .iter()
-                .any(|directory| path.starts_with(directory))
-        });
-        taken
-            .map(|(_, bytes)| String::from_utf8(bytes).unwrap())
-            .collect()
+        lock(&self.directories).take(directories)
     }
 
     /// Works, and expects one file.

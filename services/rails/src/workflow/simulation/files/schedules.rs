@@ -290,12 +290,19 @@ impl Run {
     }
 }
 
-fn run(seed: u64, is_guarded: bool) -> (Vec<String>, BTreeMap<&'static str, u64>) {
+/// A schedule's violations, and how often each kind of event happened in it.
+pub(super) type Outcome = (Vec<String>, BTreeMap<&'static str, u64>);
+
+pub(super) fn simulate(schedule: impl Future<Output = Outcome>) -> Outcome {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
         .build();
-    runtime.unwrap().block_on(async {
+    runtime.unwrap().block_on(schedule)
+}
+
+fn run(seed: u64, is_guarded: bool) -> Outcome {
+    simulate(async {
         let mut random = Random::new(seed);
         let (is_honest, is_ach) = (seed.is_multiple_of(3), random.one_in(3));
         let mut more = match is_honest || !random.one_in(5) {
@@ -331,35 +338,47 @@ fn run(seed: u64, is_guarded: bool) -> (Vec<String>, BTreeMap<&'static str, u64>
     })
 }
 
-#[test]
-fn every_schedule_pays_once_and_lists_every_cent() {
-    let seeds = std::env::var("FARTHING_FILE_SEEDS")
-        .unwrap_or_else(|_| farthing_testkit::sized("0..90", "0..10000").to_owned());
+/// Runs the seeds that an environment variable names. None may have a violation, and each of `events` must happen in some.
+pub(super) fn check_seeds(variable: &str, default: &str, run: fn(u64) -> Outcome, events: &[&str]) {
+    let seeds = std::env::var(variable).unwrap_or_else(|_| default.to_owned());
     let (first, end) = seeds.split_once("..").unwrap();
     let (mut all, mut failed) = (BTreeMap::<_, u64>::new(), Vec::new());
     for seed in first.parse().unwrap()..end.parse().unwrap() {
-        let (violations, counts) = run(seed, true);
-        failed.extend(violations.into_iter().map(|what| (seed, what)));
+        let (violations, counts) = run(seed);
+        if !violations.is_empty() {
+            println!("seed {seed}: {violations:?}");
+            failed.push(seed);
+        }
         counts
             .into_iter()
             .for_each(|(what, count)| *all.entry(what).or_default() += count);
     }
     println!("{all:?}");
-    assert_eq!(failed, []);
-    for what in [
-        "double debits",
-        "reversals",
-        "entries booked again",
-        "netted fees",
-        "reused references",
-        "rejections",
-        "returns",
-        "restores",
-        "kills",
-        "interrupted uploads",
-    ] {
+    assert!(failed.is_empty(), "failed seeds: {failed:?}");
+    for what in events {
         assert!(all.contains_key(what), "no schedule had {what}");
     }
+}
+
+#[test]
+fn every_schedule_pays_once_and_lists_every_cent() {
+    check_seeds(
+        "FARTHING_FILE_SEEDS",
+        farthing_testkit::sized("0..90", "0..10000"),
+        |seed| run(seed, true),
+        &[
+            "double debits",
+            "reversals",
+            "entries booked again",
+            "netted fees",
+            "reused references",
+            "rejections",
+            "returns",
+            "restores",
+            "kills",
+            "interrupted uploads",
+        ],
+    );
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use farthing_client::places::Place;
 use farthing_ledger::billing::Row;
@@ -30,9 +30,9 @@ impl Ledger {
 impl FileStore for Ledger {
     fn slots(&self, namespace: u32) -> Call<'_, Vec<Place>> {
         self.read(move |state| {
-            let rows = state
-                .records()
-                .filter(|(key, row)| key.namespace() == namespace && !row.deleted);
+            let rows = state.records().filter(|(key, row)| {
+                key.namespace() == namespace && key.key().len() == 4 && !row.deleted
+            });
             rows.map(|(key, row)| Place {
                 number: u32::from_be_bytes(key.key().try_into().unwrap()),
                 version: row.version,
@@ -52,10 +52,6 @@ impl FileStore for Ledger {
 
     fn ledgers(&self) -> Call<'_, Vec<farthing_ledger::Ledger>> {
         self.read(|state| state.ledgers().copied().collect())
-    }
-
-    fn account(&self, id: AccountId) -> Call<'_, Option<Account>> {
-        self.read(move |state| state.account(id))
     }
 
     fn account_named<'a>(&'a self, name: &'a str) -> Call<'a, Option<AccountId>> {
@@ -142,6 +138,27 @@ pub(super) struct Directories {
 }
 
 impl Directories {
+    pub(super) fn new(seed: u64) -> Arc<Mutex<Self>> {
+        Arc::new(Mutex::new(Self {
+            files: BTreeMap::new(),
+            takes_on_close: false,
+            is_faulty: false,
+            random: Random::new(seed),
+        }))
+    }
+
+    /// Takes the files out of these directories.
+    pub(super) fn take(&mut self, directories: &[&str]) -> Vec<String> {
+        let taken = self.files.extract_if(.., |path, _| {
+            directories
+                .iter()
+                .any(|directory| path.starts_with(directory))
+        });
+        taken
+            .map(|(_, bytes)| String::from_utf8(bytes).unwrap())
+            .collect()
+    }
+
     /// How far an operation gets before it fails, from 0 to 2. A higher number means success.
     fn progress(&mut self) -> u64 {
         if self.is_faulty {
