@@ -79,6 +79,11 @@ fn content(part: &Part) -> String {
     texts.flat_map(|text| text.split_whitespace()).collect()
 }
 
+/// Whether a credit's id is derived as that of a return. Ids are frozen, and so is this list of BAI2 codes.
+fn is_return_in_ids(part: &Part) -> bool {
+    part.returned.is_some() && matches!(part.type_code, None | Some(168 | 252 | 257 | 266))
+}
+
 fn unstated(lines: &[Line<'_>]) -> i128 {
     lines
         .iter()
@@ -180,7 +185,7 @@ impl FileRail {
                 signed(booking.direction, booking.amount),
             );
             // A stand-in reference differs between files. Only a possible deposit needs that, so that an equal one is not lost.
-            let may_be_lost = !is_statement && total > 0 && booking.parts[0].returned.is_none();
+            let may_be_lost = !is_statement && total > 0 && !is_return_in_ids(&booking.parts[0]);
             let reference = Some(booking.bank_reference.as_str())
                 .filter(|text| may_be_lost || !text.starts_with(UNREFERENCED));
             let entry = derived_id(&[
