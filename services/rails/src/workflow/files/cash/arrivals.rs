@@ -43,6 +43,17 @@ impl Item {
             .collect()
     }
 
+    /// The credit in a view that cannot be this move's.
+    fn surplus(&self, view: &str) -> i128 {
+        let (credit, expected) = (self.views[view].net(), self.expected().credit);
+        // A conversion was matched by its planned amount, and then confirmed for another.
+        if self.parts == [credit] && credit != expected {
+            credit
+        } else {
+            credit - expected
+        }
+    }
+
     /// The credit that another format has shown and this one has not.
     pub(super) fn reported_elsewhere(&self, view: &str) -> i128 {
         self.reported().credit - self.view(view).credit
@@ -173,10 +184,7 @@ impl Cash<'_> {
             for view in views {
                 while has_room(self) {
                     let item = &self.items[&id];
-                    let (surplus, day) = (
-                        item.views[&view].net() - item.expected().credit,
-                        item.bank_day,
-                    );
+                    let (surplus, day) = (item.surplus(&view), item.bank_day);
                     if surplus <= 0 {
                         break;
                     }

@@ -1,5 +1,7 @@
 //! Entries without a reference, while several items have their amount.
 
+use farthing_ledger::TransferFlags;
+
 use super::pair::{OTHER_ACCOUNT, Pair, SECOND};
 use super::*;
 use crate::workflow::moves;
@@ -83,4 +85,44 @@ async fn an_unnamed_debit_is_not_a_payout_that_the_bank_dates_later() {
     site.read(statement).await;
     assert!(site.apply(site.transfer(EQUITY, books::rail_account(RAIL, LEDGER), order.cents)));
     site.assert_ends_with(90_000, &[]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_conversion_for_another_amount_gives_up_the_credit_of_an_equal_one() {
+    for (changed, received) in [
+        (0, CENTS - 400),
+        (1, CENTS - 400),
+        (0, CENTS + 400),
+        (1, CENTS + 400),
+    ] {
+        let mut site = Site::sepa(&deposits_from("camt.053")).await;
+        let bought = |site: &Site, cents| Transfer {
+            code: moves::MOVE_CODE,
+            ..site.transfer(books::incoming_account(RAIL, LEDGER), EQUITY, cents)
+        };
+        let legs = [(); 2].map(|()| Transfer {
+            flags: TransferFlags::PENDING,
+            ..bought(&site, CENTS)
+        });
+        assert!(legs.iter().all(|leg| site.apply(*leg)));
+        site.post(&[credit(CENTS, ""), credit(received, "")]).await;
+        site.end_day().await;
+        for (at, leg) in legs.iter().enumerate() {
+            let cents = if at == changed { received } else { CENTS };
+            assert!(site.apply(Transfer {
+                pending_id: leg.id,
+                flags: TransferFlags::POST_PENDING_TRANSFER,
+                ..bought(&site, cents.min(CENTS))
+            }));
+            if cents > CENTS {
+                assert!(site.apply(Transfer {
+                    user_data_128: leg.id.0,
+                    ..bought(&site, cents - CENTS)
+                }));
+            }
+        }
+        site.work().await;
+        site.assert_ends_with(100_000, &[]).await;
+        assert_eq!(site.in_suspense(), 0);
+    }
 }
