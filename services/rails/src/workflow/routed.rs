@@ -174,7 +174,10 @@ impl Routed {
             tried: tried.fold(RailSet::default(), RailSet::with),
         };
         let allowed_ns = u64::from(payment.deadline_s) * 1_000 * MS_NS;
-        question.deadline = router.settlement_deadline(&question, allowed_ns);
+        let mut candidates = self.registry.rails.iter().filter(|rail| is_eligible(rail));
+        if !candidates.any(|rail| waits::may_recover_in_time(rail, payment, limits, now)) {
+            question.deadline = router.settlement_deadline(&question, allowed_ns);
+        }
         question
     }
 }

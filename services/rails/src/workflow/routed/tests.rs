@@ -306,3 +306,31 @@ fn an_accepted_probe_reopens_a_rail_before_it_settles() {
     chooser.accepted("only", later);
     assert!(chooser.choose(&payment(), limits(0), later).is_ok());
 }
+
+#[test]
+fn a_chosen_deadline_outlasts_a_short_outage() {
+    let chooser = chooser(&[("rtp", 100, ""), ("ach", 5, NEXT_DAY)]);
+    let friday = NOW + 4 * 86_400 * SECOND;
+    let payment = Payment {
+        deadline_s: 36 * 3_600,
+        ..payment()
+    };
+    let soon = friday + 600 * SECOND;
+    for (until, waited_s, is_sent) in [
+        (soon, 60, false),
+        (soon, 300, true),
+        (INDEFINITELY, 0, true),
+    ] {
+        let limits = Limits {
+            stay: None,
+            avoid: &[("rtp".to_owned(), until)],
+            deadline: friday + 36 * 3_600 * SECOND,
+        };
+        assert_eq!(
+            chooser
+                .choose(&payment, limits, friday + waited_s * SECOND)
+                .is_ok(),
+            is_sent
+        );
+    }
+}

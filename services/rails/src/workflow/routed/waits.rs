@@ -8,6 +8,9 @@ use crate::route::{Candidate, Gate, Preference, Reason, Route};
 use crate::workflow::chooser::{INDEFINITELY, Limits};
 use crate::workflow::payment::Payment;
 
+/// How long a chosen deadline outlasts the errors of the rails that can meet it. Retries take nine of a payout's orders in this time.
+const RECOVERY_NS: u64 = 240_000 * MS_NS;
+
 impl Routed {
     /// Whether a fee is so much higher than by these terms that it is worth waiting for them until then. What was waited already counts as
     /// well: otherwise a long outage would be waited for in small steps.
@@ -70,6 +73,25 @@ impl Routed {
         let candidates = self.registry.rails.iter().zip(&route.candidates);
         candidates.filter_map(back_at).min()
     }
+}
+
+/// Whether it is too early to give up a deadline that the payer chose, because this rail would meet it once it works.
+pub(super) fn may_recover_in_time(
+    rail: &Rail,
+    payment: &Payment,
+    limits: Limits<'_>,
+    now: Now,
+) -> bool {
+    let terms = rail.currencies.get(&payment.currency);
+    payment.deadline_s > 86_400
+        && now.saturating_sub(begun(payment, limits)) < RECOVERY_NS
+        && avoided_until(limits, &rail.name) != Some(INDEFINITELY)
+        && terms
+            .is_some_and(|terms| (terms.amount_min..=terms.amount_max).contains(&payment.amount))
+        && rail
+            .calendar
+            .passage(now)
+            .is_some_and(|passage| passage.settles <= limits.deadline)
 }
 
 /// When a payment was started.
