@@ -5,6 +5,7 @@ mod delivery;
 mod deposits;
 mod duplicates;
 mod formats;
+mod month;
 mod outcomes;
 mod recalls;
 mod requests;
