@@ -71,6 +71,12 @@ fn run_page(page: &Page) {
     for (name, value) in node_environment() {
         cases.env(name, value);
     }
+    // A page's scripts may run `farthing` too.
+    let binaries = Path::new(FARTHING).parent().unwrap().display();
+    cases.env(
+        "PATH",
+        format!("{binaries}:{}", std::env::var("PATH").unwrap()),
+    );
     cases
         .env("FARTHING_DIR", data.to_str().unwrap())
         .case(&copy)
