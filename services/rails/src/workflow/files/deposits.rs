@@ -386,6 +386,9 @@ impl FileRail {
             let mut awaited = None;
             for id in similar.iter().filter(|id| **id != line.id) {
                 let other = &cash.items[id];
+                if other.kind == Kind::Move && other.serial > cash.items[&line.id].serial {
+                    continue;
+                }
                 if self
                     .is_awaited(other, line, wallet, &settings.report)
                     .await?

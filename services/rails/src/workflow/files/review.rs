@@ -210,6 +210,7 @@ impl FileRail {
             if orders.is_empty() {
                 cash.reclaim_suspended().await?;
                 cash.book_arrivals().await?;
+                cash.flag_similar().await?;
                 return cash.release_deposits().await;
             }
         }

@@ -3,20 +3,15 @@
 //! The move's hold opens its item, before any bank can know of it. The sending end then pays the incoming account, and the receiving
 //! bank's credit takes the money from there to the cash account. The two are independent, so their order does not matter.
 
-use farthing_client::{AccountId, Transfer, TransferFlags, parse_id};
-use tracing::info;
+use farthing_client::{AccountId, Transfer, TransferFlags};
 
 use super::super::duplicates::explained_key;
 use super::super::entries::Line;
-use super::super::records::{SUSPENSE, excerpt, load, slots};
+use super::super::records::{excerpt, load};
 use super::super::store::FileStore;
-use super::super::{DEPOSIT_CODE, suspense};
-use super::{Cash, Error, Flow, Item, Key, Kind, STATED, TRANSIT_DAYS, day_of, derived_id, signed};
+use super::{Cash, Error, Flow, Item, Key, Kind, STATED, day_of, derived_id, signed};
 use crate::workflow::books::{incoming_account, owed_account, rail_account};
 use crate::workflow::moves::MOVE_CODE;
-
-/// The group of transfers that record our own money by hand.
-pub(super) const FUNDING: &str = "funding";
 
 impl Item {
     /// The part of a move that both the bank and the ledger know of.
@@ -64,6 +59,18 @@ impl Item {
         self.started <= day + 1
     }
 
+    /// What the ledger expects and no report has shown.
+    pub(super) fn unreported(&self) -> i128 {
+        self.expected().net() - self.reported().net()
+    }
+
+    /// Remembers a credit that is about to count only by its amount. If it proves to be surplus, its text says whose money it is.
+    pub(super) fn note_guess(&mut self, view: &str, serial: u64, text: &str) {
+        if self.guessed == 0 || self.reported_elsewhere(view) == 0 {
+            (self.guessed, self.text) = (self.guessed.max(serial), text.to_owned());
+        }
+    }
+
     /// Whether a move lacks one of its ends.
     pub(crate) fn is_moving(&self) -> bool {
         self.in_transit != 0 || self.pending != 0
@@ -90,6 +97,7 @@ impl Cash<'_> {
     ) -> Result<u128, Error> {
         let id = self.id("move", &reference);
         self.fetch(vec![id]).await?;
+        self.head.moves += u64::from(!self.items.contains_key(&id));
         let item = self.item(id, Kind::Move);
         if item.started == 0 {
             (item.reference, item.started) = (reference, day_of(transfer.timestamp));
@@ -197,6 +205,7 @@ impl Cash<'_> {
                                 && surplus % amount == 0
                                 && (*amount == surplus || item.parts.contains(amount))
                                 && target.had_started(day)
+                                && target.serial <= item.guessed
                                 && self.may_arrive(target, &view, *amount, day)
                         };
                         Some((*other, target.awaited(&view).into_iter().find(fits)?))
@@ -204,6 +213,8 @@ impl Cash<'_> {
                     let unstated = surplus.min(item.views[&view].net() - item.view(STATED).net());
                     let amount = match found {
                         Some((other, amount)) => {
+                            let (serial, text) = (item.guessed, item.text.clone());
+                            self.edit(other).note_guess(&view, serial, &text);
                             self.report(other, &view, Flow::of(amount), day);
                             amount
                         }
@@ -279,88 +290,6 @@ impl Cash<'_> {
             transfer.credit_account_id = owed_account(self.rail, transfer.ledger);
         }
         self.chain.transfers.push(transfer);
-        Ok(())
-    }
-
-    /// Takes our own money out of suspense. It went there if the bank reported it before the ledger knew its amount: funding that was
-    /// recorded late, or a conversion at another rate than planned.
-    pub(crate) async fn reclaim_suspended(&mut self) -> Result<(), Error> {
-        let unreported = |item: &Item| item.expected().net() - item.reported().net();
-        let own = self.select(|item| {
-            (item.kind == Kind::Move || item.group == FUNDING) && unreported(item) > 0
-        });
-        if own.is_empty() {
-            return Ok(());
-        }
-        for credit in slots::<suspense::Credit>(self.store, SUSPENSE).await? {
-            let has_amount = |item: &Item| {
-                item.parts
-                    .iter()
-                    .copied()
-                    .chain([unreported(item)])
-                    .any(|amount| {
-                        (1..=unreported(item)).contains(&amount)
-                            && credit.value.amount
-                                == crate::iso20022::amount::format(
-                                    amount as u64,
-                                    self.head.currency,
-                                )
-                    })
-            };
-            let candidates: Vec<Item> = own
-                .iter()
-                .filter_map(|id| self.items.get(id))
-                .filter(|item| has_amount(item))
-                .cloned()
-                .collect();
-            if credit.value.rail != self.rail || candidates.is_empty() {
-                continue;
-            }
-            let Some(deposit) = self
-                .store
-                .transfer(parse_id(&credit.value.id).unwrap_or(0))
-                .await?
-            else {
-                continue;
-            };
-            let id = deposit.user_data_128;
-            self.fetch(vec![id]).await?;
-            let is_own = |entry: &&Item| {
-                entry.wallet == 0
-                    && candidates.iter().any(|item| match item.kind {
-                        Kind::Move => {
-                            item.had_started(entry.bank_day)
-                                && item.started <= day_of(deposit.timestamp)
-                        }
-                        _ => item.ledger_day.abs_diff(entry.bank_day) <= TRANSIT_DAYS,
-                    })
-            };
-            let Some(entry) = self.items.get(&id).filter(is_own) else {
-                continue;
-            };
-            let reversal = self.transfer(
-                id,
-                -entry.booked.net(),
-                deposit.credit_account_id,
-                deposit.ledger,
-            )?;
-            if reversal.amount == deposit.amount {
-                self.chain.delete(&credit);
-                self.push_incurred(Transfer {
-                    user_data_64: deposit.user_data_64,
-                    code: DEPOSIT_CODE,
-                    ..reversal
-                })
-                .await?;
-                self.commit().await?;
-                info!(
-                    bank_account = self.rail,
-                    credit = credit.value.id,
-                    "a credit in suspense matches our own money, and is reversed"
-                );
-                self.update().await?;
-            }
-        }
         Ok(())
     }
 }

@@ -163,6 +163,12 @@ sparse!(Item {
     may_repay: u128,
     /// The day on which a move was ordered.
     started: Day,
+    /// How many moves the book knew when it first saw this move or entry. A credit cannot be that of a later move.
+    serial: u64,
+    /// The same for the last credit that a move took only by its amount.
+    guessed: u64,
+    /// The amount of an unidentified credit that is close to what a sent move lacks.
+    similar: i128,
     /// The amounts of its payouts, or of its conversion as planned.
     parts: Vec<i128>,
     /// What its sending end has yet to book.
@@ -245,6 +251,9 @@ impl Item {
             Kind::Fee if is_zero(&self.booked) => 0,
             Kind::Opening if stated_until == 0 => 0,
             Kind::Opening => self.difference(),
+            Kind::Move if self.similar != 0 && self.unreported() > 0 => {
+                self.similar - self.unreported()
+            }
             _ if self.is_final(stated_until) => self.difference(),
             Kind::Move => self.reported().net() - self.arrived(),
             _ if self.reported().net() == booked.net() => 0,

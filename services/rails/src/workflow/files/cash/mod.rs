@@ -10,6 +10,7 @@ mod confirmed;
 mod item;
 mod offset;
 mod scan;
+mod unidentified;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -76,6 +77,9 @@ pub(super) struct Head {
     overdraft: u64,
     #[serde(default)]
     pub(super) blocked: Blocked,
+    /// The number of moves so far.
+    #[serde(default)]
+    pub(super) moves: u64,
 }
 
 impl Head {
@@ -142,6 +146,7 @@ impl<'a> Cash<'a> {
             slots: 0,
             overdraft,
             blocked: Blocked::default(),
+            moves: 0,
         };
         let head = update(store, head_key(rail), |head: &mut Option<Head>| {
             let head = head.get_or_insert_with(|| new.clone());
@@ -260,6 +265,11 @@ impl<'a> Cash<'a> {
             .or_insert_with(|| self.items.get(&id).cloned().unwrap_or_default());
         self.items.entry(id).or_insert_with(|| Item {
             kind,
+            serial: if matches!(kind, Kind::Entry | Kind::Move) {
+                self.head.moves
+            } else {
+                0
+            },
             ..Item::default()
         })
     }

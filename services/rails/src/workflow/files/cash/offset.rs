@@ -38,7 +38,12 @@ impl Item {
         let same_wallet = self.wallet == 0 || self.wallet == other.wallet;
         match other.kind {
             Kind::Entry | Kind::Fee => {
+                // A statement may date an entry later than its notification does, but not earlier.
+                let follows_statement = other.views.contains_key(STATED)
+                    && !self.views.contains_key(STATED)
+                    && self.day() > other.day();
                 (same_wallet || other.wallet == 0)
+                    && !follows_statement
                     && (self.is_return == other.is_return || self.wallet == other.wallet)
                     && self.day().abs_diff(other.day())
                         <= if other.day() <= complete_until {
@@ -52,6 +57,7 @@ impl Item {
                 self.kind == Kind::Entry
                     && self.wallet == 0
                     && other.had_started(self.day())
+                    && other.serial <= self.serial
                     && !(self.is_return && self.reported().net() > 0)
             }
             Kind::Order | Kind::Payout if self.kind != Kind::Entry => false,
@@ -234,13 +240,13 @@ impl Cash<'_> {
                 );
             }
             for (other, amount) in groups.remove(at) {
+                if self.items[&other].kind == Kind::Move {
+                    self.edit(other)
+                        .note_guess(view, source.serial, &source.text);
+                }
                 for name in source.views.keys() {
                     let flow = Flow::of(amount).min(self.items[&other].lacks(name));
                     self.report(other, name, flow, source.bank_day);
-                }
-                // If the move's own credit follows, this text says whose money the surplus is.
-                if self.items[&other].kind == Kind::Move {
-                    self.edit(other).text.clone_from(&source.text);
                 }
             }
             let source = self.edit(id);

@@ -6,7 +6,7 @@ use farthing_client::{AccountId, Transfer, TransferFilter, TransferFlags, format
 use farthing_ledger::Balances;
 use serde::{Deserialize, Serialize};
 
-use super::arrivals::FUNDING;
+use super::unidentified::FUNDING;
 use super::{ADJUSTMENT_CODE, Cash, Day, Error, Flow, Kind, day_of};
 use crate::ach::outgoing::identification;
 use crate::workflow::Phase;

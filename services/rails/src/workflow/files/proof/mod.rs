@@ -130,6 +130,9 @@ impl Item {
             _ if !self.dispute.is_empty() => &self.dispute,
             (Kind::Gap, _) => "an accepted remainder, or its statement that arrived later",
             (Kind::Opening, _) => "the first statement's opening balance differs from ours",
+            (Kind::Move, _) if self.similar != 0 && self.in_transit > 0 => {
+                "a move that may have arrived with another amount"
+            }
             (Kind::Move, false) => "a move that has not arrived",
             (Kind::Move, true) if self.pending >= amount && self.is_final(stated_until) => {
                 "a move that its sending end has not booked"

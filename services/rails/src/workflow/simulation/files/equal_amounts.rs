@@ -126,3 +126,21 @@ async fn a_conversion_for_another_amount_gives_up_the_credit_of_an_equal_one() {
         assert_eq!(site.in_suspense(), 0);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_fee_is_not_the_equal_one_of_an_earlier_statement() {
+    let mut site = Site::sepa("").await;
+    let fee = Entry {
+        mark: Mark::Fee,
+        ..credit(-20, "")
+    };
+    site.bank.post(fee.clone());
+    site.bank.close_day();
+    site.catch_up().await;
+    let [notification, statement] = site.bank.reports().try_into().unwrap();
+    site.deliver(statement);
+    site.post(&[fee]).await;
+    assert_eq!(site.at_bank(), i128::from(FUNDS - 40));
+    site.read(notification).await;
+    site.assert_ends_with(100_000, &[]).await;
+}

@@ -302,3 +302,66 @@ async fn a_move_that_a_restore_lost_counts_once() {
         .unwrap();
     pair.assert_clean(CENTS).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_credit_from_before_a_move_is_not_its_arrival() {
+    for (deposits, right) in [
+        (String::new(), vec![900_000, -900_000]),
+        (deposits_from("camt.053"), vec![-900_000]),
+    ] {
+        let mut pair = two_banks(&deposits).await;
+        pair.site.bank.post(credit(CENTS, "Invoice 55"));
+        pair.end_day().await;
+        pair.send_move(RAIL).await;
+        for _ in 0..7 {
+            pair.end_day().await;
+        }
+        assert_eq!(pair.site.exceptions().await, right);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_credit_that_a_returned_move_took_does_not_pass_to_the_next() {
+    let mut pair = two_banks(&deposits_from("camt.053")).await;
+    let order = pair.send_move(RAIL).await;
+    pair.site.bank.post(credit(CENTS, "Invoice 55"));
+    pair.end_day().await;
+    pair.other.post(entry_for(&order, CENTS, Mark::Return));
+    pair.work().await;
+    let world = &pair.site.world;
+    let payment = Payment {
+        remittance: String::new(),
+        ..world.payout(MOVE).await.unwrap().workflow.payment
+    };
+    moves::start(&*world.ledger, MOVE + 1, payment, DAY_S, world.clock.now())
+        .await
+        .unwrap();
+    pair.work().await;
+    let surplus = pair.site.proof().await.exceptions.remove(0);
+    assert_eq!(
+        (surplus.amount.minor, &*surplus.remittance, pair.gained()),
+        (900_000, "Invoice 55", 0)
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unnamed_credit_of_a_similar_amount_fails_the_proof_at_once() {
+    for (deposits, gap) in [
+        (deposits_from("camt.054"), -200),
+        (deposits_from("camt.053"), 200),
+        (String::new(), -200),
+    ] {
+        let mut pair = two_banks(&deposits).await;
+        pair.send_move(RAIL).await;
+        pair.site.bank.post(credit(CENTS + gap, "FX"));
+        pair.end_day().await;
+        let exceptions = pair.site.proof().await.exceptions;
+        let found = exceptions
+            .iter()
+            .find(|item| item.amount.minor == i128::from(gap))
+            .unwrap();
+        pair.site.resolve(&found.id, Resolution::Fee).await.unwrap();
+        pair.assert_clean(CENTS + gap).await;
+        assert_eq!(pair.fees(), i128::from(-gap));
+    }
+}

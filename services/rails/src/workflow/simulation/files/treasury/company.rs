@@ -292,6 +292,12 @@ impl Company {
         }
     }
 
+    /// A low limit would take weeks to move a large surplus.
+    pub(super) async fn lift_move_limit(&mut self) {
+        self.setup.move_max = 5_000_000;
+        self.treasury.set_rules(&self.setup.rules()).await.unwrap();
+    }
+
     pub(super) async fn worker(&self) -> Worker {
         let mut rails = BTreeMap::new();
         for account in ACCOUNTS {

@@ -268,6 +268,7 @@ impl Run {
     /// Ends the faults, and runs until a morning on which nothing is open.
     async fn settle(&mut self) {
         self.is_faulty = false;
+        self.company.lift_move_limit().await;
         lock(&self.company.directories).is_faulty = false;
         for account in ACCOUNTS {
             self.banks[account.name].rejections = 0.0;
