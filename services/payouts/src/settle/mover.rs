@@ -55,6 +55,10 @@ impl Mover for LedgerMover {
         self.mover.standing(id)
     }
 
+    fn peek(&self, id: u128) -> BoxFuture<'_, Result<Option<Standing>, MoverError>> {
+        self.mover.peek(id)
+    }
+
     fn cost(&self, id: u128) -> BoxFuture<'_, Result<Option<u64>, MoverError>> {
         self.mover.cost(id)
     }

@@ -32,6 +32,12 @@ pub trait Mover: Send + Sync {
         std::future::ready(Ok(None)).boxed()
     }
 
+    /// Like [`Mover::standing`], for a dry run: it changes nothing. `None` if it cannot tell.
+    fn peek(&self, id: u128) -> BoxFuture<'_, Result<Option<Standing>, MoverError>> {
+        let _ = id;
+        std::future::ready(Ok(None)).boxed()
+    }
+
     /// Adds what banks report, what payouts wait for and which ways are unsafe. It changes nothing.
     fn inspect<'a>(
         &'a self,

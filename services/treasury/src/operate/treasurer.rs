@@ -307,8 +307,12 @@ impl Treasurer {
         planned.map_err(|error| TreasuryError::Rules(error.to_string()))
     }
 
-    async fn survey(&self, mover: &dyn Mover, now: u64) -> Result<Survey<'_>, TreasuryError> {
-        let mut view = self.view(now).await?;
+    async fn survey(
+        &self,
+        mut view: View,
+        mover: &dyn Mover,
+        now: u64,
+    ) -> Result<Survey<'_>, TreasuryError> {
         let inspection = mover.inspect(&view, now).await.map_err(uninspected)?;
         view.journal.charge(&inspection.setbacks);
         // Read after the journal, which drops a move only once its suspension is stored.
@@ -328,12 +332,29 @@ impl Treasurer {
     /// # Errors
     /// See [`TreasuryError`].
     pub async fn preview(&self, mover: &dyn Mover, now: u64) -> Result<Round, TreasuryError> {
+        let mut view = self.view(now).await?;
+        // A round follows its moves before it plans.
+        for entry in &mut view.journal.moves {
+            if let Some(id) = parse_id(&entry.id)
+                .ok()
+                .filter(|_| !entry.standing.is_over())
+            {
+                entry.standing = mover
+                    .peek(id)
+                    .await
+                    .map_err(uninspected)?
+                    .unwrap_or(entry.standing);
+                if entry.standing == Standing::Failed {
+                    entry.at = now;
+                }
+            }
+        }
         let Survey {
             view,
             inspection,
             suspensions,
             ..
-        } = self.survey(mover, now).await?;
+        } = self.survey(view, mover, now).await?;
         self.search(move || Round::decide_with(view, inspection, &suspensions, now))
             .await
     }
@@ -350,7 +371,7 @@ impl Treasurer {
         rail: Option<&str>,
         now: u64,
     ) -> Result<usize, TreasuryError> {
-        let mut survey = self.survey(mover, now).await?;
+        let mut survey = self.survey(self.view(now).await?, mover, now).await?;
         let resumed = survey.suspensions.resume(from, to, rail);
         store_suspensions(survey.document, &survey.suspensions).await?;
         Ok(resumed)
@@ -376,7 +397,7 @@ impl Treasurer {
             inspection,
             suspensions,
             document: stored,
-        } = self.survey(mover, now).await?;
+        } = self.survey(self.view(now).await?, mover, now).await?;
         store_suspensions(stored, &suspensions).await?;
         let round = self
             .search(move || Round::decide_with(view, inspection, &suspensions, now))

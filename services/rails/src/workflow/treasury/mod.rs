@@ -107,7 +107,11 @@ impl Mover for BankMover {
     }
 
     fn standing(&self, id: u128) -> BoxFuture<'_, Result<Option<Standing>, MoverError>> {
-        Box::pin(outcome::standing(&*self.store, id))
+        Box::pin(outcome::standing(&*self.store, id, true))
+    }
+
+    fn peek(&self, id: u128) -> BoxFuture<'_, Result<Option<Standing>, MoverError>> {
+        Box::pin(outcome::standing(&*self.store, id, false))
     }
 
     fn cost(&self, id: u128) -> BoxFuture<'_, Result<Option<u64>, MoverError>> {

@@ -40,6 +40,7 @@ async fn parts(store: &dyn FileStore, mut payouts: Vec<Payout>) -> Result<Vec<Wo
 pub(super) async fn standing(
     store: &dyn MoveStore,
     id: u128,
+    dismisses: bool,
 ) -> Result<Option<Standing>, MoverError> {
     let mut found = Vec::new();
     for part in parts(store, Payout::load_all(store, &[id]).await?).await? {
@@ -48,7 +49,7 @@ pub(super) async fn standing(
                 Standing::Done
             }
             Phase::Paid { .. } | Phase::Sent(_) => Standing::Moving,
-            Phase::Failed { seen: false, .. } => {
+            Phase::Failed { seen: false, .. } if dismisses => {
                 // The treasury decides anew, so an operator who retried this payout would move the money twice.
                 operator::apply(store, part.id, Action::Dismiss, 0).await?;
                 Standing::Failed

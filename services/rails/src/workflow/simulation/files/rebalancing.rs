@@ -338,3 +338,12 @@ async fn a_pool_is_exactly_one_bank_account() {
         .await
         .unwrap();
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_preview_follows_moves_without_writing() {
+    let mut company = Company::new("").await;
+    company.send(CENTS).await;
+    let round = company.treasury.preview().await.unwrap();
+    assert_eq!(round.view.journal.moves[0].standing, Standing::Moving);
+    assert_eq!(company.standings().await, [Standing::Waiting]);
+}
