@@ -180,6 +180,8 @@ fn an_empty_pool_is_filled_once_and_within_the_limits() {
             .block_on(treasurer.act(&mover, tomorrow - hours_before * 3_600_000_000_000))
             .unwrap();
     }
+    let typo = cluster.run(["treasury", "confirm", &pending(), "--received", "100300"]);
+    assert!(String::from_utf8_lossy(&typo.stderr).contains("--any-rate"));
     let confirm = ["treasury", "confirm", &pending(), "--received", "1003.00"];
     cluster.ok(confirm);
     assert_eq!(cluster.run(confirm).status.code(), Some(1));

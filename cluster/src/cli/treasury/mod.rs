@@ -72,6 +72,9 @@ pub(super) enum TreasuryCommand {
         /// The amount that the bank delivered, such as 1159.60.
         #[arg(long, value_name = "AMOUNT")]
         received: String,
+        /// Accept an amount below half or above twice the planned one.
+        #[arg(long)]
+        any_rate: bool,
     },
     /// Release a conversion that will not be traded.
     Reject {
@@ -254,8 +257,12 @@ impl TreasuryCommand {
                 }
             }
             Self::Trades => printer.print(&trades::Trades::read(&client).await?)?,
-            Self::Confirm { id, received } => {
-                trades::confirm(&client, id, &received).await?;
+            Self::Confirm {
+                id,
+                received,
+                any_rate,
+            } => {
+                trades::confirm(&client, id, &received, any_rate).await?;
                 printer.say("the conversion is booked")?;
             }
             Self::Reject { id } => {

@@ -72,7 +72,12 @@ impl Report for Trades {
     }
 }
 
-pub(super) async fn confirm(client: &Client, id: u128, received: &str) -> Result<(), Failure> {
+pub(super) async fn confirm(
+    client: &Client,
+    id: u128,
+    received: &str,
+    any_rate: bool,
+) -> Result<(), Failure> {
     let trade = find(client, id).await?;
     let ledger = trade.bought.ledger;
     let scale = scales(client, std::iter::once(ledger)).await?[&ledger];
@@ -83,6 +88,17 @@ pub(super) async fn confirm(client: &Client, id: u128, received: &str) -> Result
         return Err(wrong(
             "use `farthing treasury reject` if there was no trade".to_owned(),
         ));
+    }
+    let planned = trade.bought.amount;
+    if !any_rate && !(planned / 2..=planned.saturating_mul(2)).contains(&received) {
+        return Err(Failure::new(
+            Code::Usage,
+            format!(
+                "--received is far from the planned {}",
+                scaled(&planned.to_string(), scale)
+            ),
+        )
+        .advise("give a decimal amount, not minor units; if it is right, add --any-rate"));
     }
     ended(trade.confirm(client, received).await.map_err(failure)?)
 }
