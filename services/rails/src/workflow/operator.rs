@@ -115,6 +115,9 @@ impl Payout {
             Action::Retry if !workflow.may_reinitiate(now) => {
                 return Err("a returned ACH entry may be sent again only twice, within 180 days");
             }
+            Action::Cancel if matches!(workflow.phase, Phase::Divided { .. }) => {
+                return Err("cancel its parts, which `farthing payout show` lists");
+            }
             Action::Cancel => workflow
                 .give_up(true, now)
                 .ok_or("only a waiting payout can be cancelled")?,
