@@ -64,13 +64,6 @@ impl Item {
         self.expected().net() - self.reported().net()
     }
 
-    /// Remembers a credit that is about to count only by its amount. If it proves to be surplus, its text says whose money it is.
-    pub(super) fn note_guess(&mut self, view: &str, serial: u64, text: &str) {
-        if self.guessed == 0 || self.reported_elsewhere(view) == 0 {
-            (self.guessed, self.text) = (self.guessed.max(serial), text.to_owned());
-        }
-    }
-
     /// Whether a move lacks one of its ends.
     pub(crate) fn is_moving(&self) -> bool {
         self.in_transit != 0 || self.pending != 0
@@ -183,6 +176,15 @@ impl Cash<'_> {
         view == STATED || day > self.head.statements.day || amount <= item.reported_elsewhere(view)
     }
 
+    /// Remembers a credit that is about to count only by its amount. If it proves to be surplus, its text says whose money it is.
+    pub(super) fn note_guess(&mut self, id: u128, view: &str, serial: u64, text: &str) {
+        let item = self.edit(id);
+        if !item.is_guessed || item.reported_elsewhere(view) == 0 {
+            (item.is_guessed, item.text) = (true, text.to_owned());
+            self.head.guessed = self.head.guessed.max(serial);
+        }
+    }
+
     /// Corrects a match by amount that chose the wrong one of two equal moves. That shows when the move fails, or gets its own credit.
     pub(super) fn reassign_arrivals(&mut self, has_room: impl Fn(&Self) -> bool) {
         let mut moves = self.select(|item| item.kind == Kind::Move);
@@ -205,7 +207,8 @@ impl Cash<'_> {
                                 && surplus % amount == 0
                                 && (*amount == surplus || item.parts.contains(amount))
                                 && target.had_started(day)
-                                && target.serial <= item.guessed
+                                && item.is_guessed
+                                && target.serial <= self.head.guessed
                                 && self.may_arrive(target, &view, *amount, day)
                         };
                         Some((*other, target.awaited(&view).into_iter().find(fits)?))
@@ -213,8 +216,8 @@ impl Cash<'_> {
                     let unstated = surplus.min(item.views[&view].net() - item.view(STATED).net());
                     let amount = match found {
                         Some((other, amount)) => {
-                            let (serial, text) = (item.guessed, item.text.clone());
-                            self.edit(other).note_guess(&view, serial, &text);
+                            let text = item.text.clone();
+                            self.note_guess(other, &view, 0, &text);
                             self.report(other, &view, Flow::of(amount), day);
                             amount
                         }

@@ -165,8 +165,8 @@ sparse!(Item {
     started: Day,
     /// How many moves the book knew when it first saw this move or entry. A credit cannot be that of a later move.
     serial: u64,
-    /// The same for the last credit that a move took only by its amount.
-    guessed: u64,
+    /// The move took a credit only by its amount.
+    is_guessed: bool,
     /// The amount of an unidentified credit that is close to what a sent move lacks.
     similar: i128,
     /// The amounts of its payouts, or of its conversion as planned.

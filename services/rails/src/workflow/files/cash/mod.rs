@@ -80,6 +80,9 @@ pub(super) struct Head {
     /// The number of moves so far.
     #[serde(default)]
     pub(super) moves: u64,
+    /// The highest serial of a credit that a move took only by its amount. Wrong guesses can form a chain, but not to a later move.
+    #[serde(default)]
+    guessed: u64,
 }
 
 impl Head {
@@ -147,6 +150,7 @@ impl<'a> Cash<'a> {
             overdraft,
             blocked: Blocked::default(),
             moves: 0,
+            guessed: 0,
         };
         let head = update(store, head_key(rail), |head: &mut Option<Head>| {
             let head = head.get_or_insert_with(|| new.clone());
