@@ -105,8 +105,14 @@ impl Month {
             .await;
         let mut retries = Vec::new();
         for payout in open.unwrap().into_iter().map(|found| found.workflow) {
+            // A skip in the middle of a retry would make its order late, so short pauses pass in real time.
+            let failure = payout
+                .history
+                .last()
+                .filter(|note| note.code != "prefunding");
+            let soon = failure.map_or(0, |note| note.at + nanoseconds(20));
             match &payout.phase {
-                Phase::Ready { at, .. } if *at > nanoseconds(now).max(payout.since) => {
+                Phase::Ready { at, .. } if *at > nanoseconds(now).max(payout.since).max(soon) => {
                     retries.push(*at)
                 }
                 Phase::Sent(order)
