@@ -177,7 +177,25 @@ impl Cash<'_> {
     }
 
     /// Remembers a credit that is about to count only by its amount. If it proves to be surplus, its text says whose money it is.
-    pub(super) fn note_guess(&mut self, id: u128, view: &str, serial: u64, text: &str) {
+    pub(super) fn note_guess(
+        &mut self,
+        id: u128,
+        view: &str,
+        amount: i128,
+        serial: u64,
+        text: &str,
+    ) {
+        // The credit may be an equal move's, which must then be able to take this move's earlier one.
+        let (first_serial, first_day) = (self.items[&id].serial, self.items[&id].started);
+        for other in self.select(|other| {
+            other.kind == Kind::Move
+                && other.serial <= serial
+                && other.awaited(view).contains(&amount)
+        }) {
+            let other = self.edit(other);
+            (other.serial, other.started) =
+                (other.serial.min(first_serial), other.started.min(first_day));
+        }
         let item = self.edit(id);
         if !item.is_guessed || item.reported_elsewhere(view) == 0 {
             (item.is_guessed, item.text) = (true, text.to_owned());
@@ -217,7 +235,7 @@ impl Cash<'_> {
                     let amount = match found {
                         Some((other, amount)) => {
                             let text = item.text.clone();
-                            self.note_guess(other, &view, 0, &text);
+                            self.note_guess(other, &view, amount, self.head.guessed, &text);
                             self.report(other, &view, Flow::of(amount), day);
                             amount
                         }

@@ -241,7 +241,7 @@ impl Cash<'_> {
             }
             for (other, amount) in groups.remove(at) {
                 if self.items[&other].kind == Kind::Move {
-                    self.note_guess(other, view, source.serial, &source.text);
+                    self.note_guess(other, view, amount, source.serial, &source.text);
                 }
                 for name in source.views.keys() {
                     let flow = Flow::of(amount).min(self.items[&other].lacks(name));

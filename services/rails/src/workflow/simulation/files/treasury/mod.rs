@@ -363,3 +363,10 @@ async fn a_payout_straight_into_a_cash_account_fails_the_checker() {
         ["pay: spendable but not reported: 10000 cents"]
     );
 }
+
+#[test]
+fn chains_of_wrong_matches_between_equal_moves_correct_themselves() {
+    for seed in [340, 1531] {
+        assert_eq!(run(seed).0, [""; 0], "seed {seed}");
+    }
+}
