@@ -36,12 +36,12 @@ impl Item {
     /// `complete_until` is the day up to which no statement is missing.
     fn may_be(&self, other: &Self, complete_until: Day) -> bool {
         let same_wallet = self.wallet == 0 || self.wallet == other.wallet;
+        // A statement may date an entry later than its notification does, but not earlier.
+        let follows_statement = other.views.contains_key(STATED)
+            && !self.views.contains_key(STATED)
+            && self.day() > other.day();
         match other.kind {
             Kind::Entry | Kind::Fee => {
-                // A statement may date an entry later than its notification does, but not earlier.
-                let follows_statement = other.views.contains_key(STATED)
-                    && !self.views.contains_key(STATED)
-                    && self.day() > other.day();
                 (same_wallet || other.wallet == 0)
                     && !follows_statement
                     && (self.is_return == other.is_return || self.wallet == other.wallet)
@@ -67,7 +67,9 @@ impl Item {
                 let is_dated = other.reported().debit > 0 && other.reported().credit == 0;
                 let is_other_day =
                     other.bank_day != self.day() && other.bank_day > complete_until.min(self.day());
-                self.wallet == 0 && !self.is_return && !(is_dated && is_other_day)
+                self.wallet == 0
+                    && !self.is_return
+                    && !(is_dated && (is_other_day || follows_statement))
             }
             // Somebody else's money must not hide what the bank owes. An operator may have cleared the credit as already booked.
             Kind::Order | Kind::Payout => self.is_return || !is_zero(&self.booked),

@@ -365,8 +365,8 @@ async fn a_payout_straight_into_a_cash_account_fails_the_checker() {
 }
 
 #[test]
-fn chains_of_wrong_matches_between_equal_moves_correct_themselves() {
-    for seed in [340, 1531] {
+fn schedules_with_many_equal_amounts_end_without_exceptions() {
+    for seed in [340, 1531, 1834] {
         assert_eq!(run(seed).0, [""; 0], "seed {seed}");
     }
 }
