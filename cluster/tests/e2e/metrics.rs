@@ -93,7 +93,12 @@ fn a_scraper_sees_what_happens_and_a_probe_whether_clients_are_served() {
         .lines()
         .filter(|line| line.starts_with("farthing_peer_behind_entries{"));
     assert_eq!(behind.count(), 2);
-    reference(leader, &process::metrics(&cluster));
+    // Whether this gauge has samples yet depends on how long the test took.
+    let steady: String = leader
+        .split_inclusive('\n')
+        .filter(|line| !line.starts_with("farthing_record_namespace_used_ratio{"))
+        .collect();
+    reference(&steady, &process::metrics(&cluster));
 
     let others: Vec<u64> = addresses.keys().copied().skip(1).collect();
     let first = *addresses.values().next().unwrap();
