@@ -103,6 +103,8 @@ impl FileRail {
             .is_none_or(|at| at.elapsed() > ALERT_INTERVAL)
             && let Some(problem) = cash.proof().await?.alert
         {
+            // Another reader may have been in the middle of a statement.
+            cash.check_unchanged().await?;
             error!(
                 rail = self.bank_account.as_str(),
                 problem, "the proof of cash needs an operator; see `farthing bank proof`"

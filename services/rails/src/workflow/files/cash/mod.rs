@@ -235,7 +235,7 @@ impl<'a> Cash<'a> {
         Ok(cash)
     }
 
-    async fn check_unchanged(&self) -> Result<(), Error> {
+    pub(super) async fn check_unchanged(&self) -> Result<(), Error> {
         let head = load::<Head>(self.store, head_key(self.rail)).await?;
         head.filter(|head| head.version == self.stored.version)
             .map(drop)
