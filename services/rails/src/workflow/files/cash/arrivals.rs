@@ -7,9 +7,9 @@ use farthing_client::{AccountId, Transfer, TransferFlags};
 
 use super::super::duplicates::explained_key;
 use super::super::entries::Line;
-use super::super::records::{excerpt, load};
+use super::super::records::excerpt;
 use super::super::store::FileStore;
-use super::{Cash, Error, Flow, Item, Key, Kind, STATED, day_of, derived_id, signed};
+use super::{Cash, Error, Flow, Item, Kind, STATED, day_of, signed};
 use crate::workflow::books::{incoming_account, owed_account, rail_account};
 use crate::workflow::moves::MOVE_CODE;
 
@@ -76,9 +76,11 @@ pub(in crate::workflow) async fn has_arrived(
     name: &str,
     reference: &str,
 ) -> Result<bool, Error> {
-    let id = derived_id(&["move", name, reference]);
-    let item = load::<Item>(store, Key::hashed(&["item", name, &id.to_string()])).await?;
-    Ok(item.is_some_and(|item| !item.value.is_moving()))
+    // A worker may have stopped between booking the arrival and scanning it. The time plays no part here.
+    let mut cash = super::super::proof::retried(|| Cash::snapshot(store, name, 0)).await?;
+    let id = cash.id("move", reference);
+    cash.fetch(vec![id]).await?;
+    Ok(cash.items.get(&id).is_some_and(|item| !item.is_moving()))
 }
 
 impl Cash<'_> {
