@@ -250,7 +250,15 @@ async fn disks_that_are_really_full_end_no_node() {
         assert!(paid < 2_000_000, "the disks never filled up");
     };
     Refusal::expect(&refusal, Code::ResourceExhausted, "DISK_FULL");
-    assert_eq!(world.posted(&client).await, paid);
+    // A follower that is still behind when its disk fills stays behind, and rightly refuses to read.
+    for node in cluster.nodes() {
+        let client = node.client();
+        eventually("every node has applied the payments", || async {
+            let found = client.lookup_accounts(&[world.bank.to]).await.ok()?;
+            (found[0]?.credits_posted == paid).then_some(())
+        })
+        .await;
+    }
     // Then others take what is left, the ballast too once it is given up.
     tokio::time::sleep(Duration::from_secs(1)).await;
     for _ in 0..4 {
