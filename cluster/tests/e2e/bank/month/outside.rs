@@ -35,7 +35,8 @@ impl Outside {
         let mut banks = Banks::new(day);
         for (name, number, euros) in [
             ("main", "DE89370400440532013000", 200_000),
-            ("pay", "NL91ABNA0417164300", 20_000),
+            // Below its band, so the first move cannot merge with the one that funds the largest payout.
+            ("pay", "NL91ABNA0417164300", 11_000),
         ] {
             let mut bank = FileBank::new(seed, false, day, euros * 100)
                 .with_account(number, "EUR")
