@@ -158,6 +158,8 @@ fn an_empty_pool_is_filled_once_and_within_the_limits() {
     let pending = || {
         let trades = cluster.json(["treasury", "trades"]);
         assert_eq!(trades.as_array().unwrap().len(), 1, "{trades}");
+        assert_eq!(trades[0]["sell_currency"], "EUR");
+        assert_eq!(trades[0]["buy_currency"], "USD");
         assert_eq!(runtime.block_on(held(&client, 101)), 400_000);
         assert_eq!(
             runtime.block_on(held(&client, 103)),

@@ -1,6 +1,6 @@
 //! `farthing treasury trades`, `confirm` and `reject`.
 
-use farthing_client::{ChainOutcome, Client, Transfer};
+use farthing_client::{ChainOutcome, Client, Ledger, Transfer};
 use farthing_treasury::operate::Treasurer;
 use farthing_treasury::trade::Trade;
 use serde::Serialize;
@@ -16,8 +16,10 @@ struct Row {
     id: String,
     from: String,
     sell: String,
+    sell_currency: String,
     to: String,
     buy: String,
+    buy_currency: String,
     since: String,
 }
 
@@ -27,10 +29,16 @@ pub(super) struct Trades(Vec<Row>);
 
 impl Trades {
     pub(super) async fn read(client: &Client) -> Result<Self, Failure> {
-        let trades = Treasurer::new(client)
-            .trades()
-            .await
-            .map_err(super::refused)?;
+        let treasurer = Treasurer::new(client);
+        let trades = treasurer.trades().await.map_err(super::refused)?;
+        let ledgers = client.ledgers().await.map_err(failure)?;
+        let currency = |leg: Transfer| {
+            let ledger = ledgers.iter().find(|found| found.ledger == leg.ledger);
+            ledger
+                .and_then(Ledger::currency)
+                .unwrap_or_default()
+                .to_owned()
+        };
         let scales = scales(
             client,
             trades
@@ -43,8 +51,10 @@ impl Trades {
             id: entry.id,
             from: entry.what.from,
             sell: amount(trade.sold),
+            sell_currency: currency(trade.sold),
             to: entry.what.to,
             buy: amount(trade.bought),
+            buy_currency: currency(trade.bought),
             since: moment_text(entry.at),
         });
         Ok(Trades(rows.collect()))
@@ -57,15 +67,26 @@ impl Report for Trades {
             ("id", Align::Left),
             ("from", Align::Left),
             ("sell", Align::Right),
+            ("", Align::Left),
             ("to", Align::Left),
             ("buy", Align::Right),
+            ("", Align::Left),
             ("since", Align::Left),
         ]);
         for row in &self.0 {
             table.row(
-                [&row.id, &row.from, &row.sell, &row.to, &row.buy, &row.since]
-                    .map(String::clone)
-                    .to_vec(),
+                [
+                    &row.id,
+                    &row.from,
+                    &row.sell,
+                    &row.sell_currency,
+                    &row.to,
+                    &row.buy,
+                    &row.buy_currency,
+                    &row.since,
+                ]
+                .map(String::clone)
+                .to_vec(),
             );
         }
         table
