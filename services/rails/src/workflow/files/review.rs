@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use farthing_client::AccountId;
 use futures::future::try_join_all;
 
-use super::cash::{Cash, Item, Kind, STATED};
+use super::cash::{Cash, Item, Kind, STATED, day_of};
 use super::notify::News;
 use super::orders::{Record, State};
 use super::records::{Chain, Key, SUSPENSE, Stored, slots};
@@ -62,7 +62,11 @@ impl Cash<'_> {
                 self.commit().await?;
             }
         }
+        let today = day_of(self.now);
         let accrual = self.accrual();
+        if accrual.old_fees() <= 0 && accrual.difference() > 0 {
+            (accrual.accrued, accrual.accrued_day) = (accrual.booked.debit, today);
+        }
         let replaced = accrual.charged.min(accrual.difference());
         if replaced > 0 {
             accrual.charged -= replaced;

@@ -177,6 +177,9 @@ sparse!(Item {
     in_transit: i128,
     /// The ledger of that account; 0 if the move pays the cash account directly.
     ledger: u32,
+    /// For the accrual: the sum of all fees that had accrued by `accrued_day`.
+    accrued: i128,
+    accrued_day: Day,
     /// Its position in the list of open items.
     slot: Option<u32>,
 });
@@ -221,6 +224,11 @@ impl Item {
     /// Its share of the bank's balance minus ours.
     pub(crate) fn difference(&self) -> i128 {
         self.view(STATED).net() - self.booked.net()
+    }
+
+    /// For the accrual: the fees of `accrued_day` and before that the bank has not charged. Charges replace the oldest first.
+    pub(crate) fn old_fees(&self) -> i128 {
+        self.difference() - (self.booked.debit - self.accrued)
     }
 
     pub(crate) fn day(&self) -> Day {

@@ -1,5 +1,6 @@
 //! The proof of cash: the bank's closing balance is our balance, plus the items in transit, plus the exceptions.
 
+mod overdue;
 mod resolve;
 
 use std::fmt;
@@ -12,7 +13,7 @@ use serde::{Serialize, Serializer};
 pub use self::resolve::{Resolution, accept_remainder, resolve};
 #[cfg(test)]
 pub(in crate::workflow) use self::resolve::{accept_remainder_in, resolve_in};
-use super::cash::{Cash, Day, Item, Kind, TRANSIT_DAYS, day_of};
+use super::cash::{Cash, Day, Item, Kind, day_of};
 use super::store::FileStore;
 use super::{Error, accounts};
 use crate::adapter::Now;
@@ -227,8 +228,8 @@ impl Cash<'_> {
             .statements
             .closing()
             .map(|closing| self.amount(closing - ours - listed));
-        let moving = || self.open_items().filter(|(_, item)| item.is_moving());
-        let moves = moving().map(|(id, item)| {
+        let moving = self.open_items().filter(|(_, item)| item.is_moving());
+        let moves = moving.map(|(id, item)| {
             let reason = if item.pending == 0 {
                 "sent, and not yet credited"
             } else if item.in_transit < 0 {
@@ -238,8 +239,6 @@ impl Cash<'_> {
             };
             self.describe(id, item, item.expected().net(), reason)
         });
-        // The statement of the last day arrives on the next.
-        let late = moving().find(|(_, item)| day_of(self.now) > item.ledger_day + TRANSIT_DAYS + 1);
         let silent_days = day_of(self.now).saturating_sub(day.max(head.since));
         let alert = match remainder {
             Some(remainder) if remainder.minor != 0 => Some(format!(
@@ -250,9 +249,7 @@ impl Cash<'_> {
                 Some(format!("no statement for {silent_days} days"))
             }
             _ if is_overdue => Some("exceptions are waiting".to_owned()),
-            _ => late.map(|(_, item)| {
-                format!("move {} has been in transit for too long", item.reference)
-            }),
+            _ => self.overdue(),
         };
         Ok(Proof {
             rail: self.rail.to_owned(),

@@ -133,6 +133,58 @@ async fn a_configured_fee_is_counted_once() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn fees_that_the_bank_never_charges_fail_the_proof() {
+    let mut site = Site::sepa("currencies.EUR.fee = [{ fixed = 20 }]").await;
+    // The bank charges the first payout's fee a quarter later, and never the second's.
+    for (id, charged) in [(1, 0), (2, 20)] {
+        let (_, order) = site.pay(id).await;
+        site.post(&[entry_for(&order, -10_000 - charged, Mark::None)])
+            .await;
+        for _ in 0..120 {
+            site.end_day().await;
+        }
+        let proof = site.proof().await;
+        assert_eq!((proof.in_transit[0].amount.minor, proof.alert), (20, None));
+    }
+    for _ in 0..10 {
+        site.end_day().await;
+    }
+    let proof = site.proof().await;
+    let (alert, id) = (proof.alert.unwrap(), &proof.in_transit[0].id);
+    assert!(alert.contains("0.20 EUR") && alert.contains(id), "{alert}");
+    site.resolve(id, Resolution::Fee).await.unwrap();
+    site.assert_ends_with(80_000, &[]).await;
+    assert_eq!(site.proof().await.alert, None);
+    assert_eq!(site.balance(books::fees_account(LEDGER).0), -20);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_charge_that_the_ledger_keeps_rejecting_fails_the_proof() {
+    let mut site = Site::sepa("").await;
+    let flags =
+        farthing_ledger::TransferFlags::PENDING.with(farthing_ledger::TransferFlags::CLOSING_DEBIT);
+    assert!(site.apply(Transfer {
+        flags,
+        ..site.transfer(books::fees_account(LEDGER), EQUITY, 0)
+    }));
+    site.bank.post(Entry {
+        mark: Mark::Fee,
+        ..credit(-35, "")
+    });
+    for day in 1..=8 {
+        site.bank.close_day();
+        site.catch_up().await;
+        for report in site.bank.reports() {
+            site.deliver(report);
+        }
+        assert!(site.rail.read_reports(&site.world.progress).await.is_err());
+        let proof = site.proof().await;
+        assert_eq!(proof.in_transit[0].amount.minor, -35);
+        assert_eq!(proof.alert.is_some(), day == 8, "{proof:#?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_return_is_booked_beside_an_unusable_notice_and_a_latin_1_byte() {
     let mut site = Site::new(0, true, "").await;
     let ((_, returned), (_, corrected)) = (site.pay(1).await, site.pay(2).await);
