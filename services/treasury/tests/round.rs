@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use farthing_treasury::operate::{
-    Entry, Funds, Inspection, Journal, Round, Rules, Seen, Standing, View,
+    Entry, Funds, Inspection, Journal, Round, Rules, Seen, Standing, View, Waiting,
 };
 use proptest::prelude::*;
 
@@ -121,6 +121,36 @@ fn waiting_payouts_are_funded_once_and_in_time() {
         &RULES.replace("EUR = 1000", "EUR = 5"),
         "90000 | 3000 demand=4000 within_s=3600 | slow 11000",
     );
+}
+
+#[test]
+fn a_payout_counts_at_the_first_of_its_pools_that_can_be_funded() {
+    // Ways 0 and 1 lead to `pay`, and way 2 to `main`.
+    for (closed, has_ended, demand, ended) in [
+        (&[][..], false, [0, 4_001], [0, 0]),
+        (&[0], false, [0, 4_001], [0, 0]),
+        (&[0, 1], false, [4_030, 0], [0, 0]),
+        (&[0, 1], true, [0, 0], [4_030, 0]),
+        (&[0, 1, 2], false, [0, 4_001], [0, 0]),
+    ] {
+        let view = View {
+            rules: Rules::load(RULES).unwrap(),
+            seen: vec![Seen::default(); 2],
+            journal: Journal::default(),
+            stopped: None,
+        };
+        let (mut inspection, mut payout) = (Inspection::new(&view), Waiting::default());
+        payout.has_ended = has_ended;
+        payout.add_pool(1, 4_001);
+        payout.add_pool(0, 4_030);
+        inspection.waiting.push(payout);
+        for way in closed {
+            inspection.ways[*way] = Err("unsafe".to_owned());
+        }
+        let funds = Round::decide(view, inspection, NOW).unwrap().funds;
+        assert_eq!([funds[0].demand, funds[1].demand], demand, "{closed:?}");
+        assert_eq!([funds[0].demand_ended, funds[1].demand_ended], ended);
+    }
 }
 
 #[test]

@@ -7,6 +7,7 @@ use farthing_client::Error;
 
 use super::directory::{DIRECTORY_NAMESPACE, Entry};
 use super::files::store::FileStore;
+use super::funds::Need;
 use super::payout::Payout;
 use crate::adapter::Now;
 
@@ -19,11 +20,10 @@ const LOOKUP_MAX: usize = 512;
 /// A customer's payout that waits for funds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::workflow) struct Demand {
-    /// The rail that it prefers.
-    pub(in crate::workflow) rail: String,
+    pub(in crate::workflow) payout: u128,
     pub(in crate::workflow) ledger: u32,
-    /// In minor units, with the fee.
-    pub(in crate::workflow) amount: u64,
+    /// Any one of them would do. The best is first.
+    pub(in crate::workflow) needs: Vec<Need>,
     /// It may be extended while money is on its way.
     pub(in crate::workflow) deadline: Now,
 }
@@ -33,7 +33,7 @@ pub(super) fn marked(at: Now) -> Now {
     at - at % MS_NS + MARK_NS
 }
 
-/// Lists each waiting payout once, until its funds are reserved or it can no longer be sent.
+/// Lists each waiting payout once, in the order of their ids, until its funds are reserved or it can no longer be sent.
 pub(in crate::workflow) async fn waiting(
     store: &dyn FileStore,
     now: Now,
@@ -51,15 +51,15 @@ pub(in crate::workflow) async fn waiting(
     for ids in ids.chunks(LOOKUP_MAX) {
         for payout in Payout::load_all(store, ids).await? {
             let (payment, deadline) = (&payout.workflow.payment, payout.workflow.deadline());
-            if let Some(note) = payout.shortage()
+            if payout.shortage().is_some()
                 && !payout.is_move()
                 && !payout.is_held()
                 && (now < deadline || payment.may_settle_late())
             {
                 demands.push(Demand {
-                    rail: note.rail.clone(),
+                    payout: payout.workflow.id,
                     ledger: payment.ledger,
-                    amount: payout.safety.needs,
+                    needs: payout.needs(),
                     deadline,
                 });
             }

@@ -2,6 +2,7 @@
 
 use farthing_client::Error;
 use farthing_ledger::AccountFlags;
+use serde::{Deserialize, Serialize};
 
 use super::books::{incoming_account, rail_account};
 use super::demand::marked;
@@ -19,6 +20,16 @@ use crate::failure::{Class, Failure};
 /// Every check writes the payout's next due time, so checks become rarer.
 const CHECK_NS_MIN: u64 = 2 * SECOND_NS;
 const CHECK_NS_MAX: u64 = 300 * SECOND_NS;
+/// As many as fit a payout's record.
+pub(super) const FALLBACKS_MAX: usize = 4;
+
+/// The funds with which a rail would take a payout.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Need {
+    pub(super) rail: String,
+    /// In minor units, with the fee.
+    pub(super) amount: u64,
+}
 
 /// A rail that would take a payout if it had the funds.
 pub(super) struct Unfunded {
@@ -45,6 +56,18 @@ impl Payout {
             .history
             .last()
             .filter(|note| is_waiting && note.class == Class::InsufficientFunds)
+    }
+
+    /// What would end its wait, best first. Empty unless it waits for funds.
+    pub(super) fn needs(&self) -> Vec<Need> {
+        let Some(note) = self.shortage() else {
+            return Vec::new();
+        };
+        let preferred = Need {
+            rail: note.rail.clone(),
+            amount: self.safety.needs,
+        };
+        [&[preferred], &self.safety.fallbacks[..]].concat()
     }
 }
 
@@ -77,10 +100,12 @@ impl Carrier {
         Ok(headroom.allow(payout, needs).err())
     }
 
+    /// `unfunded` is the one of `candidates` that the payout prefers.
     pub(super) async fn wait_for_funds(
         &self,
         held: &mut Held,
         unfunded: &Unfunded,
+        candidates: &[Unfunded],
         now: Now,
     ) -> Result<bool, Error> {
         let noted_at = held
@@ -104,6 +129,15 @@ impl Carrier {
         let left = held.workflow.deadline().saturating_sub(now);
         let pause = (waited / 4).min(left / 2).clamp(CHECK_NS_MIN, CHECK_NS_MAX);
         held.safety.needs = unfunded.needs;
+        held.safety.fallbacks = candidates
+            .iter()
+            .filter(|other| other.rail != unfunded.rail)
+            .take(FALLBACKS_MAX)
+            .map(|other| Need {
+                rail: other.rail.clone(),
+                amount: other.needs,
+            })
+            .collect();
         held.workflow.phase = Phase::Ready {
             at: marked(now + pause),
             rail: None,
@@ -113,14 +147,20 @@ impl Carrier {
 
     /// Whether the funds that a payout waits for are on their way, or have arrived since its last check.
     pub(super) async fn expects_funds(&self, payout: &Payout) -> Result<bool, Error> {
-        let Some(note) = payout.shortage() else {
-            return Ok(false);
-        };
+        for need in payout.needs() {
+            if self.expects(payout, &need).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    async fn expects(&self, payout: &Payout, need: &Need) -> Result<bool, Error> {
         let (sharing, ledger) = (
             Sharing::load(&*self.store).await?,
             payout.workflow.payment.ledger,
         );
-        let name = sharing.account_of(&note.rail);
+        let name = sharing.account_of(&need.rail);
         // Read in the order in which money moves, so that an arrival in between is not missed.
         let incoming = self
             .store
@@ -135,9 +175,6 @@ impl Carrier {
         Ok(incoming.debits_pending > 0
             || incoming.debits_posted > incoming.credits_posted
             || cash.debits_pending > 0
-            || self
-                .lack(payout, &note.rail, payout.safety.needs)
-                .await?
-                .is_none())
+            || self.lack(payout, &need.rail, need.amount).await?.is_none())
     }
 }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::directory::{Entry, Versions, workflow_key};
+use super::funds::Need;
 use super::heal::Adjustment;
 use super::restore::Restore;
 use super::state::{Note, Phase, Workflow, is_zero};
@@ -17,7 +18,7 @@ use crate::payee::Details;
 use crate::reasons;
 
 /// Stored under `safety` in the record.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Safety {
     /// Order ids used so far. Unlike `attempts`, a retry does not reset it.
@@ -71,6 +72,9 @@ pub(super) struct Safety {
     /// While it waits for funds: the minor units that it needs, with the fee.
     #[serde(skip_serializing_if = "is_zero")]
     pub(super) needs: u64,
+    /// While it waits for funds: the other rails that would take it if they had them, best first.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(super) fallbacks: Vec<Need>,
     /// It moves our own money to another of our accounts.
     #[serde(skip_serializing_if = "is_zero")]
     pub(super) is_move: bool,
@@ -171,7 +175,7 @@ impl Payout {
         struct Record<'a> {
             #[serde(flatten)]
             workflow: &'a Workflow,
-            safety: Safety,
+            safety: &'a Safety,
             #[serde(skip_serializing_if = "Option::is_none")]
             details: Option<&'a Details>,
         }
@@ -184,11 +188,15 @@ impl Payout {
             Phase::Sent(attempt) => !std::mem::replace(&mut attempt.accepted, true),
             _ => false,
         };
+        // Other phases need the space.
+        if self.shortage().is_none() {
+            safety.fallbacks.clear();
+        }
         let details = Some(&self.details).filter(|details| !is_zero(*details));
         workflow.fitted(|workflow| {
             serde_json::to_vec(&Record {
                 workflow,
-                safety,
+                safety: &safety,
                 details,
             })
         })

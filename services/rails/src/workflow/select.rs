@@ -67,7 +67,7 @@ impl Carrier {
             .shortage()
             .and_then(|note| unfunded.iter().find(|known| known.rail == note.rail));
         match awaited.or(unfunded.first()) {
-            Some(unfunded) => self.wait_for_funds(held, unfunded, now).await,
+            Some(preferred) => self.wait_for_funds(held, preferred, &unfunded, now).await,
             None => self.blocked(held, "", &failure, now).await,
         }
     }

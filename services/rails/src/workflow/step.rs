@@ -167,6 +167,7 @@ impl Carrier {
             resent: false,
             overdue: false,
             needs: 0,
+            fallbacks: Vec::new(),
             returns_ns: self.around(&held.workflow, &choice.rail, now).returns_ns,
             file_number,
             reinitiated,

@@ -1,6 +1,7 @@
 //! What a mover knows and the pools' ledger accounts do not show: bank balances, waiting payouts and failed moves.
 
 use super::decide::Seen;
+use super::demand::Waiting;
 
 /// A pool's money, in its minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -83,6 +84,8 @@ pub struct Inspection {
     pub ways: Vec<Result<String, String>>,
     /// Those of the moves in the journal.
     pub setbacks: Vec<Setback>,
+    /// Payouts that wait for funds. A round adds each to the demand of one pool.
+    pub waiting: Vec<Waiting>,
 }
 
 impl Inspection {
@@ -93,6 +96,7 @@ impl Inspection {
             funds: view.seen.iter().map(Funds::from).collect(),
             ways: vec![Ok(String::new()); view.rules.ways.len()],
             setbacks: Vec::new(),
+            waiting: Vec::new(),
         }
     }
 }

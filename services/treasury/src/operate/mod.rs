@@ -9,6 +9,7 @@
 mod bands;
 mod cover;
 mod decide;
+mod demand;
 mod follow;
 mod inspection;
 mod journal;
@@ -23,6 +24,7 @@ mod suspensions;
 mod treasurer;
 
 pub use self::decide::{Decision, Held, Proposed, Seen, decide};
+pub use self::demand::Waiting;
 pub use self::inspection::{Funds, Inspection, Setback};
 pub use self::journal::{Entry, Journal, Standing};
 pub use self::mover::{Mover, MoverError};

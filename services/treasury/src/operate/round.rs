@@ -4,6 +4,7 @@ use std::fmt::{self, Write as _};
 
 use super::cover::Planner;
 use super::decide::Decision;
+use super::demand;
 use super::inspection::{Funds, Inspection};
 use super::suspensions::Suspensions;
 use super::treasurer::View;
@@ -127,7 +128,12 @@ impl Round {
         suspensions: &Suspensions,
         now: u64,
     ) -> Result<Self, PlanError> {
-        let Inspection { funds, ways, .. } = inspection;
+        let Inspection {
+            mut funds,
+            ways,
+            waiting,
+            ..
+        } = inspection;
         for (seen, funds) in view.seen.iter_mut().zip(&funds) {
             (seen.balance, seen.in_flight) = (funds.balance, funds.arriving - funds.reserved);
         }
@@ -143,6 +149,7 @@ impl Round {
                     Err(problem) => Some(Obstacle::Unsafe(problem.clone())),
                 });
         let mut obstacles: Vec<_> = obstacles.collect();
+        demand::assign(&waiting, &view.rules, &obstacles, &mut funds);
         let (decision, withheld) = Planner {
             view: &view,
             funds: &funds,

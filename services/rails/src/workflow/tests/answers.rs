@@ -1,6 +1,7 @@
 //! What single answers of a rail lead to, and what people say when it gives none.
 
 use super::*;
+use crate::workflow::heal::Adjustment;
 
 /// A payment whose order has just been handed over.
 fn sent() -> Workflow {
@@ -154,8 +155,31 @@ fn the_longest_payment_fits_into_its_record() {
         created: most,
         extended_s: 604_800,
         needs: most,
+        fallbacks: vec![
+            funds::Need {
+                rail: "r".repeat(40),
+                amount: most,
+            };
+            funds::FALLBACKS_MAX
+        ],
     };
     assert!(payout.to_bytes().len() <= 4_096);
+
+    // It keeps the note that names the rail whose funds it waits for.
+    payout.workflow.phase = Phase::Ready {
+        at: most,
+        rail: None,
+    };
+    let note = Note::new(
+        most,
+        &"r".repeat(40),
+        &funds::too_little(),
+        Adjustment::Wait,
+    );
+    payout.workflow.history = vec![note];
+    let stored = payout.to_bytes();
+    assert!(stored.len() <= 4_096);
+    assert_eq!(Workflow::from_bytes(&stored).unwrap().history.len(), 1);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Collects what the treasury cannot see in its pools' ledger accounts.
 
-use farthing_treasury::operate::{Funds, Inspection, MoverError, View};
+use farthing_treasury::operate::{Funds, Inspection, MoverError, View, Waiting};
 use farthing_treasury::plan::AMOUNT_MAX;
 
 use super::outcome::setbacks;
@@ -9,7 +9,7 @@ use crate::adapter::Now;
 use crate::order::Currency;
 use crate::workflow::bank_accounts::position_in;
 use crate::workflow::books::rail_account;
-use crate::workflow::demand::{self, Demand};
+use crate::workflow::demand;
 use crate::workflow::files::Error;
 use crate::workflow::files::store::FileStore;
 
@@ -38,28 +38,19 @@ pub(super) async fn inspect(
     } else {
         demand::waiting(store, now).await?
     };
-    for (pool, funds) in pools.iter().zip(&mut inspection.funds) {
-        let is_here = |payout: &&Demand| {
-            rail_account(banks.name_of(&payout.rail), payout.ledger) == pool.account.id
-        };
-        let total = |payouts: &[Demand]| {
-            rounded_up(
-                pool,
-                payouts
-                    .iter()
-                    .filter(is_here)
-                    .map(|payout| i128::from(payout.amount))
-                    .sum(),
-            )
-        };
-        let earlier = total(&before);
-        funds.demand = earlier.min(total(&after));
-        funds.demand_ended = earlier - funds.demand;
-        funds.needed_by = after
-            .iter()
-            .filter(is_here)
-            .map(|payout| payout.deadline)
-            .min();
+    for demand in &before {
+        let mut waiting = Waiting::default();
+        waiting.deadline = demand.deadline;
+        waiting.has_ended = after
+            .binary_search_by_key(&demand.payout, |later| later.payout)
+            .is_err();
+        for need in &demand.needs {
+            let account = rail_account(banks.name_of(&need.rail), demand.ledger);
+            if let Some(index) = pools.iter().position(|pool| pool.account.id == account) {
+                waiting.add_pool(index, rounded_up(&pools[index], need.amount.into()));
+            }
+        }
+        inspection.waiting.push(waiting);
     }
     // Last, so that a round that sees returned money also sees why it came back.
     inspection.setbacks = setbacks(store, &view.journal, now).await?;

@@ -5,6 +5,7 @@ use std::io;
 use futures::future::BoxFuture;
 use serde_json::json;
 
+use super::super::treasurer::Treasury;
 use super::*;
 use crate::calendar::Calendar;
 use crate::failure::Class;
@@ -13,7 +14,7 @@ use crate::http::{Answer, Endpoint, NoAnswer};
 use crate::iso20022::adapter::CreditTransferBank;
 use crate::route::Preference;
 use crate::workflow::files::{Listed, Transport};
-use crate::workflow::{Phase, demand};
+use crate::workflow::{Phase, bank_accounts, demand};
 
 const RAILS: &str = "currencies.EUR.fee = [{ fixed = 5 }]
 calendar = { cut_offs = ['16:00'], settlement = { business_days = 1 } }
@@ -197,7 +198,8 @@ impl Rails {
             .unwrap();
         waiting
             .into_iter()
-            .map(|demand| (demand.rail, demand.amount))
+            .flat_map(|demand| demand.needs)
+            .map(|need| (need.rail, need.amount))
             .collect()
     }
 
@@ -315,6 +317,65 @@ async fn a_payout_waits_for_funds_past_its_deadline_only_if_they_are_on_their_wa
         assert_eq!(rails.payout(1).await.created_at(), started);
         assert_eq!(rails.demand().await, []);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_payout_is_funded_at_another_rail_if_no_way_leads_to_its_first_choice() {
+    let rails = Rails::new(Preference::Cheapest, "").await;
+    let (site, reserve) = (&rails.site, AccountId(99));
+    let (ledger, clock) = (&site.world.ledger, &site.world.clock);
+    let account = Account {
+        id: reserve,
+        ledger: LEDGER,
+        code: 1,
+        ..Account::default()
+    };
+    ledger.apply(RequestBuilder::new(b"").accounts(&[account]));
+    assert!(site.apply(site.transfer(reserve, books::rail_account(RAIL, LEDGER), FUNDS)));
+    let instant =
+        "[[rail]]\nname = 'instant'\nadapter = 'simulated'\ncurrencies.EUR.amount_max = 9";
+    bank_accounts::register_in(&**ledger, &Registry::load(instant).unwrap())
+        .await
+        .unwrap();
+    let treasury = Treasury::new(ledger.clone(), clock.clone());
+    let band = "currency = 'EUR', lowest = 0, target = 0, highest = 9000000";
+    let rules = format!(
+        "limits.cost_per_day.EUR = 5000
+        ways = [{{ from = 'reserve', to = 'instant', rail = 'books', most = 900000 }}]
+        pools = [
+          {{ id = 'reserve', account = '{}', {band} }},
+          {{ id = 'bank', account = 'bank', {band} }},
+          {{ id = 'instant', account = 'instant', {band} }},
+        ]",
+        farthing_client::format_id(reserve.0)
+    );
+    treasury.set_rules(&rules).await.unwrap();
+
+    rails.start(1, None).await;
+    rails.work(5).await;
+    let needs = [(RAIL.to_owned(), 10_005), ("instant".to_owned(), 10_100)];
+    assert_eq!(rails.demand().await, needs);
+    treasury.act().await.unwrap();
+    rails.work(10).await;
+    assert_eq!(rails.state(1).await, "paid instant 1");
+    assert_eq!(site.world.balance(reserve.0).0, i128::from(FUNDS) - 10_100);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_payout_outlasts_its_deadline_for_funds_on_their_way_to_its_second_choice() {
+    let rails = Rails::new(Preference::Fastest, "").await;
+    let (site, cash) = (&rails.site, books::rail_account(RAIL, LEDGER));
+    assert!(site.apply(site.transfer(EQUITY, cash, FUNDS)));
+    assert!(site.apply(Transfer {
+        flags: farthing_ledger::TransferFlags::PENDING,
+        ..site.transfer(cash, EQUITY, FUNDS)
+    }));
+    rails.start(1, None).await;
+    rails.work(WEEKEND_MINUTES).await;
+    assert_eq!(rails.demand().await[0].0, "instant");
+    site.fund(FUNDS);
+    rails.work(10).await;
+    assert_eq!(rails.state(1).await, "sent bank 1");
 }
 
 #[tokio::test(start_paused = true)]
