@@ -53,6 +53,15 @@ impl Item {
                         }
             }
             Kind::Transfer => same_wallet,
+            // A move that was never sent has nothing to reverse. The credit that it took by amount is another move's.
+            Kind::Move
+                if other.is_guessed
+                    && other.parts.is_empty()
+                    && self.reported().net() < 0
+                    && !self.is_return =>
+            {
+                false
+            }
             Kind::Move => {
                 self.kind == Kind::Entry
                     && self.wallet == 0
@@ -232,7 +241,17 @@ impl Cash<'_> {
             let Some(groups) = expectations.get_mut(&amount).filter(|_| has_room(self)) else {
                 continue;
             };
-            let Some(at) = groups.iter().position(|group| group.iter().all(fits)) else {
+            // A credit that is not marked as a return counts as one only if nothing else expects it.
+            let is_last_resort = |group: &Group| {
+                amount > 0
+                    && !source.is_return
+                    && matches!(self.items[&group[0].0].kind, Kind::Order | Kind::Payout)
+            };
+            let best = groups
+                .iter()
+                .position(|group| !is_last_resort(group) && group.iter().all(fits));
+            let any = || groups.iter().position(|group| group.iter().all(fits));
+            let Some(at) = best.or_else(any) else {
                 continue;
             };
             if view == STATED && self.items[&groups[at][0].0].kind != Kind::Entry {

@@ -366,7 +366,7 @@ async fn a_payout_straight_into_a_cash_account_fails_the_checker() {
 
 #[test]
 fn schedules_with_many_equal_amounts_end_without_exceptions() {
-    for seed in [340, 1531, 1834] {
+    for seed in [340, 626, 1453, 1531, 1834] {
         assert_eq!(run(seed).0, [""; 0], "seed {seed}");
     }
 }
