@@ -43,6 +43,14 @@ public record AccountView(
     return Optional.ofNullable(Extras.of(this).credit());
   }
 
+  /**
+   * Returns the purpose of an unnamed account of Farthing's services, such as "Rail fees", or else
+   * "". The wording is not stable.
+   */
+  public String label() {
+    return Extras.of(this).label();
+  }
+
   AccountView with(Extras.OfAccount extras) {
     return new AccountView(
         account,
@@ -64,7 +72,9 @@ public record AccountView(
     int scale = wire.getScale();
     var extras =
         new Extras.OfAccount(
-            wire.getState(), Decode.optionalAmount(wire.getCredit(), scale).orElse(null));
+            wire.getState(),
+            Decode.optionalAmount(wire.getCredit(), scale).orElse(null),
+            wire.getLabel());
     return Optional.of(
         new AccountView(
             Decode.account(wire.getAccount(), scale),

@@ -100,6 +100,16 @@ public final class Client implements AutoCloseable {
     return new Reports(reads);
   }
 
+  /** Returns the reports for the month end: periods, liabilities, usage and the journal. */
+  public Books books() {
+    return new Books(reads, progress -> {});
+  }
+
+  /** Returns the lookups for support staff: transactions, keys, declines and payouts. */
+  public Lookups lookups() {
+    return new Lookups(reads);
+  }
+
   public CompletableFuture<List<Outcome>> createLedgers(List<Ledger> ledgers) {
     return Futures.checked(() -> writes.createLedgers(ledgers, reads.options()));
   }
@@ -195,10 +205,10 @@ public final class Client implements AutoCloseable {
 
   /**
    * Adds up balances at one point in the log, sorted by ledger and group. All groups are held in
-   * memory.
+   * memory. {@link Reports#totalDetails} also returns their labels.
    */
   public CompletableFuture<List<Total>> totals(TotalsQuery query) {
-    return reads.totals(query);
+    return reads.totals(query).thenApply(rows -> Decode.each(rows, TotalDetails::total));
   }
 
   /**

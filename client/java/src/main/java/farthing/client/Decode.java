@@ -44,6 +44,10 @@ final class Decode {
     return text.isEmpty() ? BigDecimal.ZERO : new BigDecimal(text);
   }
 
+  static Optional<BigDecimal> optionalDecimal(String text) {
+    return text.isEmpty() ? Optional.empty() : Optional.of(decimal(text));
+  }
+
   static BigDecimal amount(String text, int scale) {
     return decimal(text).setScale(Check.scale(scale));
   }

@@ -50,21 +50,35 @@ final class Extras {
     }
   }
 
-  record OfAccount(String state, BigDecimal credit) {
-    static final OfAccount NONE = new OfAccount("", null);
+  record OfAccount(String state, BigDecimal credit, String label) {
+    static final OfAccount NONE = new OfAccount("", null, "");
 
     OfAccount {
       state = Objects.requireNonNullElse(state, "");
+      label = Objects.requireNonNullElse(label, "");
     }
   }
 
   record OfTransfer(
-      Draw draw, boolean payeeControls, Boolean hasKey, List<GrantPart> grants, String spender) {
-    static final OfTransfer NONE = new OfTransfer(null, false, null, List.of(), "");
+      Draw draw,
+      boolean payeeControls,
+      Boolean hasKey,
+      List<GrantPart> grants,
+      String spender,
+      UUID transactionId,
+      String label,
+      String debitAccountLabel,
+      String creditAccountLabel,
+      UUID payoutId) {
+    static final OfTransfer NONE =
+        new OfTransfer(null, false, null, List.of(), "", null, "", "", "", null);
 
     OfTransfer {
       grants = Objects.requireNonNullElse(grants, List.of());
       spender = Objects.requireNonNullElse(spender, "");
+      label = Objects.requireNonNullElse(label, "");
+      debitAccountLabel = Objects.requireNonNullElse(debitAccountLabel, "");
+      creditAccountLabel = Objects.requireNonNullElse(creditAccountLabel, "");
     }
   }
 

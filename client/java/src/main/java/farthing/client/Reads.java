@@ -186,16 +186,16 @@ record Reads(Route route, Options options, Consistency consistency) {
         reply -> page(reply.getRowsList(), BalanceChange::from, reply.getNextPageToken()));
   }
 
-  CompletableFuture<List<Total>> totals(TotalsQuery query) {
-    Pager<Total> rows =
+  CompletableFuture<List<TotalDetails>> totals(TotalsQuery query) {
+    Pager<TotalDetails> rows =
         pager(
             "Billing/ListTotals",
             page -> query.wire.toBuilder().mergePage(page).setConsistency(consistency),
             TotalsPage.parser(),
-            reply -> page(reply.getRowsList(), Total::from, reply.getNextPageToken()));
-    Map<Total, Total> groups =
+            reply -> page(reply.getRowsList(), TotalDetails::new, reply.getNextPageToken()));
+    Map<Total, TotalDetails> groups =
         new TreeMap<>(Comparator.comparingLong(Total::ledger).thenComparing(Total::group));
-    return rows.forEachAsync(row -> groups.merge(row, row, Total::plus))
+    return rows.forEachAsync(row -> groups.merge(row.total(), row, TotalDetails::plus))
         .thenApply(done -> List.copyOf(groups.values()));
   }
 

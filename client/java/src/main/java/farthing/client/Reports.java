@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Statements, past balances, sums and payout lists, from {@link Client#reports}. */
 public final class Reports {
@@ -99,10 +100,25 @@ public final class Reports {
    * listed too, so leave it out of sums.
    */
   public Pager<PayoutView> payouts(PayoutQuery query) {
+    return payouts(query, PayoutView::from);
+  }
+
+  /** Like {@link #payouts}, with each payout's account name, delivery attempts and parts. */
+  public Pager<PayoutDetails> payoutDetails(PayoutQuery query) {
+    return payouts(query, PayoutDetails::new);
+  }
+
+  /** Like {@link Client#totals}, with the labels of service accounts. */
+  public CompletableFuture<List<TotalDetails>> totalDetails(TotalsQuery query) {
+    return reads.totals(query);
+  }
+
+  private <T> Pager<T> payouts(
+      PayoutQuery query, Function<LifecycleOuterClass.PayoutView, T> decode) {
     return reads.pager(
         "Lifecycle/ListPayouts",
         page -> query.wire.toBuilder().setPage(page).setConsistency(reads.consistency()),
         PayoutPage.parser(),
-        reply -> Reads.page(reply.getPayoutsList(), PayoutView::from, reply.getNextPageToken()));
+        reply -> Reads.page(reply.getPayoutsList(), decode, reply.getNextPageToken()));
   }
 }

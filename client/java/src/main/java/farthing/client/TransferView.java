@@ -100,6 +100,40 @@ public record TransferView(
     return Optional.ofNullable(Extras.of(this).hasKey());
   }
 
+  /**
+   * Returns its transaction, for {@link Lookups#findTransaction}. A plain transfer has its own id.
+   * It is empty if the node is too old to say.
+   */
+  public Optional<UUID> transactionId() {
+    return Optional.ofNullable(Extras.of(this).transactionId());
+  }
+
+  /**
+   * Returns what Farthing booked it for, such as "Payout", or "" for an ordinary payment. The
+   * wording is not stable.
+   */
+  public String label() {
+    return Extras.of(this).label();
+  }
+
+  /**
+   * Returns the debit account's {@link AccountView#label}. It names a bank account or edge only if
+   * the caller may read the account.
+   */
+  public String debitAccountLabel() {
+    return Extras.of(this).debitAccountLabel();
+  }
+
+  /** Like {@link #debitAccountLabel}, for the credit account. */
+  public String creditAccountLabel() {
+    return Extras.of(this).creditAccountLabel();
+  }
+
+  /** Returns the payout whose money it moves. */
+  public Optional<UUID> payoutId() {
+    return Optional.ofNullable(Extras.of(this).payoutId());
+  }
+
   TransferView with(Extras.OfTransfer extras) {
     return new TransferView(
         transfer,
@@ -127,7 +161,12 @@ public record TransferView(
             wire.getHold().getPayeeControls(),
             wire.hasHasKey() ? wire.getHasKey() : null,
             GrantPart.from(wire.getDraw()),
-            wire.getSpender());
+            wire.getSpender(),
+            Decode.optionalId(wire.getTransactionId()).orElse(null),
+            wire.getLabel(),
+            wire.getDebitAccountLabel(),
+            wire.getCreditAccountLabel(),
+            Decode.optionalId(wire.getPayoutId()).orElse(null));
     return Optional.of(
         new TransferView(
             Decode.transfer(wire.getTransfer(), scale),

@@ -3,6 +3,7 @@ package farthing.client;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,6 +13,7 @@ import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSerializer;
 import farthing.v1.BillingOuterClass;
 import farthing.v1.BillingOuterClass.TransactionResults;
+import farthing.v1.BooksOuterClass;
 import farthing.v1.StreamsOuterClass;
 import farthing.v1.WalletsOuterClass;
 import java.math.BigDecimal;
@@ -84,6 +86,44 @@ class JsonTest {
   }
 
   @Test
+  void aTransactionKeepsTheLabelsOfItsLegs() {
+    var payout = Ids.next();
+    var wire = BooksOuterClass.TransactionView.newBuilder().setId(ID).putMetadata("order", "17");
+    var leg = wire.addLegsBuilder().setTransactionId(ID).setPayoutId(payout.toString());
+    leg.setLabel("Payout").setDebitAccountLabel("Bank").setCreditAccountLabel("Rail fees");
+    leg.getTransferBuilder().setId(ID);
+    var copy = roundTrip(new TransactionView(wire.build()), TransactionView.class).legs().get(0);
+    assertEquals(
+        List.of("Payout", "Bank", "Rail fees"),
+        List.of(copy.label(), copy.debitAccountLabel(), copy.creditAccountLabel()));
+    assertEquals(Optional.of(Ids.parse(ID)), copy.transactionId());
+    assertEquals(Optional.of(payout), copy.payoutId());
+    var earlier = without(copy, TransferView.class, "label", "transactionId");
+    assertEquals("", earlier.label());
+    assertEquals(Optional.empty(), earlier.transactionId());
+  }
+
+  @Test
+  void anAccountKeepsItsLabel() {
+    var wire = BillingOuterClass.AccountView.newBuilder().setLabel("Rail fees");
+    wire.getAccountBuilder().setId(ID);
+    var copy = roundTrip(AccountView.from(wire.build()).orElseThrow(), AccountView.class);
+    assertEquals("Rail fees", copy.label());
+    assertEquals("", without(copy, AccountView.class, "label").label());
+  }
+
+  @Test
+  void aUsagePageKeepsAbsentAndZeroBalancesApart() {
+    var wire = BooksOuterClass.UsagePage.newBuilder().setOpeningBalance("0.00");
+    wire.addRowsBuilder().setDebits("-12345678901234567890.10");
+    var copy = roundTrip(new UsagePage(wire.build()), UsagePage.class);
+    assertEquals(Optional.of(new BigDecimal("0.00")), copy.openingBalance());
+    assertEquals(Optional.empty(), copy.rows().get(0).balance());
+    assertEquals(new BigDecimal("-12345678901234567890.10"), copy.rows().get(0).debits());
+    assertNotEquals(copy, new UsagePage(wire.clearOpeningBalance().build()));
+  }
+
+  @Test
   void aWalletKeepsItsOptions() {
     var income = Ids.next();
     var wire = WalletsOuterClass.WalletView.newBuilder().setAccountId(ID);
@@ -133,14 +173,20 @@ class JsonTest {
         List.of(
             AccountResult.class,
             Assessment.class,
+            FoundTransactions.class,
             FraudReport.class,
+            JournalLine.class,
             KeyedReceipt.class,
+            LiabilityRow.class,
             Outcome.class,
             Payout.class,
+            PayoutDetails.class,
             PayoutView.class,
+            PeriodRow.class,
             StatementPage.class,
             StreamResult.class,
             Total.class,
+            TotalDetails.class,
             WalletView.class)) {
       assertDoesNotThrow(() -> gson.getAdapter(type));
     }

@@ -110,6 +110,10 @@ public final class Driver {
       case "pay_keyed", "assess", "observe", "report" -> RiskOperations.run(edge(in), in);
       case "payouts_create", "payouts_get", "payouts_cancel", "payouts_list" ->
           PayoutOperations.run(in);
+      case "list_periods", "list_liabilities", "list_usage", "list_journal", "export_journal" ->
+          BookOperations.run(client.books(), in);
+      case "find_transaction", "find_by_key", "list_declines", "find_payout" ->
+          LookupOperations.run(client.lookups(), in);
       default -> BillingOperations.run(client, in);
     };
   }

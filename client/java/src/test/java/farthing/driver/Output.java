@@ -126,27 +126,22 @@ final class Output {
   }
 
   static Object transferView(TransferView it) {
-    return Map.of(
-        "id",
-        it.id(),
-        "kind",
-        name(it.kind()),
-        "amount",
-        it.amount().toPlainString(),
-        "key",
-        it.key(),
-        "draw",
-        it.draw().map(draw -> WalletOutput.draw(draw, it.grants())),
-        "spender",
-        it.spender(),
-        "description",
-        it.description(),
-        "metadata",
-        it.metadata(),
-        "refunded",
-        it.refunded().toPlainString(),
-        "hold_state",
-        it.hold().map(hold -> name(hold.state())).orElse(""));
+    return Map.ofEntries(
+        Map.entry("id", it.id()),
+        Map.entry("kind", name(it.kind())),
+        Map.entry("amount", it.amount().toPlainString()),
+        Map.entry("key", it.key()),
+        Map.entry("draw", it.draw().map(draw -> WalletOutput.draw(draw, it.grants()))),
+        Map.entry("spender", it.spender()),
+        Map.entry("description", it.description()),
+        Map.entry("metadata", it.metadata()),
+        Map.entry("refunded", it.refunded().toPlainString()),
+        Map.entry("hold_state", it.hold().map(hold -> name(hold.state())).orElse("")),
+        Map.entry("transaction_id", it.transactionId()),
+        Map.entry("label", it.label()),
+        Map.entry("debit_account_label", it.debitAccountLabel()),
+        Map.entry("credit_account_label", it.creditAccountLabel()),
+        Map.entry("payout_id", it.payoutId()));
   }
 
   static Object total(Total it) {
