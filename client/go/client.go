@@ -127,7 +127,11 @@ func (c *Client) Identify(ctx context.Context) (string, error) {
 
 // unary makes a call that is not batched.
 func (c *Client) unary(ctx context.Context, method string, request, reply proto.Message) (doubt bool, err error) {
-	data, err := encode(request)
+	return c.unaryUpTo(ctx, method, request, reply, maxRequestBytes)
+}
+
+func (c *Client) unaryUpTo(ctx context.Context, method string, request, reply proto.Message, maxBytes int) (doubt bool, err error) {
+	data, err := encodeUpTo(request, maxBytes)
 	if err != nil {
 		return false, err
 	}
@@ -142,12 +146,14 @@ func (c *Client) unary(ctx context.Context, method string, request, reply proto.
 }
 
 // encode runs before the first attempt, so invalid UTF-8 fails only its own call and leaves no doubt.
-func encode(request proto.Message) ([]byte, error) {
+func encode(request proto.Message) ([]byte, error) { return encodeUpTo(request, maxRequestBytes) }
+
+func encodeUpTo(request proto.Message, maxBytes int) ([]byte, error) {
 	data, err := proto.Marshal(request)
 	if err != nil {
 		return nil, invalid("%v", err)
 	}
-	return data, checkLimit("bytes", len(data), maxRequestBytes)
+	return data, checkLimit("bytes", len(data), maxBytes)
 }
 
 // encoded returns a message that marshals to data.

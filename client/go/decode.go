@@ -128,6 +128,8 @@ func (d *decoder) transferView(v *wire.TransferView) *TransferView {
 		DebitName: v.DebitAccountName, CreditName: v.CreditAccountName, Original: d.id(v.OriginalId),
 		Key: v.Key, Description: v.Description, Metadata: v.Metadata, Currency: v.Currency, Scale: uint8(v.Scale),
 		HasKey: v.GetHasKey() || v.Key != "", Grants: d.grantParts(v.Draw), Spender: v.Spender,
+		TransactionID: d.id(v.TransactionId), Label: v.Label, DebitLabel: v.DebitAccountLabel, CreditLabel: v.CreditAccountLabel,
+		PayoutID: d.id(v.PayoutId),
 	}
 	view.Amount = view.Units.Decimal(view.Scale)
 	if h := v.Hold; h != nil {

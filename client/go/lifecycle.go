@@ -2,7 +2,6 @@ package farthing
 
 import (
 	"context"
-	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
 	"google.golang.org/protobuf/proto"
@@ -94,21 +93,5 @@ func (c *Client) ListStatement(q StatementQuery) Pager[StatementPage] {
 			}
 		}
 		return []StatementPage{page}
-	})
-}
-
-// ListPayouts lists all payouts that the caller may see, oldest first. [Payouts] creates and cancels them.
-// The parts of a divided payout are listed too, so leave the status "divided" out of sums.
-func (c *Client) ListPayouts(q PayoutQuery) Pager[PayoutSummary] {
-	return newPager(c, "Lifecycle/ListPayouts", func(page *wire.PageRequest) proto.Message {
-		return &wire.ListPayoutsRequest{Account: q.Account, Status: q.Status, Ledger: q.Ledger, Page: page, Consistency: c.consistency}
-	}, func(d *decoder, page *wire.PayoutPage) []PayoutSummary {
-		return convert(page.Payouts, func(p *wire.PayoutView) PayoutSummary {
-			return PayoutSummary{
-				ID: d.id(p.Id), Status: p.Status, Amount: d.total(p.Amount), Currency: p.Currency, Debit: d.id(p.DebitAccountId),
-				PayeeName: p.PayeeName, PayeeAccount: p.PayeeAccount, Remittance: p.Remittance,
-				ReservedAt: time.Unix(0, int64(p.Timestamp)).UTC(), Ledger: p.Ledger,
-			}
-		})
 	})
 }

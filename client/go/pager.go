@@ -8,6 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// The page token of a report carries its unfinished sums, and can have 3 MiB.
+const maxPageRequestBytes = 4 << 20
+
 // Pager is a query that has not run yet. Its methods do not change it.
 type Pager[T any] struct {
 	lifetime context.Context
@@ -17,12 +20,13 @@ type Pager[T any] struct {
 }
 
 // PageSize sets the most rows per request. The default is 100, and the server caps it at 1,000.
+// A report keeps the rows of a period together, so its pages can have more.
 func (p Pager[T]) PageSize(size uint32) Pager[T] {
 	p.size = size
 	return p
 }
 
-// Reversed puts the newest rows first.
+// Reversed puts the newest rows first. Periods, liabilities, usage, the journal and declines have a fixed order.
 func (p Pager[T]) Reversed() Pager[T] {
 	p.reversed = true
 	return p
@@ -79,7 +83,7 @@ type pageReply[M any] interface {
 func newPager[T, M any, P pageReply[M]](c *Client, method string, request func(*wire.PageRequest) proto.Message, read func(*decoder, P) []T) Pager[T] {
 	return Pager[T]{lifetime: c.lifetime, fetch: func(ctx context.Context, page *wire.PageRequest) ([]T, string, error) {
 		reply := P(new(M))
-		if _, err := c.unary(ctx, method, request(page), reply); err != nil {
+		if _, err := c.unaryUpTo(ctx, method, request(page), reply, maxPageRequestBytes); err != nil {
 			return nil, "", err
 		}
 		var d decoder

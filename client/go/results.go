@@ -137,7 +137,7 @@ func (d *decoder) transactionResults(reply *wire.TransactionResults) []Transacti
 		result.Result = d.result(r.Status, r.Replayed, r.Refusal, reply.LogIndex)
 		result.TransferIDs, result.FailedLeg, result.Timestamp = convert(r.TransferIds, d.id), r.FailedLeg, r.Timestamp
 		for _, b := range r.Balances {
-			result.Balances = append(result.Balances, AccountBalance{d.id(b.AccountId), b.Name, d.total(b.Balance), d.total(b.Held)})
+			result.Balances = append(result.Balances, d.accountBalance(b))
 		}
 		for _, m := range r.Movements {
 			result.Movements = append(result.Movements, Movement{
@@ -149,6 +149,10 @@ func (d *decoder) transactionResults(reply *wire.TransactionResults) []Transacti
 		result.IsEdgePayment = r.IsEdgePayment
 	}
 	return results
+}
+
+func (d *decoder) accountBalance(b *wire.AccountBalance) AccountBalance {
+	return AccountBalance{d.id(b.AccountId), b.Name, d.total(b.Balance), d.total(b.Held)}
 }
 
 func (d *decoder) draw(draw *wire.Draw) Draw {

@@ -25,6 +25,8 @@ var _ map[struct {
 	NewGrant
 	LimitChange
 	Alert
+	Total
+	PayoutSummary
 }]bool
 
 func TestAKeyConflictIsADistinctDecline(t *testing.T) {

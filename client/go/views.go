@@ -39,6 +39,11 @@ type TransferView struct {
 	HasKey                bool       // Also if Key is not shown.
 	Grants                GrantParts // As in [Movement].
 	Spender               string     // As in [Movement].
+
+	TransactionID           ID     // For [Client.FindTransaction]. A plain transfer has its own id.
+	Label                   string // What Farthing booked it for, such as "Payout". Empty for an ordinary payment. Not stable.
+	DebitLabel, CreditLabel string // As from [Client.GetAccountLabels].
+	PayoutID                ID     // The payout whose money it moves.
 }
 
 // Hold is the current state of a hold.
@@ -63,6 +68,14 @@ func (c *Client) GetAccounts(ctx context.Context, references ...string) ([]*Acco
 	d := decoder{err: c.get(ctx, "Billing/GetAccounts", references, &reply)}
 	views := convert(reply.Accounts, d.accountView)
 	return exactly(len(references), views, d.err)
+}
+
+// GetAccountLabels says what each of up to 1,000 accounts of Farthing's services is for, such as "Rail fees".
+// Other accounts, and those that the caller cannot see, have an empty label. Labels are not stable.
+func (c *Client) GetAccountLabels(ctx context.Context, references ...string) ([]string, error) {
+	var reply wire.AccountPage
+	err := c.get(ctx, "Billing/GetAccounts", references, &reply)
+	return exactly(len(references), convert(reply.Accounts, (*wire.AccountView).GetLabel), err)
 }
 
 // GetTransfers returns a view or nil for each of up to 1,000 ids.

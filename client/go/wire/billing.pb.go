@@ -686,6 +686,7 @@ type AccountView struct {
 	Scale          uint32                 `protobuf:"varint,10,opt,name=scale,proto3" json:"scale,omitempty"`
 	State          string                 `protobuf:"bytes,20,opt,name=state,proto3" json:"state,omitempty"`
 	Credit         string                 `protobuf:"bytes,30,opt,name=credit,proto3" json:"credit,omitempty"`
+	Label          string                 `protobuf:"bytes,40,opt,name=label,proto3" json:"label,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -800,6 +801,13 @@ func (x *AccountView) GetState() string {
 func (x *AccountView) GetCredit() string {
 	if x != nil {
 		return x.Credit
+	}
+	return ""
+}
+
+func (x *AccountView) GetLabel() string {
+	if x != nil {
+		return x.Label
 	}
 	return ""
 }
@@ -1797,24 +1805,29 @@ func (x *Hold) GetPayeeControls() bool {
 }
 
 type TransferView struct {
-	state             protoimpl.MessageState `protogen:"open.v1"`
-	Transfer          *Transfer              `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
-	Kind              LegKind                `protobuf:"varint,2,opt,name=kind,proto3,enum=farthing.v1.LegKind" json:"kind,omitempty"`
-	DebitAccountName  string                 `protobuf:"bytes,3,opt,name=debit_account_name,json=debitAccountName,proto3" json:"debit_account_name,omitempty"`
-	CreditAccountName string                 `protobuf:"bytes,4,opt,name=credit_account_name,json=creditAccountName,proto3" json:"credit_account_name,omitempty"`
-	Key               string                 `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
-	Description       string                 `protobuf:"bytes,6,opt,name=description,proto3" json:"description,omitempty"`
-	Metadata          map[string]string      `protobuf:"bytes,7,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Hold              *Hold                  `protobuf:"bytes,8,opt,name=hold,proto3" json:"hold,omitempty"`
-	OriginalId        string                 `protobuf:"bytes,9,opt,name=original_id,json=originalId,proto3" json:"original_id,omitempty"`
-	Refunded          string                 `protobuf:"bytes,10,opt,name=refunded,proto3" json:"refunded,omitempty"`
-	Currency          string                 `protobuf:"bytes,11,opt,name=currency,proto3" json:"currency,omitempty"`
-	Scale             uint32                 `protobuf:"varint,12,opt,name=scale,proto3" json:"scale,omitempty"`
-	Draw              *Draw                  `protobuf:"bytes,30,opt,name=draw,proto3" json:"draw,omitempty"`
-	HasKey            *bool                  `protobuf:"varint,31,opt,name=has_key,json=hasKey,proto3,oneof" json:"has_key,omitempty"`
-	Spender           string                 `protobuf:"bytes,32,opt,name=spender,proto3" json:"spender,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Transfer           *Transfer              `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	Kind               LegKind                `protobuf:"varint,2,opt,name=kind,proto3,enum=farthing.v1.LegKind" json:"kind,omitempty"`
+	DebitAccountName   string                 `protobuf:"bytes,3,opt,name=debit_account_name,json=debitAccountName,proto3" json:"debit_account_name,omitempty"`
+	CreditAccountName  string                 `protobuf:"bytes,4,opt,name=credit_account_name,json=creditAccountName,proto3" json:"credit_account_name,omitempty"`
+	Key                string                 `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
+	Description        string                 `protobuf:"bytes,6,opt,name=description,proto3" json:"description,omitempty"`
+	Metadata           map[string]string      `protobuf:"bytes,7,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Hold               *Hold                  `protobuf:"bytes,8,opt,name=hold,proto3" json:"hold,omitempty"`
+	OriginalId         string                 `protobuf:"bytes,9,opt,name=original_id,json=originalId,proto3" json:"original_id,omitempty"`
+	Refunded           string                 `protobuf:"bytes,10,opt,name=refunded,proto3" json:"refunded,omitempty"`
+	Currency           string                 `protobuf:"bytes,11,opt,name=currency,proto3" json:"currency,omitempty"`
+	Scale              uint32                 `protobuf:"varint,12,opt,name=scale,proto3" json:"scale,omitempty"`
+	Draw               *Draw                  `protobuf:"bytes,30,opt,name=draw,proto3" json:"draw,omitempty"`
+	HasKey             *bool                  `protobuf:"varint,31,opt,name=has_key,json=hasKey,proto3,oneof" json:"has_key,omitempty"`
+	Spender            string                 `protobuf:"bytes,32,opt,name=spender,proto3" json:"spender,omitempty"`
+	TransactionId      string                 `protobuf:"bytes,40,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
+	Label              string                 `protobuf:"bytes,41,opt,name=label,proto3" json:"label,omitempty"`
+	DebitAccountLabel  string                 `protobuf:"bytes,42,opt,name=debit_account_label,json=debitAccountLabel,proto3" json:"debit_account_label,omitempty"`
+	CreditAccountLabel string                 `protobuf:"bytes,43,opt,name=credit_account_label,json=creditAccountLabel,proto3" json:"credit_account_label,omitempty"`
+	PayoutId           string                 `protobuf:"bytes,44,opt,name=payout_id,json=payoutId,proto3" json:"payout_id,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *TransferView) Reset() {
@@ -1948,6 +1961,41 @@ func (x *TransferView) GetHasKey() bool {
 func (x *TransferView) GetSpender() string {
 	if x != nil {
 		return x.Spender
+	}
+	return ""
+}
+
+func (x *TransferView) GetTransactionId() string {
+	if x != nil {
+		return x.TransactionId
+	}
+	return ""
+}
+
+func (x *TransferView) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *TransferView) GetDebitAccountLabel() string {
+	if x != nil {
+		return x.DebitAccountLabel
+	}
+	return ""
+}
+
+func (x *TransferView) GetCreditAccountLabel() string {
+	if x != nil {
+		return x.CreditAccountLabel
+	}
+	return ""
+}
+
+func (x *TransferView) GetPayoutId() string {
+	if x != nil {
+		return x.PayoutId
 	}
 	return ""
 }
@@ -2641,6 +2689,7 @@ type TotalsRow struct {
 	Balance       string                 `protobuf:"bytes,5,opt,name=balance,proto3" json:"balance,omitempty"`
 	Currency      string                 `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	Scale         uint32                 `protobuf:"varint,7,opt,name=scale,proto3" json:"scale,omitempty"`
+	Label         string                 `protobuf:"bytes,8,opt,name=label,proto3" json:"label,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2722,6 +2771,13 @@ func (x *TotalsRow) GetScale() uint32 {
 		return x.Scale
 	}
 	return 0
+}
+
+func (x *TotalsRow) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
 }
 
 type TotalsPage struct {
@@ -3183,7 +3239,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\aaccount\x18\x05 \x01(\v2\x18.farthing.v1.AccountViewR\aaccount\"c\n" +
 	"\x0eAccountResults\x124\n" +
 	"\aresults\x18\x01 \x03(\v2\x1a.farthing.v1.AccountResultR\aresults\x12\x1b\n" +
-	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\"\xe8\x03\n" +
+	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\"\xfe\x03\n" +
 	"\vAccountView\x12.\n" +
 	"\aaccount\x18\x01 \x01(\v2\x14.farthing.v1.AccountR\aaccount\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12 \n" +
@@ -3197,7 +3253,8 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x05scale\x18\n" +
 	" \x01(\rR\x05scale\x12\x14\n" +
 	"\x05state\x18\x14 \x01(\tR\x05state\x12\x16\n" +
-	"\x06credit\x18\x1e \x01(\tR\x06credit\x1a;\n" +
+	"\x06credit\x18\x1e \x01(\tR\x06credit\x12\x14\n" +
+	"\x05label\x18( \x01(\tR\x05label\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x12\n" +
@@ -3298,7 +3355,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\rposted_amount\x18\x03 \x01(\tR\fpostedAmount\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x04 \x01(\x04R\texpiresAt\x12%\n" +
-	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\x80\x05\n" +
+	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\xbc\x06\n" +
 	"\fTransferView\x121\n" +
 	"\btransfer\x18\x01 \x01(\v2\x15.farthing.v1.TransferR\btransfer\x12(\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12,\n" +
@@ -3316,7 +3373,12 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x05scale\x18\f \x01(\rR\x05scale\x12%\n" +
 	"\x04draw\x18\x1e \x01(\v2\x11.farthing.v1.DrawR\x04draw\x12\x1c\n" +
 	"\ahas_key\x18\x1f \x01(\bH\x00R\x06hasKey\x88\x01\x01\x12\x18\n" +
-	"\aspender\x18  \x01(\tR\aspender\x1a;\n" +
+	"\aspender\x18  \x01(\tR\aspender\x12%\n" +
+	"\x0etransaction_id\x18( \x01(\tR\rtransactionId\x12\x14\n" +
+	"\x05label\x18) \x01(\tR\x05label\x12.\n" +
+	"\x13debit_account_label\x18* \x01(\tR\x11debitAccountLabel\x120\n" +
+	"\x14credit_account_label\x18+ \x01(\tR\x12creditAccountLabel\x12\x1b\n" +
+	"\tpayout_id\x18, \x01(\tR\bpayoutId\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
@@ -3383,7 +3445,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"name_depth\x18\x05 \x01(\rR\tnameDepth\x12\x13\n" +
 	"\x05as_of\x18\x06 \x01(\x04R\x04asOf\x12,\n" +
 	"\x04page\x18\a \x01(\v2\x18.farthing.v1.PageRequestR\x04page\x12:\n" +
-	"\vconsistency\x18\b \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xdf\x01\n" +
+	"\vconsistency\x18\b \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xf5\x01\n" +
 	"\tTotalsRow\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\rR\x06ledger\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12#\n" +
@@ -3391,7 +3453,8 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x06totals\x18\x04 \x01(\v2\x1b.farthing.v1.BalanceAmountsR\x06totals\x12\x18\n" +
 	"\abalance\x18\x05 \x01(\tR\abalance\x12\x1a\n" +
 	"\bcurrency\x18\x06 \x01(\tR\bcurrency\x12\x14\n" +
-	"\x05scale\x18\a \x01(\rR\x05scale\"|\n" +
+	"\x05scale\x18\a \x01(\rR\x05scale\x12\x14\n" +
+	"\x05label\x18\b \x01(\tR\x05label\"|\n" +
 	"\n" +
 	"TotalsPage\x12*\n" +
 	"\x04rows\x18\x01 \x03(\v2\x16.farthing.v1.TotalsRowR\x04rows\x12&\n" +

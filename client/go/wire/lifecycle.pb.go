@@ -609,20 +609,25 @@ func (x *ListPayoutsRequest) GetConsistency() *Consistency {
 }
 
 type PayoutView struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Id             string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Status         string                 `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"`
-	DebitAccountId string                 `protobuf:"bytes,3,opt,name=debit_account_id,json=debitAccountId,proto3" json:"debit_account_id,omitempty"`
-	Ledger         uint32                 `protobuf:"varint,4,opt,name=ledger,proto3" json:"ledger,omitempty"`
-	Amount         string                 `protobuf:"bytes,5,opt,name=amount,proto3" json:"amount,omitempty"`
-	Currency       string                 `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
-	Scale          uint32                 `protobuf:"varint,7,opt,name=scale,proto3" json:"scale,omitempty"`
-	PayeeName      string                 `protobuf:"bytes,8,opt,name=payee_name,json=payeeName,proto3" json:"payee_name,omitempty"`
-	PayeeAccount   string                 `protobuf:"bytes,9,opt,name=payee_account,json=payeeAccount,proto3" json:"payee_account,omitempty"`
-	Remittance     string                 `protobuf:"bytes,10,opt,name=remittance,proto3" json:"remittance,omitempty"`
-	Timestamp      uint64                 `protobuf:"varint,11,opt,name=timestamp,proto3" json:"timestamp,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Id               string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Status           string                 `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"`
+	DebitAccountId   string                 `protobuf:"bytes,3,opt,name=debit_account_id,json=debitAccountId,proto3" json:"debit_account_id,omitempty"`
+	Ledger           uint32                 `protobuf:"varint,4,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Amount           string                 `protobuf:"bytes,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	Currency         string                 `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
+	Scale            uint32                 `protobuf:"varint,7,opt,name=scale,proto3" json:"scale,omitempty"`
+	PayeeName        string                 `protobuf:"bytes,8,opt,name=payee_name,json=payeeName,proto3" json:"payee_name,omitempty"`
+	PayeeAccount     string                 `protobuf:"bytes,9,opt,name=payee_account,json=payeeAccount,proto3" json:"payee_account,omitempty"`
+	Remittance       string                 `protobuf:"bytes,10,opt,name=remittance,proto3" json:"remittance,omitempty"`
+	Timestamp        uint64                 `protobuf:"varint,11,opt,name=timestamp,proto3" json:"timestamp,omitempty"`
+	DebitAccountName string                 `protobuf:"bytes,12,opt,name=debit_account_name,json=debitAccountName,proto3" json:"debit_account_name,omitempty"`
+	Rail             string                 `protobuf:"bytes,13,opt,name=rail,proto3" json:"rail,omitempty"`
+	Attempts         uint32                 `protobuf:"varint,14,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	LastFailure      string                 `protobuf:"bytes,15,opt,name=last_failure,json=lastFailure,proto3" json:"last_failure,omitempty"`
+	PartIds          []string               `protobuf:"bytes,16,rep,name=part_ids,json=partIds,proto3" json:"part_ids,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PayoutView) Reset() {
@@ -730,6 +735,41 @@ func (x *PayoutView) GetTimestamp() uint64 {
 		return x.Timestamp
 	}
 	return 0
+}
+
+func (x *PayoutView) GetDebitAccountName() string {
+	if x != nil {
+		return x.DebitAccountName
+	}
+	return ""
+}
+
+func (x *PayoutView) GetRail() string {
+	if x != nil {
+		return x.Rail
+	}
+	return ""
+}
+
+func (x *PayoutView) GetAttempts() uint32 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
+func (x *PayoutView) GetLastFailure() string {
+	if x != nil {
+		return x.LastFailure
+	}
+	return ""
+}
+
+func (x *PayoutView) GetPartIds() []string {
+	if x != nil {
+		return x.PartIds
+	}
+	return nil
 }
 
 type PayoutPage struct {
@@ -846,7 +886,7 @@ const file_farthing_v1_lifecycle_proto_rawDesc = "" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x16\n" +
 	"\x06ledger\x18\x03 \x01(\rR\x06ledger\x12,\n" +
 	"\x04page\x18\x04 \x01(\v2\x18.farthing.v1.PageRequestR\x04page\x12:\n" +
-	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xc2\x02\n" +
+	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xde\x03\n" +
 	"\n" +
 	"PayoutView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -863,7 +903,12 @@ const file_farthing_v1_lifecycle_proto_rawDesc = "" +
 	"remittance\x18\n" +
 	" \x01(\tR\n" +
 	"remittance\x12\x1c\n" +
-	"\ttimestamp\x18\v \x01(\x04R\ttimestamp\"\x8c\x01\n" +
+	"\ttimestamp\x18\v \x01(\x04R\ttimestamp\x12,\n" +
+	"\x12debit_account_name\x18\f \x01(\tR\x10debitAccountName\x12\x12\n" +
+	"\x04rail\x18\r \x01(\tR\x04rail\x12\x1a\n" +
+	"\battempts\x18\x0e \x01(\rR\battempts\x12!\n" +
+	"\flast_failure\x18\x0f \x01(\tR\vlastFailure\x12\x19\n" +
+	"\bpart_ids\x18\x10 \x03(\tR\apartIds\"\x8c\x01\n" +
 	"\n" +
 	"PayoutPage\x121\n" +
 	"\apayouts\x18\x01 \x03(\v2\x17.farthing.v1.PayoutViewR\apayouts\x12&\n" +

@@ -134,6 +134,9 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 		return d.statement(ctx, r)
 	case "list_payouts":
 		return rows(ctx, r, c.ListPayouts(farthing.PayoutQuery{Account: r.Account, Status: r.Status}), payoutSummary)
+	case "list_periods", "list_liabilities", "list_usage", "list_journal", "export_journal",
+		"find_transaction", "find_by_key", "list_declines", "find_payout":
+		return with(ctx, r, d.books)
 	case "pay", "pay_keyed", "assess", "observe", "report":
 		return with(ctx, r, d.atEdge)
 	case "payouts_create", "payouts_get", "payouts_cancel", "payouts_list":

@@ -258,6 +258,8 @@ func transferView(v *farthing.TransferView) any {
 	view := object{
 		"id": v.ID, "kind": v.Kind.String(), "amount": v.Amount, "key": v.Key,
 		"description": v.Description, "metadata": v.Metadata, "refunded": v.Refunded, "spender": v.Spender,
+		"transaction_id": optional(v.TransactionID), "label": v.Label, "payout_id": optional(v.PayoutID),
+		"debit_account_label": v.DebitLabel, "credit_account_label": v.CreditLabel,
 	}
 	if v.Draw != nil {
 		view["draw"] = draw(*v.Draw, v.Grants)

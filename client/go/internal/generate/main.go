@@ -39,7 +39,7 @@ func generate(source, output string) error {
 	// Each file comes after its imports.
 	add("farthing/edge/v1/", wire+"/edge", "edge", "risk")
 	add("farthing/v1/", wire, "common", "accounts", "transfers", "ledgers", "records", "queries", "packed", "admin",
-		"billing", "decoded", "streams", "wallets", "lifecycle", "imports")
+		"billing", "decoded", "streams", "wallets", "lifecycle", "imports", "books")
 	compiler := protocompile.Compiler{Resolver: &protocompile.SourceResolver{ImportPaths: []string{source}}}
 	files, err := compiler.Compile(context.Background(), names...)
 	if err != nil {

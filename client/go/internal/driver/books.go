@@ -1,0 +1,147 @@
+package main
+
+import (
+	"context"
+
+	farthing "farthing.internal/farthing.git/client/go"
+)
+
+var groupings = map[string]farthing.Grouping{
+	"": farthing.ByLedger, "ledger": farthing.ByLedger, "code": farthing.ByCode, "name": farthing.ByName, "account": farthing.ByAccount,
+}
+
+// booksRequest has the fields of every report and lookup.
+type booksRequest struct {
+	Accounts struct {
+		Account    string
+		NamePrefix string `json:"name_prefix"`
+		Ledger     uint32
+		Code       uint16
+		GroupBy    string `json:"group_by"`
+		NameDepth  uint32 `json:"name_depth"`
+		AccountKey string `json:"account_key"`
+	}
+	Range struct {
+		Since, Until string
+		Period       farthing.Period
+		TimeZone     string `json:"time_zone"`
+	}
+	AsOf           string   `json:"as_of"`
+	TimeZone       string   `json:"time_zone"`
+	ByTransaction  bool     `json:"by_transaction"`
+	BySpender      bool     `json:"by_spender"`
+	MetadataKeys   []string `json:"metadata_keys"`
+	IncludeOpening bool     `json:"include_opening"`
+	Decimals       *uint32
+	Format         farthing.JournalFormat
+	Client         string
+}
+
+func (d *driver) books(ctx context.Context, r *request, b booksRequest) (any, error) {
+	c, a := d.client, b.Accounts
+	accounts := farthing.ReportAccounts{
+		Account: a.Account, NamePrefix: a.NamePrefix, Ledger: a.Ledger, Code: a.Code,
+		GroupBy: named(groupings, a.GroupBy), NameDepth: a.NameDepth, AccountKey: a.AccountKey,
+	}
+	span := farthing.ReportRange{Since: b.Range.Since, Until: b.Range.Until, Period: b.Range.Period, TimeZone: b.Range.TimeZone}
+	journal := farthing.JournalQuery{Accounts: accounts, Range: span, IncludeOpening: b.IncludeOpening, Decimals: b.Decimals, PageSize: r.Size}
+	switch r.Op {
+	case "list_periods":
+		return rows(ctx, r, c.ListPeriods(farthing.PeriodQuery{Accounts: accounts, Range: span}), periodRow)
+	case "list_liabilities":
+		return rows(ctx, r, c.ListLiabilities(farthing.LiabilityQuery{Accounts: accounts, AsOf: b.AsOf, TimeZone: b.TimeZone}), liabilityRow)
+	case "list_usage":
+		return d.usage(ctx, r, farthing.UsageQuery{
+			Accounts: accounts, Range: span, ByTransaction: b.ByTransaction, BySpender: b.BySpender, MetadataKeys: b.MetadataKeys,
+		})
+	case "list_journal":
+		return rows(ctx, r, c.ListJournal(journal), journalLine)
+	case "export_journal":
+		return c.ExportJournal(ctx, b.Format, journal)
+	case "find_transaction":
+		found, err := c.FindTransaction(ctx, r.ID)
+		if found == nil {
+			return nil, err
+		}
+		return transactionView(*found), nil
+	case "find_by_key":
+		found, err := c.FindByKey(ctx, farthing.KeyQuery{Key: r.Key, Client: b.Client})
+		return object{"transactions": each(found.Transactions, transactionView), "searched": found.Searched}, err
+	case "list_declines":
+		return rows(ctx, r, c.ListDeclines(farthing.DeclineQuery{Account: r.Account, Range: span}), declineView)
+	}
+	return c.FindPayout(ctx, r.ID)
+}
+
+func (d *driver) usage(ctx context.Context, r *request, query farthing.UsageQuery) (any, error) {
+	first, _, err := d.client.ListUsagePages(query).PageSize(r.Size).Page(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	report := object{"opening_balance": first[0].OpeningBalance, "closing_balance": first[0].ClosingBalance}
+	query.OnProgress = func(p farthing.ReportProgress) { report["progress"] = p.Fraction }
+	report["rows"], err = rows(ctx, r, d.client.ListUsage(query), usageRow)
+	return report, err
+}
+
+func grouped(g farthing.ReportGroup, row object) object {
+	row["ledger"], row["currency"], row["group"], row["account_id"] = g.Ledger, g.Currency, g.Group, optional(g.AccountID)
+	return row
+}
+
+func periodRow(r farthing.PeriodRow) any {
+	return grouped(r.ReportGroup, object{
+		"period": r.Period, "account_count": r.AccountCount,
+		"opening_balance": r.OpeningBalance, "debits": r.Debits, "credits": r.Credits, "closing_balance": r.ClosingBalance,
+	})
+}
+
+func liabilityRow(r farthing.LiabilityRow) any {
+	return grouped(r.ReportGroup, object{
+		"account_count": r.AccountCount, "cash": r.Cash, "credit": r.Credit, "expired_credit": r.ExpiredCredit,
+		"debt": r.Debt, "balance": r.Balance,
+	})
+}
+
+func usageRow(r farthing.UsageRow) any {
+	return grouped(r.ReportGroup, object{
+		"period": r.Period, "label": r.Label, "spender": r.Spender, "metadata": r.Metadata,
+		"transaction_id": optional(r.TransactionID), "description": r.Description, "transaction_count": r.TransactionCount,
+		"debits": r.Debits, "credits": r.Credits, "refunded_debits": r.RefundedDebits, "refunded_credits": r.RefundedCredits,
+		"net": r.Net, "balance": r.Balance,
+	})
+}
+
+func journalLine(l farthing.JournalLine) any {
+	return object{
+		"entry": l.Entry, "date": l.Date, "ledger": l.Ledger, "currency": l.Currency, "kind": l.Kind,
+		"account": l.Account, "debit": l.Debit, "credit": l.Credit,
+	}
+}
+
+func transactionView(v farthing.TransactionView) any {
+	view := object{
+		"id": v.ID, "status": v.Status, "key": v.Key, "client": v.Client, "description": v.Description,
+		"metadata": v.Metadata, "legs": each(v.Legs, transferView),
+	}
+	if v.Decline != nil {
+		view["decline"] = declineView(*v.Decline)
+	}
+	return view
+}
+
+func declineView(v farthing.DeclineView) any {
+	view := object{
+		"transaction_id": v.TransactionID, "status": v.Status, "reason": v.Reason, "key": v.Key, "client": v.Client,
+		"description": v.Description, "spender": v.Spender, "amount": v.Amount, "currency": v.Currency,
+		"debit_account_id": optional(v.Debit), "debit_account_name": v.DebitName,
+		"credit_account_id": optional(v.Credit), "credit_account_name": v.CreditName,
+	}
+	if b := v.Balance; b != nil {
+		view["balance"] = object{"account_id": b.ID, "name": b.Name, "balance": b.Balance, "held": b.Held}
+	}
+	if v.ExceededLimit != nil {
+		view["exceeded_limit"] = limit(*v.ExceededLimit)
+	}
+	return view
+}
