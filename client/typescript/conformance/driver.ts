@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as sdk from "../src/index.js";
 import { camelCase, type Json, snakeCase } from "./json.js";
-import { runService } from "./services.js";
+import { runService, view } from "./services.js";
 
 let client: sdk.Client;
 const payments = new Map<string, sdk.Payment>();
@@ -35,7 +35,6 @@ const leg = ({ debit, credit, controlling_payee, original, ...item }: Json) => (
 
 const transaction = (item: Json) => ({ ...item, legs: item.legs?.map(leg) });
 const details = ({ overdraft_limit, ...item }: Json) => ({ ...item, overdraftLimit: overdraft_limit });
-const view = (item?: sdk.TransferView) => item && { ...item, hold_state: item.hold?.state };
 const ids = async (pages: sdk.Pages<{ id: bigint }>) => (await pages.toArray()).map(({ id }) => sdk.formatId(id));
 
 async function take<T>(

@@ -1,7 +1,8 @@
-/** The operations whose fields have the SDK's names: wallets, streams, lifecycle, keyed edge payments and payouts. */
+/** The operations whose fields have the SDK's names: wallets, streams, lifecycle, books, keyed edge payments and payouts. */
 
 import { readFileSync } from "node:fs";
 import * as sdk from "../src/index.js";
+import { accountRows, usage } from "./books.js";
 import { camelCase, type Json } from "./json.js";
 
 /** The protocol has a result where a call for one change throws. */
@@ -10,6 +11,9 @@ function asResult(error: unknown) {
   if (error instanceof sdk.KeyConflictError) return { status: error.kind };
   throw error;
 }
+
+export const view = (item?: sdk.TransferView) => item && { ...item, hold_state: item.hold?.state };
+const transaction = (found?: sdk.TransactionView) => found && { ...found, legs: found.legs.map(view) };
 
 async function statement(client: sdk.Client, query: Json, options: sdk.PageOptions) {
   const pages = client.listStatement(query, options);
@@ -45,6 +49,28 @@ export async function runService(client: sdk.Client, request: Json, options: sdk
       return statement(client, fields, options);
     case "list_payouts":
       return client.listPayouts(fields, options).toArray();
+    case "list_periods":
+      return accountRows(client.listPeriods(fields, options));
+    case "list_liabilities":
+      return accountRows(client.listLiabilities(fields, options));
+    case "list_usage":
+      return usage(client, fields, options);
+    case "list_journal":
+      return client.listJournal(fields, options).toArray();
+    case "export_journal": {
+      const { format, ...query } = fields;
+      return client.exportJournal(format, query, options);
+    }
+    case "find_transaction":
+      return client.findTransaction(fields.id, options).then(transaction);
+    case "find_by_key": {
+      const found = await client.findByKey(fields, options);
+      return { ...found, transactions: found.transactions.map(transaction) };
+    }
+    case "list_declines":
+      return client.listDeclines(fields, options).toArray();
+    case "find_payout":
+      return client.findPayout(fields.id, options);
     case "pay_keyed": {
       const receipt = await client.edge(edge, token).payKeyed({ key: fields.key, ...fields.payment }, options);
       return { ...receipt, paid: receipt.ok };

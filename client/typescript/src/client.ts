@@ -2,13 +2,13 @@ import { add } from "./amounts.js";
 import * as methods from "./billing/methods.js";
 import * as requests from "./billing/requests.js";
 import type * as types from "./billing/types.js";
+import { BooksClient } from "./books/client.js";
 import { flag, present } from "./checks.js";
 import { Edge } from "./edge/pay.js";
 import { EdgeRoute } from "./edge/route.js";
 import { applied } from "./errors.js";
 import { follow } from "./events.js";
 import { type Id, reference } from "./ids.js";
-import { LedgerClient } from "./ledger/client.js";
 import type { TransferFilter } from "./ledger/types.js";
 import * as lifecycle from "./lifecycle/methods.js";
 import type {
@@ -36,7 +36,7 @@ const SUMS = ["balance", "debitsPending", "debitsPosted", "creditsPending", "cre
  *
  * Calls retry until their deadline and fail with a `FarthingError`. A batch has one result per item, in order.
  */
-export class Client extends LedgerClient {
+export class Client extends BooksClient {
   readonly #edges = new Map<string, EdgeRoute>();
 
   /** Opens up to 1,000 accounts. Repeating an item unchanged succeeds. */

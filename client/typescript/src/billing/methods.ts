@@ -12,13 +12,14 @@ import * as wire from "../wire/farthing/v1/billing.js";
 import { DecodedEventPage, PollDecodedEventsRequest } from "../wire/farthing/v1/decoded.js";
 import type * as types from "./types.js";
 
-function accountView({ account, metadata, ...view }: wire.AccountView): types.AccountView {
+function accountView({ account, metadata, label, ...view }: wire.AccountView): types.AccountView {
   const stored = present(account);
   return serialisable({
     ...stored,
     ...view,
     flags: flagsOf(ACCOUNT_FLAGS, stored.flags),
     metadata: Object.fromEntries(metadata),
+    ...(label && { label }),
   });
 }
 
@@ -31,7 +32,8 @@ function movement({ draw, spender, suspended, ...moved }: wire.Movement) {
   return { ...moved, draw: draw && drawView(draw), ...(spender && { spender }), ...(suspended && { suspended }) };
 }
 
-function transferView({ transfer, metadata, kind, hold, spender, ...view }: wire.TransferView): types.TransferView {
+export function transferView({ transfer, metadata, kind, hold, ...fields }: wire.TransferView): types.TransferView {
+  const { spender, transactionId, label, debitAccountLabel, creditAccountLabel, payoutId, ...view } = fields;
   const { all: _all, asMuchAsPossible: _most, pendingId: _original, ...stored } = present(transfer);
   return serialisable({
     ...stored,
@@ -43,6 +45,11 @@ function transferView({ transfer, metadata, kind, hold, spender, ...view }: wire
     hold: hold && serialisable({ ...hold, state: nameOf(wire.HoldState, hold.state) }),
     draw: view.draw && drawView(view.draw),
     ...(spender && { spender }),
+    ...(transactionId && { transactionId }),
+    ...(label && { label }),
+    ...(debitAccountLabel && { debitAccountLabel }),
+    ...(creditAccountLabel && { creditAccountLabel }),
+    ...(payoutId && { payoutId }),
   });
 }
 
@@ -176,7 +183,9 @@ export const listBalances = unary("Billing/ListBalances", wire.ListBalancesReque
 }));
 
 export const listTotals = unary("Billing/ListTotals", wire.ListTotalsRequest, wire.TotalsPage, (page) => ({
-  items: page.rows.map(({ totals, ...row }) => serialisable({ ...row, ...present(totals) })),
+  items: page.rows.map(({ totals, label, ...row }) =>
+    serialisable({ ...row, ...present(totals), ...(label && { label }) }),
+  ),
   nextToken: page.nextPageToken,
 }));
 

@@ -81,7 +81,8 @@ export const updates = listOf(
 export const references = listOf(reference, BATCH_MAX);
 export const accountQuery = message(wire.ListAccountsRequest, { metadata });
 export const transferQuery = message(wire.ListTransfersRequest, { metadata, refundOf: uuid });
-export const totalsQuery = message(wire.ListTotalsRequest, { groupBy: choice(["ledger", "code", "name", "account"]) });
+export const grouping = choice(["ledger", "code", "name", "account"]);
+export const totalsQuery = message(wire.ListTotalsRequest, { groupBy: grouping });
 export const eventQuery = message(wire.PollEventsRequest, { account: reference });
 export const decodedEventQuery = message(PollDecodedEventsRequest, {
   account: reference,

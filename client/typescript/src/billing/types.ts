@@ -215,6 +215,8 @@ export interface AccountView extends View, Balances<Decimal> {
   state?: string;
   /** The granted credit that is part of `available`. Empty without grants. */
   credit?: Decimal;
+  /** What an unnamed account of Farthing's services is for, such as `Rail fees`. Not stable. */
+  label?: string;
 }
 
 export interface Hold {
@@ -249,6 +251,15 @@ export interface TransferView extends View {
   hasKey?: boolean;
   /** The label that it or its original was spent under, if the caller may read the wallet. */
   spender?: string;
+  /** For `findTransaction`. A plain transfer has its own id. */
+  transactionId?: string;
+  /** What Farthing booked it for, such as `Payout`. Unset for an ordinary payment. Not stable. */
+  label?: string;
+  /** As in {@link AccountView}. */
+  debitAccountLabel?: string;
+  creditAccountLabel?: string;
+  /** The payout whose money it moves. */
+  payoutId?: string;
 }
 
 export interface AccountQuery extends AccountFilter {
@@ -289,6 +300,8 @@ export interface Total extends Balances<Decimal> {
   group: string;
   accountCount: bigint;
   balance: Decimal;
+  /** For a service account or its code: the group in words. Not stable. */
+  label?: string;
 }
 
 export interface EventQuery {

@@ -5,7 +5,7 @@ import { metadata } from "../billing/requests.js";
 import { choice, message } from "../checks.js";
 import { reference, uuid } from "../ids.js";
 import { serialisable } from "../json.js";
-import type { PayoutStatus } from "../payouts/types.js";
+import type { PayoutStatus, PayoutView } from "../payouts/types.js";
 import { unary } from "../transport/transport.js";
 import { TransactionResults } from "../wire/farthing/v1/billing.js";
 import * as wire from "../wire/farthing/v1/lifecycle.js";
@@ -42,7 +42,21 @@ export const listStatement = unary(
   (page) => ({ items: page.rows.map(balanceChange), nextToken: page.nextPageToken, summary: page.summary }),
 );
 
+// Optional fields are absent when they are empty, because applications compare whole results.
+export function payoutView(payout: wire.PayoutView): PayoutView {
+  const { debitAccountName, rail, attempts, lastFailure, partIds, ...view } = payout;
+  return serialisable({
+    ...view,
+    status: view.status as PayoutStatus,
+    ...(debitAccountName && { debitAccountName }),
+    ...(rail && { rail }),
+    ...(attempts > 0 && { attempts }),
+    ...(lastFailure && { lastFailure }),
+    ...(partIds.length > 0 && { partIds }),
+  });
+}
+
 export const listPayouts = unary("Lifecycle/ListPayouts", wire.ListPayoutsRequest, wire.PayoutPage, (page) => ({
-  items: page.payouts.map((payout) => serialisable({ ...payout, status: payout.status as PayoutStatus })),
+  items: page.payouts.map(payoutView),
   nextToken: page.nextPageToken,
 }));

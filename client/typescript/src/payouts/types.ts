@@ -93,10 +93,20 @@ export interface PayoutSummary extends PayoutFields {
   reservedAt: string;
 }
 
-/** A row of `Client.listPayouts`. */
+/** A payout from `Client.listPayouts` or `Client.findPayout`. */
 export interface PayoutView extends PayoutFields {
   ledger: number;
   scale: number;
   /** When its funds were reserved, in nanoseconds since the epoch. */
   timestamp: bigint;
+  /** Unset unless the caller may read the account. */
+  debitAccountName?: string;
+  /** The rail of its current or successful order. */
+  rail?: string;
+  /** Orders sent so far. Unset before the first. */
+  attempts?: number;
+  /** The kind of its last failure, if it had one. */
+  lastFailure?: string;
+  /** The payouts that a divided one became. */
+  partIds?: string[];
 }
