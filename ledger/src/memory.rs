@@ -162,6 +162,13 @@ impl MemoryState {
         self.records.iter()
     }
 
+    pub(crate) fn first_record(
+        &self,
+        keys: std::ops::RangeInclusive<RecordKey>,
+    ) -> Option<&Record> {
+        self.records.range(keys).next().map(|(_, record)| record)
+    }
+
     /// Events that are not transfers, by sequence.
     pub fn events(&self) -> &[Event] {
         &self.events

@@ -26,7 +26,9 @@ pub use notes::{
     METADATA_VALUE_BYTES_MAX, Notes,
 };
 pub use options::{OPTIONS_FEATURE_LEVEL, Options};
-pub use rows::{AccountDetails, BillingEvent, Outcome, Refunds, Row, Setup, TransactionDetails};
+pub use rows::{
+    AccountDetails, BillingEvent, DeclinedPayment, Outcome, Refunds, Row, Setup, TransactionDetails,
+};
 pub use stream::{
     RATE_DECIMALS, STREAM_CODE, Stream, StreamAction, StreamChange, StreamReceipt, StreamState,
 };

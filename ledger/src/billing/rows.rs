@@ -1,7 +1,9 @@
 //! Keys and values of the billing rows and events.
 
 use super::encoding::{Field, layout};
-use super::wallet::{Counted, Decline, Draw, GrantState, Lapse, SpenderLimits, Sweep, Wallet};
+use super::wallet::{
+    Counted, Decline, Draw, GrantState, Lapse, PostedCredit, SpenderLimits, Sweep, Wallet,
+};
 use super::{NAMESPACE, Name, Notes, Stream};
 use crate::event::{Event, EventBody};
 use crate::ids::{AccountId, TransferId};
@@ -53,6 +55,10 @@ pub enum Row<'a> {
     LastStream(AccountId),
     /// The id, little-endian, of the transfer that billed the rest of a hold's cost after another client had captured less.
     Supplement(TransferId),
+    /// [`PostedCredit`], by the first sequence that it covers and its time. An account's rows sort newest first.
+    PostedCredit(AccountId, u64, u64),
+    /// [`DeclinedPayment`], by its time. An account's rows sort newest first.
+    DeclineOf(AccountId, u64),
 }
 
 impl Row<'_> {
@@ -76,6 +82,13 @@ impl Row<'_> {
             Self::Counted(account, id) => key(&[b"l", &account.0.to_be_bytes(), &id.to_be_bytes()]),
             Self::LastStream(id) => key(&[b"e", &id.0.to_be_bytes()]),
             Self::Supplement(id) => key(&[b"m", &id.0.to_be_bytes()]),
+            Self::PostedCredit(id, sequence, time) => key(&[
+                b"q",
+                &id.0.to_be_bytes(),
+                &(!sequence).to_be_bytes(),
+                &(!time).to_be_bytes(),
+            ]),
+            Self::DeclineOf(id, time) => key(&[b"z", &id.0.to_be_bytes(), &(!time).to_be_bytes()]),
             Self::Swept => key(&[b"y"]),
             Self::Notice(id) => key(&[b"v", &id.0.to_be_bytes()]),
             Self::Setup => key(&[b"s"]),
@@ -107,6 +120,8 @@ impl Row<'_> {
                 Some(b'w') => Wallet::from_bytes(value).is_some(),
                 Some(b'p') => SpenderLimits::from_bytes(value).is_some(),
                 Some(b'u') => Draw::from_bytes(value).is_some(),
+                Some(b'q') => PostedCredit::from_bytes(value).is_some(),
+                Some(b'z') => DeclinedPayment::from_bytes(value).is_some(),
                 Some(b'x') => Lapse::from_bytes(value).is_some(),
                 Some(b'y') => Sweep::from_bytes(value).is_some(),
                 Some(b'r') => Refunds::from_bytes(value).is_some(),
@@ -189,6 +204,33 @@ pub struct Outcome {
     pub leg: u8,
 }
 layout!(Outcome: fingerprint, status, leg);
+
+/// A declined transaction in the list of one of its accounts, from feature level 4.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+#[non_exhaustive]
+pub struct DeclinedPayment<'a> {
+    /// The transaction's id.
+    pub id: u128,
+    /// See [`super::BillingStatus`].
+    pub status: u32,
+    /// The last change before the decline, which determines the balances.
+    pub sequence: u64,
+    /// The debit account of the declined leg; 0 if it is unknown.
+    pub debit: u128,
+    /// Its credit account; 0 if it is unknown.
+    pub credit: u128,
+    /// What that leg asked for.
+    pub amount: u128,
+    /// Who sent it.
+    pub principal: &'a str,
+    /// Its idempotency key.
+    pub key: &'a str,
+    /// The label that it was sent with.
+    pub spender: &'a str,
+    /// Its description.
+    pub description: &'a str,
+}
+layout!(DeclinedPayment<'a>, usually 192: id, status, sequence, debit, credit, amount, principal, key, spender, description);
 
 /// The refunds of one transfer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

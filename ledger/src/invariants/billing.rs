@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use super::Violation;
-use crate::billing::wallet::Draw;
+use crate::billing::wallet::{Draw, PostedCredit};
 use crate::billing::{AccountDetails, BillingEvent, NAMESPACE, Refunds, Row, Stream};
 use crate::state::{Seen, View};
 use crate::{
@@ -21,6 +21,10 @@ pub trait Rows {
     fn find_transfer(&self, id: TransferId) -> Result<Option<Transfer>, Self::Error>;
     /// A transfer's wallet details, if it has any.
     fn find_draw(&self, id: TransferId) -> Result<Option<Draw>, Self::Error>;
+    /// A wallet's newest row of posted credit, or the default if it has none. `None` skips the check of that row.
+    fn find_posted_credit(&self, _id: AccountId) -> Result<Option<PostedCredit>, Self::Error> {
+        Ok(None)
+    }
 }
 
 /// Takes every event and every record of one state, in any order.
@@ -179,6 +183,13 @@ impl Rows for MemoryState {
         Ok(self
             .record(&Row::Draw(id).key())
             .and_then(|row| Draw::from_bytes(&row.value)))
+    }
+
+    fn find_posted_credit(&self, id: AccountId) -> Result<Option<PostedCredit>, Infallible> {
+        let [newest, oldest] = [u64::MAX, 0].map(|end| Row::PostedCredit(id, end, end).key());
+        let row = self.first_record(newest..=oldest);
+        let credit = row.and_then(|row| PostedCredit::from_bytes(&row.value));
+        Ok(Some(credit.unwrap_or_default()))
     }
 
     fn find_account(&self, id: AccountId) -> Result<Option<Account>, Infallible> {

@@ -4,7 +4,8 @@ use super::billing::hash;
 use super::{Rows, Violation};
 use crate::billing::Refunds;
 use crate::billing::wallet::{
-    Draw, DrawKind, GrantState, Lapse, Limit, Part, SpenderLimits, Wallet,
+    Draw, DrawKind, GrantState, Lapse, Limit, Part, PostedCredit, SpenderLimits, Wallet,
+    WalletExtension,
 };
 use crate::{AccountFlags, AccountId, Transfer, TransferFlags, TransferId};
 
@@ -50,7 +51,7 @@ impl WalletAudit {
                 for part in &extension.displaced {
                     self.credit = self.credit.wrapping_add(weight(part));
                 }
-                self.wallet(AccountId(id), &wallet, rows)?;
+                self.wallet(AccountId(id), &wallet, &extension, rows)?;
             }
             b'c' => {
                 let GrantState { parked, sale } = GrantState::from_bytes(value).unwrap_or_default();
@@ -107,6 +108,7 @@ impl WalletAudit {
         &mut self,
         id: AccountId,
         wallet: &Wallet,
+        extension: &WalletExtension,
         rows: &R,
     ) -> Result<(), R::Error> {
         let account = rows.find_account(id)?.unwrap_or_default();
@@ -116,6 +118,15 @@ impl WalletAudit {
         self.expect(account.reserved == wallet.marks(), 14, || {
             format!("account {id} is not marked as its wallet row requires")
         });
+        if let Some(ended_held) = extension.ended_held
+            && let Some(newest) = rows.find_posted_credit(id)?
+        {
+            let agrees = newest.after(account.debits_posted)
+                == PostedCredit::of(&account, wallet, extension);
+            self.expect(agrees && ended_held <= account.debits_pending, 14, || {
+                format!("the history of the credit of account {id} differs from its wallet")
+            });
+        }
         let is_covered = !is_prepaid || wallet.debt(&account) <= wallet.debt_allowed;
         self.expect(is_covered, 15, || {
             format!("the balance of account {id} does not cover its credit and holds")

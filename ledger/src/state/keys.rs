@@ -157,7 +157,8 @@ pub fn round_one(entry: &EntryReader<'_>, clock: &Clock) -> Keys {
                 .extend(section.settings().map(|item| item.setting));
         }
     }
-    if !keys.transfers.is_empty()
+    if has_pulse
+        || !keys.transfers.is_empty()
         || keys.namespaces.contains(&crate::edge::NAMESPACE)
         || keys
             .records

@@ -5,10 +5,12 @@
 
 mod changes;
 mod limit;
+mod posted;
 mod rows;
 
 pub use changes::{LimitChange, NewGrant, Notice, Sweep};
 pub use limit::{Exceeded, Limit, Period, Schedule, SpenderLimits};
+pub use posted::PostedCredit;
 pub(crate) use rows::{Counted, CountedDebit, GrantState, Sale};
 pub use rows::{Decline, Draw, DrawKind, Lapse, Part};
 
@@ -155,8 +157,10 @@ pub struct WalletExtension {
     pub alert_ignores_holds: bool,
     /// The funds have been low since the alert was set, so reaching the threshold arms it.
     pub alert_is_new: bool,
+    /// What open holds reserve of grants that have ended. `None` until the wallet has a [`PostedCredit`] row.
+    pub ended_held: Option<u128>,
 }
-layout!(@fields WalletExtension: displaced, alert_ignores_holds, alert_is_new);
+layout!(@fields WalletExtension: displaced, alert_ignores_holds, alert_is_new, ended_held);
 
 impl Wallet {
     /// The `reserved` field of its account.

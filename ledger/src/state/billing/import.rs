@@ -2,18 +2,19 @@
 //!
 //! They share their ids with plain transfers, so a row of a file is booked once however it is sent, and by whom.
 
-use super::record;
+use super::{declines, record};
 use crate::billing::{BillingStatus, Row, Transaction, TransactionDetails};
 use crate::event::EventBody;
 use crate::state::create_transfer::create_transfer;
 use crate::state::policy::{Policy, Time, WalletTerms};
 use crate::state::{Broken, Overlay, View};
+use crate::status::CreateTransferStatus as Status;
 use crate::transfer::TransferFlags;
 
 /// Returns the status of the transfer.
 pub(super) fn apply<V: View>(
     overlay: &mut Overlay<'_, V>,
-    transaction: Transaction<'_>,
+    mut transaction: Transaction<'_>,
     principal: &str,
     now: u64,
 ) -> Result<u32, Broken> {
@@ -33,7 +34,7 @@ pub(super) fn apply<V: View>(
         principal,
         key: transaction.key,
         refunds: vec![None],
-        notes: transaction.notes,
+        notes: std::mem::take(&mut transaction.notes),
     };
 
     overlay.begin_chain();
@@ -61,6 +62,11 @@ pub(super) fn apply<V: View>(
     match status {
         0 => overlay.keep_chain(),
         _ => overlay.undo_chain(),
+    }
+    // Any other status is that of a repeat or of a malformed transfer.
+    if is_charge && Status::from_code(status).is_some_and(Status::is_transient) {
+        let texts = [principal, "", details.notes.description];
+        declines::list(overlay, &transaction, (0, status), texts, now);
     }
     Ok(status)
 }

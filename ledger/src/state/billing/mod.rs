@@ -1,6 +1,7 @@
 //! Applies billing commands. Each is atomic and independent of the others in its request.
 
 mod accounts;
+mod declines;
 pub(super) mod holds;
 mod import;
 mod leg;

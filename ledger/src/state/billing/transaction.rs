@@ -3,7 +3,7 @@
 //! The id of the first leg stands for the key: it is used up whatever the result, so the index of transfer ids finds repeats.
 
 use super::leg::Legs;
-use super::{holds, put, record};
+use super::{declines, holds, put, record};
 use crate::billing::{
     BillingStatus as Status, Leg, Options, Outcome, Row, Transaction, TransactionDetails,
 };
@@ -28,6 +28,7 @@ pub(super) fn apply<V: View>(
     if overlay.seen(TransferId(id)).is_some() {
         return Ok(Status::Repeated.code());
     }
+    let description = transaction.notes.description;
     overlay.begin_chain();
     let Some((
         leg,
@@ -57,6 +58,10 @@ pub(super) fn apply<V: View>(
         );
     }
     put(overlay, Row::Declined(id), row, now);
+    if options.sweep.is_none() {
+        let texts = [principal, &options.spender, description];
+        declines::list(overlay, &transaction, (leg, status), texts, now);
+    }
     legs[usize::from(leg)].status = status;
     Ok(status)
 }

@@ -57,6 +57,7 @@ impl<V: View> Overlay<'_, V> {
     /// Undoes everything since the chain began, except the passing of time and the refusals.
     pub(in crate::state) fn undo_chain(&mut self) {
         self.touched.clear();
+        self.irregular.clear();
         let Some(mark) = self.chain.take() else {
             return;
         };

@@ -82,6 +82,10 @@ pub(in crate::state) struct Overlay<'a, V> {
     chain: Option<Mark>,
     /// Slots of the wallets whose funds may have changed since alerts were last evaluated.
     touched: Vec<usize>,
+    /// Slots of the wallets that need a row of posted credit when the current transfer, chain or command ends.
+    pub(in crate::state) irregular: Vec<usize>,
+    /// The last sequence before that transfer, chain or command.
+    pub(in crate::state) finished_sequence: u64,
 }
 
 impl<'a, V: View> Overlay<'a, V> {
@@ -111,6 +115,8 @@ impl<'a, V: View> Overlay<'a, V> {
             journal: Vec::new(),
             chain: None,
             touched: Vec::new(),
+            irregular: Vec::new(),
+            finished_sequence: view.clock().sequence,
         }
     }
 

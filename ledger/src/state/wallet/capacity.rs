@@ -1,7 +1,7 @@
 //! The bound on the grants in a wallet's row. A spent grant makes room without ending, so a refund can still restore its credit.
 
 use super::grants::give_back;
-use super::{edit_grant_state, grant_state};
+use super::{WalletRow, edit_grant_state, grant_state};
 use crate::AccountId;
 use crate::billing::BillingStatus;
 use crate::billing::wallet::{GRANTS_MAX, Grant, Part, RULES_FEATURE_LEVEL, Wallet};
@@ -23,13 +23,15 @@ pub(super) fn has_room(wallet: &Wallet, now: u64) -> bool {
 pub(super) fn add<V: View>(
     overlay: &mut Overlay<'_, V>,
     account: AccountId,
-    wallet: &mut Wallet,
+    wallet: &mut WalletRow,
     grant: Grant,
     now: u64,
 ) {
+    wallet.is_irregular = true;
     while wallet.grants.len() >= GRANTS_MAX
         && let Some(expired) = remove_first(wallet, |grant| grant.expires_at <= now)
     {
+        wallet.note_end(&expired);
         give_back(
             overlay,
             account,

@@ -71,6 +71,10 @@ impl WalletRow {
         if let Some(grant) = self.grants.iter_mut().find(|grant| grant.id == part.grant) {
             debug_assert!(part.amount <= grant.held);
             grant.held = grant.held.saturating_sub(part.amount);
+        } else if let Some(held) = &mut self.extension.ended_held {
+            // Grants that ended below feature level 4 were not counted.
+            self.is_irregular |= part.amount > *held;
+            *held = held.saturating_sub(part.amount);
         }
         part
     }

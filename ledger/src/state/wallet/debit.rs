@@ -96,6 +96,9 @@ pub(in crate::state) fn admit<V: View>(
         Purpose::Charge { backing: 0 }
     };
     let parts = wallet.spend(is_usable, amount, purpose);
+    if !is_hold {
+        wallet.note_debit(amount, &parts);
+    }
     let paid_in_cash = amount - parts.iter().map(|part| part.amount).sum::<u128>();
     // It includes the cash that now backs other holds.
     let from_cash = amount - (usable - wallet.free_credit(is_usable));

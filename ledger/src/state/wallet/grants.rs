@@ -153,6 +153,7 @@ pub(in crate::state) fn revoke<V: View>(
     let Some(grant) = capacity::take(overlay, &mut wallet, id, now) else {
         return Ok(Status::GrantNotFound.into());
     };
+    wallet.note_end(&grant);
     store(overlay, slot, &wallet, now);
     book_return(
         overlay,
@@ -181,6 +182,7 @@ pub(in crate::state) fn sweep<'a, V: View>(
     let mut wallet = load(overlay, slot);
     let is_expired = |grant: &Grant| grant.id == sweep.grant && grant.expires_at <= now;
     if let Some(expired) = capacity::remove_first(&mut wallet, is_expired) {
+        wallet.note_end(&expired);
         wallet.lapsed += expired.remaining;
         entry.part.amount += expired.remaining;
     }
@@ -217,6 +219,7 @@ pub(in crate::state) fn sweep<'a, V: View>(
             now,
         ),
     }
+    wallet.is_irregular |= entry.part.amount > 0;
     store(overlay, slot, &wallet, now);
     Ok(status)
 }

@@ -125,6 +125,7 @@ fn release_wallet<V: View>(
     spent
         .parts
         .extend(wallet.spend(is_usable, rest, Purpose::Charge { backing }));
+    wallet.note_debit(posted, &spent.parts);
 
     let unspent = CountedDebit {
         admitted_at: hold.timestamp,

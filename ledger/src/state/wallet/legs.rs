@@ -164,6 +164,7 @@ pub(in crate::state) fn refund<V: View>(
         return Ok(result);
     }
     let mut wallet = load(overlay, slot);
+    wallet.is_irregular = true;
     for part in &parts {
         if let Err(status) = capacity::revive(overlay, &mut wallet, *part, now) {
             return Ok(status.into());

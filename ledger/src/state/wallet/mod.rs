@@ -8,6 +8,7 @@ pub(super) mod grants;
 pub(super) mod holds;
 pub(super) mod legs;
 mod limits;
+mod posted;
 mod reads;
 mod returns;
 pub(super) mod room;
@@ -21,7 +22,9 @@ pub(super) use reads::announce;
 use super::billing::{put, record};
 use super::{Broken, Overlay, View};
 use crate::billing::Row;
-use crate::billing::wallet::{Draw, GrantState, Notice, Sweep, Wallet, WalletExtension};
+use crate::billing::wallet::{
+    Draw, GrantState, Notice, RULES_FEATURE_LEVEL, Sweep, Wallet, WalletExtension,
+};
 use crate::{Account, AccountId, EventBody, TransferId};
 
 /// A wallet's whole row.
@@ -29,6 +32,8 @@ use crate::{Account, AccountId, EventBody, TransferId};
 struct WalletRow {
     wallet: Wallet,
     extension: WalletExtension,
+    /// Its credit has changed in a way that its last [`crate::billing::wallet::PostedCredit`] does not predict.
+    is_irregular: bool,
 }
 
 impl std::ops::Deref for WalletRow {
@@ -89,13 +94,17 @@ fn edit_grant_state<V: View>(
 
 fn load<V: View>(overlay: &mut Overlay<'_, V>, slot: usize) -> WalletRow {
     let account = *overlay.account(slot);
-    if account.has_wallet()
-        && let Some((wallet, extension)) = read(overlay, Row::Wallet(account.id), Wallet::split)
-    {
-        return WalletRow { wallet, extension };
-    }
     let mut row = WalletRow::default();
-    row.wallet.debt_allowed = account.overdrawn();
+    if account.has_wallet()
+        && let Some(stored) = read(overlay, Row::Wallet(account.id), Wallet::split)
+    {
+        (row.wallet, row.extension) = stored;
+    } else {
+        row.wallet.debt_allowed = account.overdrawn();
+    }
+    if row.extension.ended_held.is_none() && overlay.has_level(RULES_FEATURE_LEVEL) {
+        (row.extension.ended_held, row.is_irregular) = (Some(0), true);
+    }
     row
 }
 
@@ -113,6 +122,9 @@ fn store<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, wallet: &WalletRow,
     }
     if wallet.alert.is_some() {
         overlay.touch(slot);
+    }
+    if wallet.is_irregular && wallet.extension.ended_held.is_some() {
+        overlay.irregular.push(slot);
     }
     put(
         overlay,
@@ -143,15 +155,15 @@ fn notify<V: View>(
 /// Ends a transfer, chain, command or pulse. Alerts are evaluated only here, so that a dip within one causes no event.
 #[inline]
 pub(super) fn finish<V: View>(overlay: &mut Overlay<'_, V>) -> Result<(), Broken> {
-    let Some(touched) = overlay.take_touched() else {
-        return Ok(());
-    };
-    for slot in touched {
-        if overlay.account(slot).has_alert() {
-            settings::check_alert(overlay, slot)?;
+    if let Some(touched) = overlay.take_touched() {
+        for slot in touched {
+            if overlay.account(slot).has_alert() {
+                settings::check_alert(overlay, slot)?;
+            }
         }
+        // Storing an alert touches its wallet again.
+        overlay.take_touched();
     }
-    // Storing an alert touches its wallet again.
-    overlay.take_touched();
+    posted::finish(overlay);
     Ok(())
 }

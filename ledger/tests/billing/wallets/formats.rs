@@ -1,10 +1,10 @@
 //! The bytes of wallet rows, events and options, which must never change.
 
 use farthing_ledger::billing::wallet::{
-    Alert, Decline, Draw, DrawKind, Exceeded, Grant, Lapse, Limit, LimitChange, Part, Schedule,
-    SpenderLimits, Sweep, Wallet,
+    Alert, Decline, Draw, DrawKind, Exceeded, Grant, Lapse, Limit, LimitChange, Part, PostedCredit,
+    Schedule, SpenderLimits, Sweep, Wallet,
 };
-use farthing_ledger::billing::{Command, Options, decode, has_unknown_command};
+use farthing_ledger::billing::{Command, DeclinedPayment, Options, decode, has_unknown_command};
 use farthing_ledger::{EventBody, RecordItem, Request};
 
 use super::*;
@@ -252,7 +252,7 @@ fn the_rows_of_level_4_are_frozen() {
         limit(Period::Day, 9),
         Order::alert(WALLET, 1, 1).with(|options| options.alert_ignores_holds = true),
     ]);
-    let extension = bytes(&format!("1:2 {}:16 {expiry}:8 5:16 1 0", sold.id.0));
+    let extension = bytes(&format!("1:2 {}:16 {expiry}:8 5:16 1 0 1 0:16", sold.id.0));
     assert_eq!(
         world.row(Row::Wallet(AccountId(WALLET))),
         [world.wallet().to_bytes(), extension].concat()
@@ -270,5 +270,35 @@ fn the_rows_of_level_4_are_frozen() {
     assert_eq!(
         world.row(Row::Counted(AccountId(WALLET), 7)),
         bytes(&format!("1:2 {}:8 3:16 0:2", deposit.timestamp))
+    );
+}
+
+#[test]
+fn credit_history_and_declines_are_frozen() {
+    let mut credit = PostedCredit::default();
+    (credit.debits_posted, credit.ended) = (1, 5);
+    credit.parts.push(Part {
+        grant: 2,
+        expires_at: 3,
+        amount: 4,
+    });
+    assert_eq!(credit.to_bytes(), bytes("1:16 1:2 2:16 3:8 4:16 5:16"));
+    assert_eq!(
+        Row::PostedCredit(AccountId(1), 2, 3).key().key(),
+        bytes("113 0:15 1 -1:7 253 -1:7 252")
+    );
+
+    let mut decline = DeclinedPayment::default();
+    (decline.id, decline.status, decline.sequence) = (1, 2, 3);
+    (decline.debit, decline.credit, decline.amount) = (4, 5, 6);
+    (decline.principal, decline.key) = ("a", "b");
+    (decline.spender, decline.description) = ("c", "d");
+    assert_eq!(
+        decline.to_bytes(),
+        bytes("1:16 2:4 3:8 4:16 5:16 6:16 1:2 97 1:2 98 1:2 99 1:2 100")
+    );
+    assert_eq!(
+        Row::DeclineOf(AccountId(1), 2).key().key(),
+        bytes("122 0:15 1 -1:7 253")
     );
 }

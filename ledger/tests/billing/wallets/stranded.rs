@@ -57,7 +57,7 @@ fn the_fullest_wallet_fits_its_row_and_a_further_refund_loses_nothing() {
             .iter()
             .map(|charged| Order::refund(charged, 1)),
     );
-    assert_eq!(world.row(Row::Wallet(AccountId(WALLET))).len(), 3_978);
+    assert_eq!(world.row(Row::Wallet(AccountId(WALLET))).len(), 3_995);
     let last = Order::refund(&charges[32], 1);
     assert_eq!(
         world.send(last.clone()),
