@@ -14,6 +14,8 @@ const RESULTS: &str = "\
     v1.FieldViolation v1.GrantPart v1.Hold v1.LowBalanceAlert v1.Movement v1.PayoutPage v1.PayoutView v1.Refusal v1.SpendingLimit \
     v1.StatementPage v1.StatementSummary v1.StreamPage v1.StreamResult v1.StreamView v1.TotalsPage v1.TotalsRow \
     v1.TransactionResult v1.Transfer v1.TransferPage v1.TransferView v1.WalletView \
+    v1.DeclinePage v1.DeclineView v1.FoundTransactions v1.JournalLine v1.JournalPage v1.LiabilityPage v1.LiabilityRow \
+    v1.PeriodPage v1.PeriodRow v1.ReportProgress v1.TransactionView v1.UsagePage v1.UsageRow \
     v1.AccountFlag v1.HoldState v1.LegKind v1.TransferFlag \
     edge.v1.Advice edge.v1.Answer edge.v1.Assessment edge.v1.ReportReply edge.v1.Score edge.v1.ScoreReason edge.v1.UnpaidPayment";
 

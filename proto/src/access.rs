@@ -10,7 +10,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::narrow::{MANAGE_WALLETS, NarrowGrant, OPEN_PREPAID, RECORD_DEBT};
+pub use self::narrow::{MANAGE_WALLETS, NarrowGrant, OPEN_PREPAID, RECORD_DEBT, SUPPORT};
 use crate::convert::id::{format_id, parse_id};
 
 /// The namespace of the records.

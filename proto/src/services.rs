@@ -3,6 +3,9 @@
 // Shared by the node and the payout workers. Applications use `farthing_rails::workflow::Workflow`.
 #[doc(hidden)]
 pub mod payout;
+// Shared by the node and the gateway.
+#[doc(hidden)]
+pub mod payout_id;
 
 use std::ops::RangeInclusive;
 

@@ -10,6 +10,8 @@ pub const OPEN_PREPAID: &str = "open_prepaid";
 pub const MANAGE_WALLETS: &str = "manage_wallets";
 /// The permission to take an account's cash below zero with a settlement or refund.
 pub const RECORD_DEBT: &str = "record_debt";
+/// The permission to see an account's declines and payouts, and other clients' keys. It changes nothing, and needs feature level 4.
+pub const SUPPORT: &str = "support";
 
 /// A [`Grant`] with limits that the released struct has no fields for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,6 +38,9 @@ pub struct NarrowGrant {
     /// Whether it gives [`RECORD_DEBT`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub record_debt: bool,
+    /// Whether it gives [`SUPPORT`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub support: bool,
 }
 
 impl NarrowGrant {
@@ -53,6 +58,7 @@ impl NarrowGrant {
             request_payouts: false,
             manage_wallets: false,
             record_debt: false,
+            support: false,
         }
     }
 

@@ -1,5 +1,7 @@
 //! I/O helpers shared by the node, the services and the CLI. They know nothing about the ledger.
 
+#[doc(hidden)]
+pub mod cell;
 pub mod files;
 #[cfg(feature = "http")]
 pub mod http;

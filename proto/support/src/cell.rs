@@ -14,7 +14,7 @@ const CELL_BREAKS: [char; 4] = [';', '\t', '\r', '\n'];
 const DIGITS_MAX: usize = 11;
 
 /// Escapes a cell of text, such as a name or a reference.
-pub(super) fn text(cell: &str) -> Cow<'_, str> {
+pub fn text(cell: &str) -> Cow<'_, str> {
     let trimmed = cell.trim();
     let needs_prefix = trimmed.starts_with(FORMULA_STARTS)
         || cell.starts_with(|first: char| first == '\'' || first.is_control())
@@ -34,7 +34,7 @@ pub(super) fn text(cell: &str) -> Cow<'_, str> {
 }
 
 /// Leaves an amount or a count unchanged, and escapes anything else as text.
-pub(super) fn number_or_text(cell: &str) -> Cow<'_, str> {
+pub fn number_or_text(cell: &str) -> Cow<'_, str> {
     let unsigned = cell.strip_prefix(['-', '+']).unwrap_or(cell);
     let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, "0"));
     if whole.split(',').all(is_digits) && is_digits(fraction) && !has_leading_zero(whole) {
@@ -42,6 +42,14 @@ pub(super) fn number_or_text(cell: &str) -> Cow<'_, str> {
     } else {
         text(cell)
     }
+}
+
+/// One line of CSV, from cells that are already escaped.
+pub fn line<'a>(cells: impl IntoIterator<Item = Cow<'a, str>>) -> String {
+    let mut writer = csv::Writer::from_writer(Vec::new());
+    // Writing to memory cannot fail, and the cells are UTF-8.
+    let _ = writer.write_record(cells.into_iter().map(Cow::into_owned));
+    String::from_utf8(writer.into_inner().unwrap_or_default()).unwrap_or_default()
 }
 
 /// Whether a spreadsheet would read the text as a number or a date and then display something else.

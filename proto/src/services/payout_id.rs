@@ -22,14 +22,14 @@ fn with_owner(id: u128, principal: &str) -> u128 {
     rest | (hash("owner", principal, &rest.to_be_bytes()) & OWNER_BITS)
 }
 
-pub(crate) fn derive(principal: &str, key: &str) -> u128 {
+pub fn derive(principal: &str, key: &str) -> u128 {
     with_owner(
         (hash("key", principal, key.as_bytes()) & !UUID_BITS) | UUID_V8,
         principal,
     )
 }
 
-pub(crate) fn belongs_to(id: u128, principal: &str) -> bool {
+pub fn belongs_to(id: u128, principal: &str) -> bool {
     id & UUID_BITS == UUID_V8 && with_owner(id, principal) == id
 }
 
