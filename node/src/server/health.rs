@@ -15,7 +15,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// Services that change something: clients find the leader by them.
 const WRITE_SERVICES: [&str; 1] = ["farthing.v1.Write"];
-const READ_SERVICES: [&str; 20] = [
+const READ_SERVICES: [&str; 21] = [
     "",
     "farthing.v1.Packed",
     "farthing.v1.Ledgers",
@@ -26,6 +26,7 @@ const READ_SERVICES: [&str; 20] = [
     "farthing.v1.Streams",
     "farthing.v1.Lifecycle",
     "farthing.v1.Wallets",
+    "farthing.v1.Books",
     "farthing.v1.Relay",
     "farthing.v1.ImportChecks",
     "farthing.v1.Imports",

@@ -142,6 +142,11 @@ pub async fn serve(
             context
         ))
         .add_service(service!(
+            v1::books_server::BooksServer<billing::Service>,
+            billing::Service(context.clone()),
+            context
+        ))
+        .add_service(service!(
             ImportChecksServer<billing::Service>,
             billing::Service(context.clone()),
             context
@@ -270,6 +275,7 @@ fn reflection() -> tonic_reflection::server::Builder<'static> {
         "Streams",
         "Lifecycle",
         "Wallets",
+        "Books",
         "ImportChecks",
         "Imports",
         "Relay",

@@ -111,7 +111,8 @@ async fn let_in(access: &mut Access, path: &str) -> Result<Option<Permit>, Refus
             if needs == Needs::One(Verb::Read) {
                 access.pay(1)?;
             }
-            if path.starts_with("/farthing.v1.Queries/") || path.contains("/List") {
+            let services = ["/farthing.v1.Queries/", "/farthing.v1.Books/"];
+            if services.iter().any(|it| path.starts_with(it)) || path.contains("/List") {
                 return access.context.question(&access.principal()).map(Some);
             }
             Ok(None)

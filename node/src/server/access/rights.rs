@@ -179,6 +179,26 @@ impl Rights {
             )
     }
 
+    pub(in crate::server) fn supports(&self) -> bool {
+        self.everything || self.narrow.iter().any(|grant| grant.support)
+    }
+
+    pub(in crate::server) fn supports_everything(&self) -> bool {
+        let is_unlimited = |narrow: &NarrowGrant| {
+            narrow.prefixes.is_none()
+                && narrow.grant.ledgers.is_none()
+                && narrow.grant.accounts.is_none()
+        };
+        self.may_anywhere(Verb::Read)
+            && (self.everything || self.narrow.iter().any(|it| it.support && is_unlimited(it)))
+    }
+
+    /// `support` adds to `read`, and never reaches further.
+    pub(in crate::server) fn may_support(&self, ledger: u32, account: AccountId) -> bool {
+        self.may_with(Verb::Read, ledger, account.0)
+            && (self.everything || self.narrowly(|grant| grant.support, ledger, account.0, 0))
+    }
+
     /// Whether it has `open_accounts` for the account. `open_prepaid` is not enough.
     pub(in crate::server) fn may_close(&self, account: &Account) -> bool {
         let gives = |narrow: &NarrowGrant| narrow.grant.verbs.contains(&Verb::OpenAccounts);
@@ -196,11 +216,18 @@ impl Rights {
                     .iter()
                     .any(|verb| NarrowGrant::VERBS.contains(verb))
         };
+        // `support` reaches no account by itself.
+        let names_accounts = |narrow: &NarrowGrant| {
+            !narrow.grant.verbs.is_empty()
+                || narrow.open_prepaid
+                || narrow.request_payouts
+                || narrow.manage_wallets
+                || narrow.record_debt
+        };
         self.narrow.is_empty()
-            || self
-                .narrow
-                .iter()
-                .any(|grant| grant.prefixes.is_none() || grant.reaches(name))
+            || self.narrow.iter().any(|grant| {
+                (grant.prefixes.is_none() && names_accounts(grant)) || grant.reaches(name)
+            })
             || self.grants.iter().any(is_about_accounts)
     }
 
@@ -273,7 +300,7 @@ impl Rights {
     pub(in crate::server) fn payout_scope(&self) -> Option<Scope> {
         self.scope_of(
             |grant| grant.verbs.is_empty(),
-            |grant| grant.request_payouts,
+            |grant| grant.request_payouts || grant.support,
         )
         .filter(|_| !self.may(Verb::Settle))
     }

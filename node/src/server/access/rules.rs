@@ -112,6 +112,16 @@ const RULES: &[(&str, Needs)] = &[
     ("/farthing.v1.Lifecycle/ListPayouts", Needs::WhatItHolds),
     ("/farthing.v1.Wallets/ChangeWallets", Needs::WhatItHolds),
     ("/farthing.v1.Wallets/GetWallet", Needs::One(Verb::Read)),
+    ("/farthing.v1.Books/ListPeriods", Needs::One(Verb::Read)),
+    ("/farthing.v1.Books/ListLiabilities", Needs::One(Verb::Read)),
+    ("/farthing.v1.Books/ListUsage", Needs::One(Verb::Read)),
+    ("/farthing.v1.Books/ListJournal", Needs::One(Verb::Read)),
+    (
+        "/farthing.v1.Books/FindTransactions",
+        Needs::One(Verb::Read),
+    ),
+    ("/farthing.v1.Books/ListDeclines", Needs::One(Verb::Read)),
+    ("/farthing.v1.Books/FindPayout", Needs::WhatItHolds),
     ("/farthing.v1.Relay/RelayTransactions", Needs::WhatItHolds),
     (
         "/farthing.v1.Imports/ImportTransfers",

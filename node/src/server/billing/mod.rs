@@ -5,6 +5,7 @@
 
 mod accounts;
 mod authorise;
+mod books;
 mod commit;
 mod edges;
 mod events;
@@ -13,6 +14,7 @@ mod import_checks;
 mod imports;
 mod inherit;
 mod input;
+mod labels;
 mod legs;
 mod lifecycle;
 mod lists;
@@ -36,6 +38,7 @@ use farthing_proto::v1;
 use farthing_proto::v1::billing_server::Billing;
 use tonic::{Request, Response, Status};
 
+pub(super) use self::books::Pacing;
 pub(super) use self::commit::set_up;
 use self::views::Views;
 pub(super) use self::wallets::keep_sweeping;

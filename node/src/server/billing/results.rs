@@ -273,18 +273,7 @@ fn set_balance(
     if !views.sees(ledger, account) {
         return Ok(());
     }
-    let scale = views.scale(ledger)?;
-    let balance = v1::AccountBalance {
-        account_id: format_id(account.0),
-        name: views
-            .call
-            .context
-            .names()
-            .name_in(views.reader, account)?
-            .to_string(),
-        balance: view::difference(after.credits_posted, after.debits_posted, scale),
-        held: view::fixed(after.debits_pending, scale),
-    };
+    let balance = balance(views, ledger, account, after)?;
     match result
         .balances
         .iter_mut()
@@ -294,4 +283,24 @@ fn set_balance(
         None => result.balances.push(balance),
     }
     Ok(())
+}
+
+pub(super) fn balance(
+    views: &mut Views<'_>,
+    ledger: u32,
+    account: AccountId,
+    after: &Balances,
+) -> Result<v1::AccountBalance, Error> {
+    let scale = views.scale(ledger)?;
+    Ok(v1::AccountBalance {
+        account_id: format_id(account.0),
+        name: views
+            .call
+            .context
+            .names()
+            .name_in(views.reader, account)?
+            .to_string(),
+        balance: view::difference(after.credits_posted, after.debits_posted, scale),
+        held: view::fixed(after.debits_pending, scale),
+    })
 }

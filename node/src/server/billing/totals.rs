@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use farthing_ledger::{Account, Balances, SETTING_FEATURE_LEVEL};
+use farthing_ledger::{Account, AccountId, Balances, SETTING_FEATURE_LEVEL};
 use farthing_proto::access::Verb;
-use farthing_proto::convert::id::format_id;
+use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::convert::total::Total;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::v1::{self, Grouping};
@@ -12,7 +12,7 @@ use farthing_proto::v1::{self, Grouping};
 use super::super::queries::Asked;
 use super::super::queries::token::{Kind, Question};
 use super::input::{self, invalid};
-use super::{Call, Failure, Views};
+use super::{Call, Failure, Views, labels};
 use crate::storage::query::{Chains, Mark, Point, Scope};
 use crate::storage::{Error, Reader};
 
@@ -43,7 +43,7 @@ pub(super) fn list(
             ((times >> 64) as u64, times as u64)
         }
     };
-    let (order, order_mark) = order(call, reader, &request)?;
+    let (order, order_mark) = order(call, reader, &request.name_prefix, request.ledger)?;
     let asked = Asked::new(
         Question::new(Kind::ListTotals, &request, false, order_mark),
         &page,
@@ -106,7 +106,13 @@ pub(super) fn list(
             credits_pending: sum.credits_pending.format(scale),
             credits_posted: sum.credits_posted.format(scale),
         };
+        let label = match (request.group_by(), parse_id(&group)) {
+            (Grouping::Code, _) => labels::of_code(group.parse().unwrap_or(0)).to_owned(),
+            (Grouping::Account, Ok(id)) => views.labels.account(ledger, AccountId(id), true)?,
+            _ => String::new(),
+        };
         rows.push(v1::TotalsRow {
+            label,
             ledger,
             group,
             account_count: sum.account_count,
@@ -153,35 +159,35 @@ fn group(
         .then(|| match request.group_by() {
             Grouping::Ledger => String::new(),
             Grouping::Code => account.code.to_string(),
-            Grouping::Name => name
-                .split(':')
-                .take(request.name_depth.max(1) as usize)
-                .collect::<Vec<_>>()
-                .join(":"),
+            Grouping::Name => first_parts(&name, request.name_depth),
             Grouping::Account if name.is_empty() => format_id(account.id.0),
             Grouping::Account => name,
         }))
 }
 
+/// The first `depth` parts of a name, and at least one.
+pub(super) fn first_parts(name: &str, depth: u32) -> String {
+    let parts = name.split(':').take(depth.max(1) as usize);
+    parts.collect::<Vec<_>>().join(":")
+}
+
 /// The accounts to visit, and a number that binds the page token to their order. Below feature level 3, an older node may get the
 /// next page, and knows only the order of ids.
-fn order(
+pub(super) fn order(
     call: &Call,
     reader: &Reader,
-    request: &v1::ListTotalsRequest,
+    name_prefix: &str,
+    ledger: u32,
 ) -> Result<(Scope, u64), Error> {
     let tenant = call.rights.scope(Verb::Read);
-    if !request.name_prefix.is_empty() {
-        return Ok((
-            Scope::names_within(tenant.as_ref(), &request.name_prefix),
-            0,
-        ));
+    if !name_prefix.is_empty() {
+        return Ok((Scope::names_within(tenant.as_ref(), name_prefix), 0));
     }
     let may_reorder = reader.setting(SETTING_FEATURE_LEVEL)? >= Some(3);
     Ok(match tenant.filter(|tenant| tenant.parts().len() == 1) {
         Some(tenant) if !tenant.ids.is_empty() => (tenant, 0),
         Some(tenant) if !tenant.prefixes.is_empty() => (tenant, 1),
-        _ if may_reorder && request.ledger != 0 => (Scope::of_ledger(request.ledger), 2),
+        _ if may_reorder && ledger != 0 => (Scope::of_ledger(ledger), 2),
         Some(tenant) if may_reorder => (tenant, 2),
         _ => (
             Scope {

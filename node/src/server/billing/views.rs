@@ -15,6 +15,7 @@ use farthing_proto::convert::id::{format_id, format_optional_id, parse_id};
 use farthing_proto::{convert, v1};
 
 use super::input::invalid;
+use super::labels::Labels;
 use super::lifecycle::State;
 use super::wallets::details::WalletDetails;
 use super::{Call, Failure};
@@ -31,6 +32,7 @@ pub(super) struct Views<'a> {
     /// Whether it resolves the items of a write.
     pub(super) is_write: bool,
     pub(super) call: &'a Call,
+    pub(super) labels: Labels<'a>,
     /// Whether any transfer has a draw to show, once read.
     has_draws: Option<bool>,
     verb: Verb,
@@ -56,6 +58,7 @@ impl<'a> Views<'a> {
             is_write: false,
             has_draws: None,
             call,
+            labels: Labels::new(reader),
             verb,
             search_until,
             ledgers: BTreeMap::new(),
@@ -212,6 +215,16 @@ impl<'a> Views<'a> {
         Ok(self.names.get(&id).cloned().unwrap_or_default())
     }
 
+    /// The name of one side of a transfer, and its label if it shows no name.
+    fn side(&mut self, ledger: u32, id: AccountId) -> Result<(String, String), Error> {
+        let name = self.name(ledger, id)?;
+        let label = match name.is_empty() {
+            true => self.labels.account(ledger, id, self.sees(ledger, id))?,
+            false => String::new(),
+        };
+        Ok((name, label))
+    }
+
     /// The view of an account with the details in `row`, without balance figures.
     pub(super) fn described_account(
         &mut self,
@@ -226,6 +239,10 @@ impl<'a> Views<'a> {
         Ok(v1::AccountView {
             account: Some(convert::account::to_wire(account, scale)),
             name: details.name.to_owned(),
+            label: match details.name {
+                "" => self.labels.account(account.ledger, account.id, true)?,
+                _ => String::new(),
+            },
             description: details.notes.description.to_owned(),
             metadata: metadata(&details.notes),
             overdraft_limit: is_limited.then(|| format_amount(details.overdraft_limit, scale)),
@@ -305,14 +322,23 @@ impl<'a> Views<'a> {
         };
         let scale = self.scale(transfer.ledger)?;
         let wallet = WalletDetails::of(self, transfer, refund_of)?;
+        let (debit_account_name, debit_account_label) =
+            self.side(transfer.ledger, transfer.debit_account_id)?;
+        let (credit_account_name, credit_account_label) =
+            self.side(transfer.ledger, transfer.credit_account_id)?;
         Ok(v1::TransferView {
             draw: wallet.to_wire(scale),
             spender: wallet.spender.unwrap_or_default(),
             transfer: Some(convert::transfer::to_wire(transfer, scale)),
             kind: kind.into(),
             has_key: Some(!details.key.is_empty()),
-            debit_account_name: self.name(transfer.ledger, transfer.debit_account_id)?,
-            credit_account_name: self.name(transfer.ledger, transfer.credit_account_id)?,
+            debit_account_name,
+            debit_account_label,
+            credit_account_name,
+            credit_account_label,
+            transaction_id: format_id(transfer.id.0 - leg as u128),
+            label: self.labels.transfer(transfer)?.to_owned(),
+            payout_id: format_optional_id(self.labels.payout(transfer)?.unwrap_or(0)),
             key: if details.principal == self.call.principal {
                 details.key.to_owned()
             } else {

@@ -21,6 +21,7 @@ use tonic::metadata::MetadataMap;
 pub(super) use self::deadlines::{deadline, message_deadline, unary_deadline};
 pub(super) use self::refusals::storage_failed;
 use super::access::{Access, Known, ServiceAccounts, Trail, namespaces};
+use super::billing::Pacing;
 use super::freshness::Freshness;
 use super::growth::Growth;
 use super::names::Names;
@@ -106,6 +107,7 @@ struct Inner {
     subscribers: Arc<Semaphore>,
     backups: Arc<Semaphore>,
     questions: Room,
+    pacing: Pacing,
     forwarding: Room,
     growth: arc_swap::ArcSwap<Growth>,
     stopping: watch::Sender<bool>,
@@ -149,6 +151,7 @@ impl Context {
             subscribers: Arc::new(Semaphore::new(SUBSCRIBERS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
             questions: Room::new(QUESTIONS_MAX * REQUEST_OVERHEAD_BYTES),
+            pacing: Pacing::new(farthing_support::machine::cpus()),
             forwarding: Room::new(FORWARDED_BYTES_MAX),
             growth: arc_swap::ArcSwap::default(),
             stopping: watch::Sender::new(false),
@@ -224,6 +227,10 @@ impl Context {
     pub(super) fn question(&self, who: &str) -> Result<Permit, Refused> {
         let place = self.inner.questions.permit(who, 0);
         place.map_err(|refusal| self.refused(refusal))
+    }
+
+    pub(super) fn pacing(&self) -> &Pacing {
+        &self.inner.pacing
     }
 
     pub(super) fn forwarding_permit(&self, who: &str, bytes: usize) -> Result<Permit, Refused> {

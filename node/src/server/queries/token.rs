@@ -28,6 +28,11 @@ pub(in crate::server) enum Kind {
     ListStatement = 20,
     ListStreams = 21,
     ListPayouts = 22,
+    ListPeriods = 30,
+    ListLiabilities = 31,
+    ListUsage = 32,
+    ListJournal = 33,
+    ListDeclines = 34,
 }
 
 /// A question, as far as its pages have to agree.

@@ -147,20 +147,37 @@ impl Reader {
         sequence: u64,
         time: u64,
     ) -> Result<Amounts, Error> {
-        let Some(high) = sequence.checked_sub(1) else {
-            return Ok(Amounts::default());
-        };
+        let is_early = |row: &BalanceRow| time == 0 || row.timestamp < time;
+        let last = self.last_change_where(account, sequence.saturating_sub(1), is_early)?;
+        Ok(last.map(|row| row.balances).unwrap_or_default())
+    }
+
+    /// The account's last change up to sequence `high`.
+    pub(crate) fn last_change(
+        &self,
+        account: AccountId,
+        high: u64,
+    ) -> Result<Option<BalanceRow>, Error> {
+        self.last_change_where(account, high, |_| true)
+    }
+
+    fn last_change_where(
+        &self,
+        account: AccountId,
+        high: u64,
+        matches: impl Fn(&BalanceRow) -> bool,
+    ) -> Result<Option<BalanceRow>, Error> {
         let span = Span { low: 1, high };
         let keys = [ListKey::History(account.0)];
         let mut walk = Walk::open(self, &keys, Order::Reversed, span)?;
         while let Step::Found(posting) = walk.next(u64::MAX)? {
             if let Some(row) = balance_row(account, self.change_at(posting)?)
-                && (time == 0 || row.timestamp < time)
+                && matches(&row)
             {
-                return Ok(row.balances);
+                return Ok(Some(row));
             }
         }
-        Ok(Amounts::default())
+        Ok(None)
     }
 }
 

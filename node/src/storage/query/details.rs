@@ -112,36 +112,7 @@ impl Reader {
         id: TransferId,
         sequence: u64,
     ) -> Result<Option<(Record, usize)>, Error> {
-        let leg = id.0 % LEGS_MAX as u128;
-        match self.transaction_with_leg(id, sequence, leg)? {
-            // An imported transfer has any id, and is the only leg.
-            None if leg != 0 => self.transaction_with_leg(id, sequence, 0),
-            found => Ok(found),
-        }
-    }
-
-    fn transaction_with_leg(
-        &self,
-        id: TransferId,
-        sequence: u64,
-        leg: u128,
-    ) -> Result<Option<(Record, usize)>, Error> {
-        let sequence = sequence.saturating_sub(leg as u64 + 1);
-        let event = match self.change(sequence)? {
-            Some(Change::Event(event)) => Some(event),
-            _ => None,
-        };
-        Ok(match event.map(|it| it.body) {
-            Some(EventBody::RecordWritten { key, record })
-                if key == Row::Transaction(id.0 - leg).key() =>
-            {
-                // A plain transfer may have the id and the sequence after the last leg.
-                let count =
-                    TransactionDetails::from_bytes(&record.value).map_or(0, |it| it.refunds.len());
-                ((leg as usize) < count).then_some((record, leg as usize))
-            }
-            _ => None,
-        })
+        transaction_in(id, sequence, |at| self.change(at))
     }
 
     /// The transfers of an applied transaction.
@@ -155,6 +126,27 @@ impl Reader {
             })
             .collect()
     }
+}
+
+/// [`Reader::transaction_of`], with any source of changes.
+pub(super) fn transaction_in(
+    id: TransferId,
+    sequence: u64,
+    change: impl Fn(u64) -> Result<Option<Change>, Error>,
+) -> Result<Option<(Record, usize)>, Error> {
+    let leg = (id.0 % LEGS_MAX as u128) as usize;
+    // An imported transfer has any id, and is the only leg.
+    for leg in std::iter::once(leg).chain((leg != 0).then_some(0)) {
+        if let Some(Change::Event(event)) = change(sequence.saturating_sub(leg as u64 + 1))?
+            && let EventBody::RecordWritten { key, record } = event.body
+            && key == Row::Transaction(id.0 - leg as u128).key()
+            // A plain transfer may have the id and the sequence after the last leg.
+            && TransactionDetails::from_bytes(&record.value).is_some_and(|it| leg < it.refunds.len())
+        {
+            return Ok(Some((record, leg)));
+        }
+    }
+    Ok(None)
 }
 
 /// The account in a name's row.

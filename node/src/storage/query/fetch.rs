@@ -104,7 +104,7 @@ impl Reader {
     }
 
     /// Committed changes by ascending sequence. One that has no row in `events` is in the block that spans it.
-    fn changes_on_disk(&self, sequences: &[u64]) -> Result<Vec<Change>, Error> {
+    pub(super) fn changes_on_disk(&self, sequences: &[u64]) -> Result<Vec<Change>, Error> {
         let keys: Vec<_> = sequences
             .iter()
             .map(|sequence| sequence.to_be_bytes())

@@ -13,6 +13,8 @@
 mod accounts;
 mod balances;
 mod controls;
+mod credit;
+mod declines;
 mod details;
 mod each_account;
 mod edges;
@@ -22,6 +24,7 @@ mod filter;
 mod holds;
 mod list;
 mod payments;
+mod posted;
 mod scan;
 mod scope;
 mod search;

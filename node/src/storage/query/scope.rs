@@ -92,6 +92,14 @@ impl Scope {
 impl Reader {
     /// The accounts of the smallest of `scopes`, by id; `None` if there are none, or all are too large.
     pub(super) fn few_accounts(&self, scopes: &[Scope]) -> Result<Option<Vec<Account>>, Error> {
+        self.accounts_up_to(scopes, ACCOUNTS_MAX)
+    }
+
+    pub(super) fn accounts_up_to(
+        &self,
+        scopes: &[Scope],
+        count_max: usize,
+    ) -> Result<Option<Vec<Account>>, Error> {
         if scopes.is_empty() {
             return Ok(None);
         }
@@ -104,7 +112,7 @@ impl Reader {
                 .collect::<Result<Vec<_>, _>>()?;
             candidates.push((parts.into_iter().flatten(), Vec::<Account>::new()));
         }
-        for _ in 0..=ACCOUNTS_MAX {
+        for _ in 0..=count_max {
             for (rest, found) in &mut candidates {
                 let Some(account) = rest.next() else {
                     found.sort_unstable_by_key(|account| account.id);

@@ -56,7 +56,7 @@ impl Sums {
 }
 
 /// A transfer that settled something: neither a hold nor the end of one without payment.
-fn is_settled(transfer: &Transfer) -> bool {
+pub(super) fn is_settled(transfer: &Transfer) -> bool {
     let none = TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER);
     !transfer.flags.intersects(none)
 }

@@ -117,7 +117,7 @@ impl Reader {
         }
     }
 
-    fn scan_transfers(
+    pub(super) fn scan_transfers(
         &self,
         matches: impl Fn(&Transfer) -> bool,
         paging: &Paging,

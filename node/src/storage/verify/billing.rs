@@ -1,7 +1,7 @@
 //! The billing invariants, over stored rows.
 
 use farthing_ledger::billing::NAMESPACE;
-use farthing_ledger::billing::wallet::Draw;
+use farthing_ledger::billing::wallet::{Draw, PostedCredit};
 use farthing_ledger::invariants::{BillingAudit, Rows};
 use farthing_ledger::{Account, AccountId, Transfer, TransferId};
 
@@ -17,6 +17,11 @@ impl Rows for Reader {
 
     fn find_draw(&self, id: TransferId) -> Result<Option<Draw>, Error> {
         self.draw(id)
+    }
+
+    fn find_posted_credit(&self, id: AccountId) -> Result<Option<PostedCredit>, Error> {
+        let newest = self.posted_credit_row(id, u64::MAX, u128::MAX)?;
+        Ok(Some(newest.unwrap_or_default()))
     }
 
     fn find_transfer(&self, id: TransferId) -> Result<Option<Transfer>, Error> {

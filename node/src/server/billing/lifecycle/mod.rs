@@ -4,7 +4,7 @@
 //! declines the transaction. Its fingerprint covers the request and not the plan, so that a retry is recognised.
 
 mod closure;
-mod payouts;
+pub(super) mod payouts;
 mod refund;
 mod statement;
 

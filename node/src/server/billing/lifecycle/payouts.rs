@@ -17,9 +17,31 @@ use crate::server::payouts::owner;
 use crate::server::queries::token::Kind;
 use crate::storage::query::Scope;
 
-pub(super) fn denial(rights: &Rights) -> Option<String> {
-    (!rights.may(Verb::Settle) && !rights.only_requests_payouts())
-        .then(|| "it needs `request_payouts` or `settle`".to_owned())
+pub(in crate::server::billing) fn denial(rights: &Rights) -> Option<String> {
+    (!rights.may(Verb::Settle) && !rights.only_requests_payouts() && !rights.supports())
+        .then(|| "it needs `request_payouts` or `settle`, or `support` to only look".to_owned())
+}
+
+fn may_see(rights: &Rights, ledger: u32, payer: AccountId) -> bool {
+    rights.may(Verb::Settle)
+        || rights.may_request_payout(ledger, payer.0, 0)
+        || rights.may_support(ledger, payer)
+}
+
+pub(in crate::server::billing) fn find(
+    views: &mut Views<'_>,
+    id: &str,
+) -> Result<v1::FoundPayout, Failure> {
+    views.call.access.pay(1)?;
+    let hold = views
+        .find_transfer("id", id)?
+        .map(|row| row.transfer)
+        .filter(|hold| {
+            owner(hold) == Some(hold.id.0)
+                && may_see(&views.call.rights, hold.ledger, hold.debit_account_id)
+        });
+    let payout = hold.map(|hold| view(views, &hold)).transpose()?.flatten();
+    Ok(v1::FoundPayout { payout })
 }
 
 pub(super) fn list(
@@ -37,9 +59,7 @@ pub(super) fn list(
             format!("expected one of {}", PHASES.join(", ")),
         ));
     }
-    let sees = |ledger, payer: AccountId| {
-        call.rights.may(Verb::Settle) || call.rights.may_request_payout(ledger, payer.0, 0)
-    };
+    let sees = |ledger, payer| may_see(&call.rights, ledger, payer);
     let payer = match request.account.as_str() {
         "" => None,
         reference => {
@@ -103,7 +123,7 @@ fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>
         return Ok(None);
     };
     // A malformed record must not hide the funds that its payout holds.
-    let record = Record::parse(&row.value).unwrap_or_default();
+    let mut record = Record::parse(&row.value).unwrap_or_default();
     let scale = views.scale(hold.ledger)?;
     Ok(Some(v1::PayoutView {
         id: format_id(hold.id.0),
@@ -117,5 +137,10 @@ fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>
         payee_account: record.payment.creditor.account,
         remittance: record.payment.remittance,
         timestamp: hold.timestamp,
+        debit_account_name: views.name(hold.ledger, hold.debit_account_id)?,
+        rail: record.phase.attempt.map(|it| it.rail).unwrap_or_default(),
+        attempts: record.attempts,
+        last_failure: record.history.pop().unwrap_or_default().class,
+        part_ids: record.phase.parts,
     }))
 }

@@ -1,16 +1,16 @@
 //! Decodes payouts and deposits. Any client can choose a transfer's code and user data, so only the accounts and records that
 //! need the `settle` permission count as evidence.
 
-use farthing_ledger::custody::{RAIL_CODE, TRANSIT_CODE, payout_key};
+use farthing_ledger::custody::{RAIL_CODE, TRANSIT_CODE};
 use farthing_ledger::{AccountId, RecordKey, Transfer};
 use farthing_proto::decoded::Kind;
-use farthing_proto::services::{DEPOSIT_CODE, PAYOUT_ACCOUNT_CODES, payout};
+use farthing_proto::services::{DEPOSIT_CODE, payout};
 use serde::Deserialize;
-use sha2::{Digest as _, Sha256};
 
 use super::decoder::{Decoder, Described, non_empty};
 use super::model::{Deposit, Object, Payout};
 use super::scalars::{Decimal, Id};
+use crate::server::billing::labels::cash_book_key;
 use crate::storage::Error;
 
 /// What the bank reported for a deposit. The record is written with the transfer and never changes.
@@ -24,8 +24,7 @@ struct StoredCredit {
 
 /// The key that file rails give a [`StoredCredit`]. The last byte of a deposit's id counts its attempts.
 fn credit_key(deposit: u128) -> Option<RecordKey> {
-    let hash = Sha256::digest(format!("deposit\0{}", deposit & !0xff));
-    RecordKey::new(u32::from_be_bytes([0x18, 0, hash[0] & 0xf, hash[1]]), &hash)
+    cash_book_key(&format!("deposit\0{}", deposit & !0xff))
 }
 
 impl Decoder<'_, '_> {
@@ -59,34 +58,18 @@ impl Decoder<'_, '_> {
         Ok((kind, Object::Payout(payout)))
     }
 
-    /// The payout whose money a transfer moves.
-    pub(super) fn payout_of(&self, transfer: &Transfer) -> Result<Option<Id>, Error> {
-        let id = transfer.user_data_128;
-        if id != 0
-            && let Some(key) = payout_key(id)
-            && self.views.reader.record(&key)?.is_some()
-        {
-            for account in [transfer.debit_account_id, transfer.credit_account_id] {
-                if PAYOUT_ACCOUNT_CODES.contains(&self.code(account)?) {
-                    return Ok(Some(Id(id)));
-                }
-            }
-        }
-        Ok(None)
-    }
-
     /// `None` if the transfer is not a deposit. Suspense accounts have the transit code.
     pub(super) fn deposit(
-        &self,
+        &mut self,
         transfer: &Transfer,
     ) -> Result<Option<(Kind, Object<'static>)>, Error> {
         // A payout can have any code too.
-        if transfer.code != DEPOSIT_CODE || self.payout_of(transfer)?.is_some() {
+        if transfer.code != DEPOSIT_CODE || self.views.labels.payout(transfer)?.is_some() {
             return Ok(None);
         }
         let (kind, id) = match (
-            self.code(transfer.debit_account_id)?,
-            self.code(transfer.credit_account_id)?,
+            self.views.labels.code(transfer.debit_account_id)?,
+            self.views.labels.code(transfer.credit_account_id)?,
         ) {
             (RAIL_CODE, TRANSIT_CODE) => (Kind::DepositSuspended, transfer.id.0),
             (RAIL_CODE, _) => (Kind::DepositCredited, transfer.id.0),
@@ -110,13 +93,5 @@ impl Decoder<'_, '_> {
             reason: non_empty(credit.reason),
         };
         Ok(Some((kind, Object::Deposit(deposit))))
-    }
-
-    fn code(&self, account: AccountId) -> Result<u16, Error> {
-        Ok(self
-            .views
-            .reader
-            .account(account)?
-            .map_or(0, |account| account.code))
     }
 }

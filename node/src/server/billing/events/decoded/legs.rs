@@ -205,7 +205,16 @@ impl Decoder<'_, '_> {
             amount: Decimal::new(part.amount, scale),
         });
         let unless_zero = |units| (units > 0).then(|| Decimal::new(units, scale));
+        let label = self.views.labels.transfer(transfer)?;
+        // Without the name of a bank account, which can be recorded later and would change the event.
+        let mut label_of = |id| match label {
+            "" => Ok(None),
+            _ => self.views.labels.account(ledger, id, false).map(non_empty),
+        };
         let leg = Leg {
+            debit_account_label: label_of(debit_account_id)?,
+            credit_account_label: label_of(credit_account_id)?,
+            label: non_empty(label.to_owned()),
             grants: grants.collect(),
             spender: wallet.spender,
             credit_amount: unless_zero(draw.credit()),
@@ -223,7 +232,7 @@ impl Decoder<'_, '_> {
             credit_account_name: credit.name,
             original_id: Id::unless_zero(draw.settlement.unwrap_or(original)),
             expires_at: transfer.expires_at().map(Time),
-            payout_id: self.payout_of(transfer)?,
+            payout_id: self.views.labels.payout(transfer)?.map(Id),
             user_data: UserData::new(
                 transfer.user_data_128,
                 transfer.user_data_64,

@@ -120,6 +120,12 @@ pub(super) struct Leg {
     pub(super) grants: Vec<GrantPart>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) spender: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) label: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) debit_account_label: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) credit_account_label: Option<String>,
     #[serde(flatten)]
     pub(super) user_data: UserData,
 }

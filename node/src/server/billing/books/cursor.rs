@@ -1,0 +1,140 @@
+//! The state of a report between its pages. A forged one changes only its sender's sums, because each page checks permissions anew.
+
+use std::collections::BTreeMap;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+
+use super::super::Failure;
+use super::super::input::invalid;
+use super::amount::Sum;
+
+const GROUPS_MAX: usize = 10_000;
+/// Of all groups' texts. With their sums, the token and a page of rows then each fit a message.
+const TEXT_BYTES_MAX: usize = 768 << 10;
+const DECODED_BYTES_MAX: usize = 16 << 20;
+
+/// A group of accounts.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, bincode::Encode, bincode::Decode)]
+pub(super) struct Group {
+    pub(super) ledger: u32,
+    pub(super) name: String,
+    /// 0 unless the group is one account.
+    pub(super) account: u128,
+}
+
+/// What one row sums.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, bincode::Encode, bincode::Decode)]
+pub(super) struct Key {
+    pub(super) group: Group,
+    pub(super) label: String,
+    pub(super) spender: String,
+    /// One for each requested key.
+    pub(super) metadata: Vec<Option<String>>,
+}
+
+impl From<Group> for Key {
+    fn from(group: Group) -> Self {
+        Self {
+            group,
+            ..Self::default()
+        }
+    }
+}
+
+/// Each report gives the sums its own meaning.
+#[derive(Default, bincode::Encode, bincode::Decode)]
+pub(super) struct Tally {
+    pub(super) count: u64,
+    /// The timestamp of the last transaction that was counted.
+    pub(super) counted: u64,
+    pub(super) sums: [Sum; 4],
+}
+
+#[derive(Default, bincode::Encode, bincode::Decode)]
+pub(super) struct Tallies {
+    rows: BTreeMap<Key, Tally>,
+    text_bytes: usize,
+}
+
+impl Tallies {
+    pub(super) fn of(&mut self, key: Key) -> Result<&mut Tally, Failure> {
+        if !self.rows.contains_key(&key) {
+            let texts =
+                key.metadata
+                    .iter()
+                    .flatten()
+                    .chain([&key.group.name, &key.label, &key.spender]);
+            self.text_bytes = self.text_bytes.saturating_add(texts.map(String::len).sum());
+            if self.rows.len() >= GROUPS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+                let why = format!(
+                    "a period has more than {GROUPS_MAX} groups, or {} KiB of their names: narrow the report, use shorter periods, \
+                     or group it differently",
+                    TEXT_BYTES_MAX >> 10
+                );
+                return Err(invalid("accounts", why));
+            }
+        }
+        Ok(self.rows.entry(key).or_default())
+    }
+
+    pub(super) fn take(&mut self) -> BTreeMap<Key, Tally> {
+        std::mem::take(self).rows
+    }
+}
+
+/// The clock of the first page. Later pages leave out what is newer.
+#[derive(Clone, Copy, Default, bincode::Encode, bincode::Decode)]
+pub(super) struct Began {
+    pub(super) time: u64,
+    pub(super) account_time: u64,
+    pub(super) transfer_time: u64,
+}
+
+/// Unfinished work on an account's history, or on that of a period.
+#[derive(Default, bincode::Encode, bincode::Decode)]
+pub(super) struct Scan {
+    /// The creation time of the account; 0 for a period.
+    pub(super) account: u64,
+    /// The last sequence that it has passed.
+    pub(super) sequence: Option<u64>,
+    /// Replayed credit: each grant's id, expiry and amount.
+    pub(super) credit: Vec<(u128, u64, u128)>,
+    /// The open transaction of a report by transaction: its id, timestamp and description.
+    pub(super) transaction: (u128, u64, String),
+}
+
+#[derive(Default, bincode::Encode, bincode::Decode)]
+pub(super) struct Cursor {
+    pub(super) began: Began,
+    /// The range, without its end.
+    pub(super) range: [u64; 2],
+    /// The start of the current period.
+    pub(super) start: u64,
+    /// The creation time of the last account that is done.
+    pub(super) account: Option<u64>,
+    pub(super) scan: Scan,
+    pub(super) tallies: Tallies,
+    /// The net amount of all rows so far.
+    pub(super) net: Sum,
+    pub(super) rows_read: u64,
+}
+
+impl Cursor {
+    pub(super) fn encode(&self) -> String {
+        URL_SAFE_NO_PAD
+            .encode(bincode::encode_to_vec(self, bincode::config::standard()).unwrap_or_default())
+    }
+
+    pub(super) fn decode(text: &str) -> Option<Self> {
+        let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
+        let config = bincode::config::standard().with_limit::<DECODED_BYTES_MAX>();
+        let (cursor, length): (Self, _) = bincode::decode_from_slice(&bytes, config).ok()?;
+        let [first, end] = cursor.range;
+        let is_plausible = length == bytes.len()
+            && (first..end).contains(&cursor.start)
+            && end <= farthing_ledger::TIMESTAMP_MAX
+            && cursor.tallies.rows.len() <= GROUPS_MAX;
+        is_plausible.then_some(cursor)
+    }
+}

@@ -1,0 +1,201 @@
+//! Declined transactions, and why they were declined.
+
+use farthing_ledger::billing::{DeclinedPayment, Row};
+use farthing_ledger::{AMOUNT_MAX, Account, AccountId, Record};
+use farthing_proto::access::SUPPORT;
+use farthing_proto::convert::id::{format_id, format_optional_id};
+use farthing_proto::v1;
+
+use super::super::input::invalid;
+use super::super::lifecycle::UNKNOWN_ACCOUNT;
+use super::super::lists::page_of;
+use super::super::results::{balance, status_name};
+use super::super::wallets::view;
+use super::super::{Failure, Views};
+use super::calendar::Calendar;
+use crate::server::queries::token::Kind;
+use crate::storage::Error;
+use crate::storage::query::Mark;
+
+pub(super) fn list(
+    views: &mut Views<'_>,
+    mut request: v1::ListDeclinesRequest,
+) -> Result<v1::DeclinePage, Failure> {
+    let page = v1::PageRequest {
+        reversed: true,
+        ..request.page.take().unwrap_or_default()
+    };
+    let asked = page_of(views.call, Kind::ListDeclines, &request, &page)?;
+    let range = request.range.unwrap_or_default();
+    if !range.period.is_empty() {
+        return Err(invalid("range.period", "declines have no periods"));
+    }
+    let (_, since, until) = Calendar::of(&range)?;
+    let account = views.find_visible("account", &request.account)?;
+    let account = account.ok_or_else(|| invalid("account", UNKNOWN_ACCOUNT))?;
+    if !views.call.rights.may_support(account.ledger, account.id) {
+        return Err(views
+            .call
+            .access
+            .deny(&format!("it needs `{SUPPORT}` for this account"))
+            .into());
+    }
+    let until = asked
+        .paging
+        .after
+        .map_or(until, |mark| mark.timestamp.min(until));
+    let mut rows = views.reader.declines(
+        account.id,
+        [since.unwrap_or(0), until],
+        asked.paging.limit + 1,
+    )?;
+    let has_more = rows.len() > asked.paging.limit;
+    rows.truncate(asked.paging.limit);
+    views.call.access.charge(rows.len());
+    let next = rows.last().filter(|_| has_more).map(|row| Mark {
+        sequence: 0,
+        timestamp: row.timestamp,
+    });
+    let declines = rows
+        .iter()
+        .map(|row| describe(views, &decode(row)?, row.timestamp, &account));
+    Ok(v1::DeclinePage {
+        declines: declines.collect::<Result<_, _>>()?,
+        next_page_token: asked.token(next),
+    })
+}
+
+fn decode(row: &Record) -> Result<DeclinedPayment<'_>, Error> {
+    DeclinedPayment::from_bytes(&row.value)
+        .ok_or_else(|| Error::damaged("record", "malformed decline"))
+}
+
+/// The decline of the transaction with this id, if the caller sent it or may support its debit account.
+pub(super) fn find(
+    views: &mut Views<'_>,
+    id: u128,
+    is_own: bool,
+) -> Result<Option<v1::DeclineView>, Error> {
+    let Some((outcome, decline, timestamp)) = views.reader.decline(id)? else {
+        return Ok(None);
+    };
+    let account = views
+        .reader
+        .account(AccountId(decline.account))?
+        .unwrap_or_default();
+    if !is_own && !views.call.rights.may_support(account.ledger, account.id) {
+        return Ok(None);
+    }
+    let row = views
+        .reader
+        .record(&Row::DeclineOf(AccountId(decline.account), timestamp).key())?;
+    let mut payment = row.as_ref().map(decode).transpose()?.unwrap_or_default();
+    if row.is_none() {
+        (payment.id, payment.status, payment.amount) = (id, outcome.status, AMOUNT_MAX);
+        (payment.debit, payment.sequence) = (decline.account, decline.sequence);
+    }
+    describe(views, &payment, timestamp, &account).map(Some)
+}
+
+fn describe(
+    views: &mut Views<'_>,
+    payment: &DeclinedPayment<'_>,
+    timestamp: u64,
+    account: &Account,
+) -> Result<v1::DeclineView, Error> {
+    let status = status_name(payment.status);
+    let mut shown = v1::DeclineView {
+        transaction_id: format_id(payment.id),
+        timestamp,
+        status: status.to_owned(),
+        key: payment.key.to_owned(),
+        client: payment.principal.to_owned(),
+        description: payment.description.to_owned(),
+        spender: payment.spender.to_owned(),
+        ..Default::default()
+    };
+    if account.id != AccountId::ZERO && views.sees(account.ledger, account.id) {
+        let last = views.reader.last_change(account.id, payment.sequence)?;
+        let balances = last.map(|change| change.balances).unwrap_or_default();
+        shown.balance = Some(balance(views, account.ledger, account.id, &balances)?);
+    }
+    let [debit, credit] = [payment.debit, payment.credit].map(AccountId);
+    let sides = views.reader.accounts(&[debit, credit])?;
+    let visible = sides
+        .iter()
+        .flatten()
+        .find(|side| views.sees(side.ledger, side.id));
+    if let Some(ledger) = visible.map(|side| side.ledger) {
+        if payment.amount != AMOUNT_MAX {
+            shown.amount = view::fixed(payment.amount, views.scale(ledger)?);
+        }
+        shown.currency = views.currency(ledger)?;
+        (shown.debit_account_id, shown.credit_account_id) =
+            (format_optional_id(debit.0), format_optional_id(credit.0));
+        // The accounts of a declined leg can be on different ledgers.
+        for (side, name) in sides.iter().zip([
+            &mut shown.debit_account_name,
+            &mut shown.credit_account_name,
+        ]) {
+            if let Some(side) = side {
+                *name = views.name(side.ledger, side.id)?;
+            }
+        }
+    }
+    let exceeded = views
+        .reader
+        .decline(payment.id)?
+        .and_then(|(_, decline, _)| decline.exceeded);
+    if let Some(payer) = sides[0] {
+        shown.exceeded_limit = view::exceeded(views, payer.ledger, payer.id, exceeded.as_ref())?;
+    }
+    shown.reason = reason(status, shown.exceeded_limit.as_ref());
+    Ok(shown)
+}
+
+fn reason(status: &str, limit: Option<&v1::SpendingLimit>) -> String {
+    if let Some(v1::SpendingLimit {
+        spender,
+        period,
+        amount,
+        spent,
+        ..
+    }) = limit
+    {
+        let whose = if spender.is_empty() {
+            "The account's".to_owned()
+        } else {
+            format!("Spender {spender}'s")
+        };
+        let period = if period == "lifetime" {
+            "in total".to_owned()
+        } else {
+            format!("per {period}")
+        };
+        return format!(
+            "{whose} limit is {amount} {period}, and {spent} was already spent or held"
+        );
+    }
+    let text = match status {
+        "exceeds_credits" => "The paying account did not have enough funds",
+        "exceeds_debits" => "The receiving account was at its limit",
+        "debit_account_already_closed" => "The paying account was frozen or closed",
+        "credit_account_already_closed" => "The receiving account was frozen or closed",
+        "debit_account_not_found" => "The paying account did not exist",
+        "credit_account_not_found" => "The receiving account did not exist",
+        "risk_denied" => "Risk scoring denied the payment",
+        "risk_review" => "Risk scoring asked for a review",
+        "risk_not_scored" => "The payment could not be scored for risk",
+        "exceeds_refundable" => "The refund was more than what remained of the payment",
+        "exceeds_pending_transfer_amount" => "The capture was more than its hold",
+        "pending_transfer_expired" => "The hold had expired",
+        "pending_transfer_already_posted" => "The hold had already been captured",
+        "pending_transfer_already_voided" => "The hold had been voided",
+        _ => {
+            let mut words = status.replace('_', " ");
+            words.get_mut(..1).map(str::make_ascii_uppercase);
+            return words;
+        }
+    };
+    text.to_owned()
+}

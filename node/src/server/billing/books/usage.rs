@@ -1,0 +1,323 @@
+//! Sums posted transfers by their details, which takes a scan.
+
+use std::collections::HashMap;
+
+use ethnum::I256;
+use farthing_ledger::billing::{METADATA_KEY_BYTES_MAX, TransactionDetails};
+use farthing_ledger::{AccountId, Record, Transfer, TransferId, TransferRow};
+use farthing_proto::convert::id::format_optional_id;
+use farthing_proto::v1;
+
+use super::super::input::invalid;
+use super::super::wallets::details::WalletDetails;
+use super::super::{Failure, Views};
+use super::amount::text;
+use super::calendar::Calendar;
+use super::cursor::{Group, Key};
+use super::report::{Period, Report, balance};
+use super::selection::Selection;
+use crate::server::queries::token::Kind;
+use crate::storage::Error;
+use crate::storage::query::{Mark, Paging};
+
+const METADATA_KEYS_MAX: usize = 4;
+/// Transfers whose details are read together.
+const BATCH: usize = 2_048;
+
+/// The positions of a tally's sums.
+const DEBITS: usize = 0;
+const CREDITS: usize = 1;
+const REFUNDED_DEBITS: usize = 2;
+const REFUNDED_CREDITS: usize = 3;
+
+struct Usage<'q> {
+    request: &'q v1::ListUsageRequest,
+    /// The group of each account that this page has met, if it is selected.
+    groups: HashMap<AccountId, Option<Group>>,
+    /// The opening balance of a statement.
+    opening: Option<I256>,
+    rows: Vec<v1::UsageRow>,
+}
+
+pub(super) fn list(
+    views: &mut Views<'_>,
+    mut request: v1::ListUsageRequest,
+) -> Result<v1::UsagePage, Failure> {
+    let (page, keys) = (request.page.take(), &request.metadata_keys);
+    if keys.len() > METADATA_KEYS_MAX
+        || keys
+            .iter()
+            .any(|key| !(1..=METADATA_KEY_BYTES_MAX).contains(&key.len()))
+    {
+        let why = format!(
+            "expected at most {METADATA_KEYS_MAX} keys of 1 to {METADATA_KEY_BYTES_MAX} bytes"
+        );
+        return Err(invalid("metadata_keys", why));
+    }
+    let range = Calendar::of(&request.range.clone().unwrap_or_default())?;
+    let selection = Selection::new(views, request.accounts.clone().unwrap_or_default())?;
+    let mut report = Report::open(views, &selection, (Kind::ListUsage, &request, page), range)?;
+    let [start, end] = report.cursor.range;
+    let [low, high] = [report.sequence_before(start)?, report.sequence_before(end)?];
+    let mut usage = Usage {
+        request: &request,
+        groups: HashMap::new(),
+        opening: None,
+        rows: Vec::new(),
+    };
+    let mut page = v1::UsagePage::default();
+    if let Some(account) = &selection.account {
+        let (opening, scale) = (
+            balance(&report.balances(account, low)?),
+            report.views.scale(account.ledger)?,
+        );
+        usage.opening = Some(opening);
+        page.opening_balance = text(opening, scale);
+        page.closing_balance = text(balance(&report.balances(account, high)?), scale);
+    }
+
+    let mut passed = low;
+    if selection.is_by_account() && !request.by_transaction {
+        report.each_period(|report, period| {
+            passed = period.opening;
+            report.each_account(|report, account, group| {
+                usage.groups.insert(account.id, Some(group));
+                usage.scan(report, period, Some(&[account.id]), Some(account.id))
+            })
+        })?;
+    } else {
+        let listed = report
+            .views
+            .reader
+            .listable_accounts(&selection.scopes(report.views.call))?;
+        report.each_period(|report, period| {
+            let is_complete = usage.scan(report, period, listed.as_deref(), None)?;
+            passed = report
+                .cursor
+                .scan
+                .sequence
+                .filter(|_| !is_complete)
+                .unwrap_or(period.closing);
+            Ok(is_complete)
+        })?;
+    }
+    let fraction = passed.saturating_sub(low) as f64 / high.saturating_sub(low).max(1) as f64;
+    (page.next_page_token, page.progress) = report.finish(Some(fraction));
+    Ok(v1::UsagePage {
+        rows: usage.rows,
+        ..page
+    })
+}
+
+impl Usage<'_> {
+    /// Sums the period's transfers of the `listed` accounts, for the selected accounts or `only` one. Returns whether it is complete.
+    fn scan(
+        &mut self,
+        report: &mut Report<'_, '_>,
+        period: Period,
+        listed: Option<&[AccountId]>,
+        only: Option<AccountId>,
+    ) -> Result<bool, Failure> {
+        let reader = report.views.reader;
+        loop {
+            let after = report.cursor.scan.sequence.map(|sequence| Mark {
+                sequence,
+                timestamp: 0,
+            });
+            let paging = Paging {
+                after,
+                limit: BATCH,
+                ..report.paging
+            };
+            let page =
+                reader.posted_transfers(listed, period.opening + 1..=period.closing, &paging)?;
+            let (mut rows, mut sides) = (Vec::new(), Vec::new());
+            for row in page.rows {
+                let [debit, credit] = [
+                    row.transfer.debit_account_id,
+                    row.transfer.credit_account_id,
+                ]
+                .map(|id| {
+                    if only.is_none_or(|only| only == id) {
+                        self.group(report, id)
+                    } else {
+                        Ok(None)
+                    }
+                });
+                if let groups @ ([Some(_), _] | [_, Some(_)]) = [debit?, credit?] {
+                    rows.push(row);
+                    sides.push(groups);
+                }
+            }
+            for ((row, groups), details) in
+                rows.iter().zip(sides).zip(reader.transactions_of(&rows)?)
+            {
+                self.add(report, period, row, groups, details)?;
+                report.note_read(1);
+                if report.row_count >= report.paging.limit {
+                    report.cursor.scan.sequence = Some(row.sequence);
+                    return Ok(false);
+                }
+            }
+            let Some(next) = page.next else {
+                return self.flush(report, period).map(|()| true);
+            };
+            report.cursor.scan.sequence = Some(next.sequence);
+            if report.is_full() {
+                return Ok(false);
+            }
+        }
+    }
+
+    fn group(
+        &mut self,
+        report: &mut Report<'_, '_>,
+        id: AccountId,
+    ) -> Result<Option<Group>, Error> {
+        let (selection, began) = (report.selection, report.cursor.began);
+        if selection.account.is_some_and(|only| only.id != id) {
+            return Ok(None);
+        }
+        if let Some(known) = self.groups.get(&id) {
+            return Ok(known.clone());
+        }
+        let group = match report.views.reader.account(id)? {
+            Some(account) if selection.may_cover(report.views.call, &account, began) => {
+                selection.group(report.views, &account, began)?
+            }
+            _ => None,
+        };
+        self.groups.insert(id, group.clone());
+        Ok(group)
+    }
+
+    fn add(
+        &mut self,
+        report: &mut Report<'_, '_>,
+        period: Period,
+        TransferRow { transfer, .. }: &TransferRow,
+        [debit, credit]: [Option<Group>; 2],
+        transaction: Option<(Record, usize)>,
+    ) -> Result<(), Failure> {
+        let timestamp = transaction
+            .as_ref()
+            .map_or(transfer.timestamp, |(record, _)| record.timestamp);
+        let (record, leg) = transaction.unwrap_or_default();
+        let details = TransactionDetails::from_bytes(&record.value).unwrap_or_default();
+        let id = transfer.id.0 - leg as u128;
+        if self.request.by_transaction && report.cursor.scan.transaction.0 != id {
+            self.flush(report, period)?;
+            report.cursor.scan.transaction = (id, timestamp, details.notes.description.to_owned());
+        }
+        let refund_of = details.refunds.get(leg).copied().flatten();
+        let key = self.key(report.views, transfer, &details, refund_of)?;
+        let sums = match refund_of {
+            None => [DEBITS, CREDITS],
+            Some(_) => [REFUNDED_CREDITS, REFUNDED_DEBITS],
+        };
+        for (group, sum) in [debit, credit].into_iter().zip(sums) {
+            let Some(group) = group else { continue };
+            let tally = report.cursor.tallies.of(Key {
+                group,
+                ..key.clone()
+            })?;
+            tally.sums[sum].add(transfer.amount);
+            if refund_of.is_none() && std::mem::replace(&mut tally.counted, timestamp) != timestamp
+            {
+                tally.count = tally.count.saturating_add(1);
+            }
+        }
+        Ok(())
+    }
+
+    /// All of a transfer's key but its group.
+    fn key(
+        &self,
+        views: &mut Views<'_>,
+        transfer: &Transfer,
+        details: &TransactionDetails<'_>,
+        refund_of: Option<u128>,
+    ) -> Result<Key, Error> {
+        let reader = views.reader;
+        let original = refund_of
+            .map(|id| reader.transfer(TransferId(id)))
+            .transpose()?;
+        let original = original.flatten().and_then(|lead| lead.row());
+        let record = original
+            .map(|row| reader.transaction_of(row.transfer.id, row.sequence))
+            .transpose()?;
+        let (record, _) = record.flatten().unwrap_or_default();
+        let inherited = TransactionDetails::from_bytes(&record.value)
+            .unwrap_or_default()
+            .notes
+            .metadata;
+        let value = |wanted: &String| {
+            let mut pairs = inherited.iter().chain(&details.notes.metadata);
+            pairs
+                .find(|(key, _)| key == wanted)
+                .map(|(_, value)| (*value).to_owned())
+        };
+        let spender = match self.request.by_spender {
+            true => WalletDetails::of(views, transfer, refund_of)?.spender,
+            false => None,
+        };
+        Ok(Key {
+            group: Group::default(),
+            label: views
+                .labels
+                .transfer(original.as_ref().map_or(transfer, |row| &row.transfer))?
+                .to_owned(),
+            spender: spender.unwrap_or_default(),
+            metadata: self.request.metadata_keys.iter().map(value).collect(),
+        })
+    }
+
+    fn flush(&mut self, report: &mut Report<'_, '_>, period: Period) -> Result<(), Failure> {
+        let (id, timestamp, description) = std::mem::take(&mut report.cursor.scan.transaction);
+        let mut tallies = Vec::from_iter(report.cursor.tallies.take());
+        if self.opening.is_some() {
+            // Money in comes first, so that the running balance shows no debt that never existed.
+            tallies.sort_by_key(|(_, tally)| {
+                let sums = tally.sums.map(|sum| sum.get());
+                sums[CREDITS] + sums[REFUNDED_DEBITS] < sums[DEBITS] + sums[REFUNDED_CREDITS]
+            });
+        }
+        for (key, tally) in tallies {
+            let (currency, scale) = report.unit(key.group.ledger)?;
+            let sums = tally.sums.map(|sum| sum.get());
+            let debits = sums[DEBITS] - sums[REFUNDED_DEBITS];
+            let credits = sums[CREDITS] - sums[REFUNDED_CREDITS];
+            report.cursor.net.add(credits - debits);
+            let balance = self
+                .opening
+                .map(|opening| text(opening + report.cursor.net.get(), scale));
+            let pairs = self.request.metadata_keys.iter().zip(key.metadata);
+            self.rows.push(v1::UsageRow {
+                period: report.calendar.name(period.start),
+                start: period.start,
+                end: period.end,
+                ledger: key.group.ledger,
+                currency,
+                group: key.group.name,
+                account_id: format_optional_id(key.group.account),
+                label: key.label,
+                spender: key.spender,
+                metadata: pairs
+                    .filter_map(|(key, value)| Some((key.clone(), value?)))
+                    .collect(),
+                transaction_id: format_optional_id(id),
+                timestamp,
+                description: description.clone(),
+                transaction_count: tally.count,
+                debits: text(debits, scale),
+                credits: text(credits, scale),
+                refunded_debits: text(sums[REFUNDED_DEBITS], scale),
+                refunded_credits: text(sums[REFUNDED_CREDITS], scale),
+                net: text(credits - debits, scale),
+                balance: balance.unwrap_or_default(),
+            });
+        }
+        report.row_count = self.rows.len();
+        Ok(())
+    }
+}
