@@ -100,7 +100,7 @@ def scorer(cluster: Cluster) -> Iterator[str]:
 @pytest.fixture(scope="session")
 def gateway(cluster: Cluster) -> Iterator[Json]:
     """The connection fields of a payouts request."""
-    identity = cluster.new_client("read,transfer,open_accounts,register_ledgers,follow,settle,manage_wallets")
+    identity = cluster.new_client("read,transfer,open_accounts,register_ledgers,follow,settle,manage_wallets,support")
     with cluster.gateway() as url:
         yield {"gateway": url, "api_key": cluster.new_api_key(identity)}
 

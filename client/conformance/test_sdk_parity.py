@@ -22,7 +22,7 @@ EXEMPT = {
     "another encoding of Accounts, Transfers and Ledgers": "Packed",
     "by id, what Payments and ListBalances do by id or name": "Risk Queries/AccountBalances",
 }
-TRACED = re.compile(r"(Billing|Wallets|Streams|Lifecycle|Queries)/(?!Poll)|GET|POST")
+TRACED = re.compile(r"(Billing|Wallets|Streams|Lifecycle|Books|Queries)/(?!Poll)|GET|POST")
 
 
 def public_rpcs() -> set[str]:
@@ -99,6 +99,13 @@ def node_requests(shop: Shop, books: Books) -> dict[str, Json]:
         "Lifecycle/ListStatement": {"op": "list_statement", **wallet},
         "Lifecycle/ListStreams": {"op": "list_streams", **wallet},
         "Lifecycle/ListPayouts": {"op": "list_payouts", **wallet},
+        "Books/ListPeriods": {"op": "list_periods", "accounts": wallet},
+        "Books/ListLiabilities": {"op": "list_liabilities", "accounts": wallet},
+        "Books/ListUsage": {"op": "list_usage", "accounts": wallet},
+        "Books/ListJournal": {"op": "list_journal", "accounts": wallet},
+        "Books/FindTransactions": {"op": "find_transaction", "id": charge},
+        "Books/ListDeclines": {"op": "list_declines", **wallet},
+        "Books/FindPayout": {"op": "find_payout", "id": new_id()},
     }
 
 

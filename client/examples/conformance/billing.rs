@@ -251,7 +251,7 @@ fn account_view(view: &AccountView) -> Value {
     shown
 }
 
-fn transfer_view(view: &TransferView) -> Value {
+pub(crate) fn transfer_view(view: &TransferView) -> Value {
     let mut shown = json!(view);
     shown["id"] = shown["transfer"]["id"].clone();
     shown["amount"] = shown["transfer"]["amount"].clone();

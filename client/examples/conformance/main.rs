@@ -1,6 +1,7 @@
 //! The Rust SDK's driver for the conformance suite. The protocol is in `client/conformance/protocol.md`.
 
 mod billing;
+mod books;
 mod edge;
 mod ledger;
 mod load;
@@ -80,6 +81,11 @@ impl Driver {
             }
             "get_wallet" | "get_stream" | "list_streams" | "list_statement" | "list_payouts" => {
                 wallets::read(&client.billing(), request).await
+            }
+            "list_periods" | "list_liabilities" | "list_usage" | "list_journal"
+            | "export_journal" | "list_declines" => books::report(&client.billing(), request).await,
+            "find_transaction" | "find_by_key" | "find_payout" => {
+                books::find(&client.billing(), request).await
             }
             "load" => load::run(&client, request).await,
             "create_ledgers" | "create_accounts" | "create_transfers" => {

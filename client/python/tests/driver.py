@@ -154,6 +154,10 @@ class Driver:
     async def call(self, op: str, deadline_ms: int = 10_000, **request: Any) -> Any:
         method, deadline = getattr(self.client, op, None), {"deadline_s": deadline_ms / 1000}
         items = request.get("items", [])
+        if "accounts" in request:
+            request["accounts"] = f.ReportAccounts(**request["accounts"])
+        if "range" in request:
+            request["range"] = f.ReportRange(**request["range"])
         match op:
             case "parse_id":
                 return ids.format_id(ids.parse_id(request["text"]))
@@ -189,7 +193,13 @@ class Driver:
                 return [UUID(int=it.id) for it in await rows(method(kind(**fields(request)), **page))]
             case "list_accounts" | "list_transfers" | "list_holds" | "list_balances" | "list_streams" | "list_payouts":
                 return rows(method(**request))
-            case "totals":
+            case "list_periods" | "list_liabilities" | "list_journal" | "list_declines":
+                return rows(method(**request))
+            case "list_usage":
+                page, seen = await value(self.client.list_usage_page(**request)), []
+                found = await rows(method(**request, progress=seen.append))
+                return f.jsonable(page) | {"rows": found, "progress": seen[-1].fraction}
+            case "totals" | "export_journal":
                 return method(**request)
             case "events" | "decoded_events":
                 count, cancel = request.pop("count"), request.pop("cancel", False)
@@ -200,7 +210,7 @@ class Driver:
                         while more := await rows(source, 1):
                             found += more
                 return found
-            case "identify" | "lookup_ledgers" | "get_wallet":
+            case "identify" | "lookup_ledgers" | "get_wallet" | "find_transaction" | "find_by_key" | "find_payout":
                 return method(**request, **deadline)
             case "balance_at":
                 return method(UUID(request["account"]))

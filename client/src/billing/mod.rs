@@ -19,6 +19,7 @@
 //! ```
 
 mod account;
+mod books;
 mod cause;
 mod decoded;
 mod follower;
@@ -58,6 +59,12 @@ pub use farthing_proto::v1::{
     LegKind, ListAccountsRequest, ListBalancesRequest, ListHoldsRequest, ListTotalsRequest,
     ListTransfersRequest, PageRequest, PollEventsRequest, StreamResult, StreamView, TotalsPage,
     TotalsRow, TransactionResult, TransferFilter, TransferPage, TransferView,
+};
+pub use farthing_proto::v1::{
+    DeclinePage, DeclineView, FoundTransactions, JournalLine, JournalPage, LiabilityPage,
+    LiabilityRow, ListDeclinesRequest, ListJournalRequest, ListLiabilitiesRequest,
+    ListPeriodsRequest, ListUsageRequest, PeriodPage, PeriodRow, ReportAccounts, ReportProgress,
+    ReportRange, TransactionView, UsagePage, UsageRow,
 };
 pub use farthing_proto::v1::{
     ListPayoutsRequest, ListStatementRequest, ListStreamsRequest, OnShortfall, PayoutPage,

@@ -75,6 +75,15 @@ queries! {
     list_payouts(ListPayoutsRequest) -> PayoutPage { payouts: PayoutView }
 }
 
+queries! {
+    super::books::service;
+    list_periods(ListPeriodsRequest) -> PeriodPage { rows: PeriodRow }
+    list_liabilities(ListLiabilitiesRequest) -> LiabilityPage { rows: LiabilityRow }
+    list_usage(ListUsageRequest) -> UsagePage { rows: UsageRow }
+    list_journal(ListJournalRequest) -> JournalPage { lines: JournalLine }
+    list_declines(ListDeclinesRequest) -> DeclinePage { declines: DeclineView }
+}
+
 impl Billing {
     /// One page. It may be empty and still have a next page.
     ///
@@ -106,10 +115,8 @@ impl Billing {
         Ok(rows)
     }
 
-    pub(super) fn pages<Q: Query>(
-        &self,
-        mut query: Q,
-    ) -> BoxStream<'static, Result<Q::Page, Error>> {
+    /// All pages, fetched as they are consumed. Those of a report also have its progress.
+    pub fn pages<Q: Query>(&self, mut query: Q) -> BoxStream<'static, Result<Q::Page, Error>> {
         if query.paging().size == 0 {
             query.paging().size = PAGE_SIZE_MAX;
         }

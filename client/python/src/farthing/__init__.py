@@ -30,6 +30,16 @@ from .billing import (
     TransactionResult,
     TransferView,
 )
+from .books import (
+    JournalLine,
+    LiabilityRow,
+    PeriodRow,
+    ReportAccounts,
+    ReportProgress,
+    ReportRange,
+    UsagePage,
+    UsageRow,
+)
 from .client import AsyncClient, Client
 from .errors import (
     AmountWarning,
@@ -48,6 +58,7 @@ from .errors import (
     UnknownOutcome,
 )
 from .lifecycle import PayoutView, StatementPage, StatementSummary
+from .lookups import DeclineView, FoundTransactions, TransactionView
 from .payouts import AsyncPayouts, Party, Payout, PayoutPart, Payouts, PayoutSummary, PostalAddress
 from .risk import Assessment, FraudReport, NamedPayment, Receipt, RiskContext, Score
 from .streams import StreamChange, StreamResult, StreamView
@@ -102,20 +113,24 @@ __all__ = [
     "ClusterMismatch",
     "CreditGrant",
     "DeadlineExceeded",
+    "DeclineView",
     "Declined",
     "Draw",
     "Event",
     "FarthingError",
     "FieldViolation",
     "Forked",
+    "FoundTransactions",
     "FraudReport",
     "GrantCredit",
     "GrantPart",
     "Hold",
     "IdentityUnusable",
+    "JournalLine",
     "KeyConflict",
     "Ledger",
     "Leg",
+    "LiabilityRow",
     "LowBalanceAlert",
     "Movement",
     "NamedPayment",
@@ -132,11 +147,15 @@ __all__ = [
     "PayoutSummary",
     "PayoutView",
     "Payouts",
+    "PeriodRow",
     "PostalAddress",
     "Receipt",
     "Record",
     "RecordWrite",
     "Refused",
+    "ReportAccounts",
+    "ReportProgress",
+    "ReportRange",
     "RevokeCredit",
     "RiskContext",
     "Score",
@@ -152,11 +171,14 @@ __all__ = [
     "Total",
     "Transaction",
     "TransactionResult",
+    "TransactionView",
     "Transfer",
     "TransferFilter",
     "TransferFlag",
     "TransferView",
     "UnknownOutcome",
+    "UsagePage",
+    "UsageRow",
     "WalletChange",
     "WalletView",
     "amounts",

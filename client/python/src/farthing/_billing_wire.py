@@ -229,6 +229,7 @@ def account_view(it: pb.AccountView) -> AccountView:
         account=account,
         state=it.state,
         credit=_money(it.credit),
+        label=it.label,
     )
 
 
@@ -258,6 +259,11 @@ def transfer_view(it: pb.TransferView) -> TransferView:
         draw=_draw(it.draw) if it.HasField("draw") else None,
         has_key=it.has_key or bool(it.key),
         spender=it.spender,
+        transaction_id=_wire.id_from(it.transaction_id) or None,
+        label=it.label,
+        debit_account_label=it.debit_account_label,
+        credit_account_label=it.credit_account_label,
+        payout_id=_wire.id_from(it.payout_id) or None,
     )
 
 
@@ -270,7 +276,8 @@ def total(it: pb.TotalsRow, before: Total | None) -> Total:
     names = ("debits_pending", "debits_posted", "credits_pending", "credits_posted")
     texts = {"balance": it.balance, **{name: getattr(it.totals, name) for name in names}}
     sums = {name: _EXACT.add(Decimal(text or 0), getattr(before, name, 0)) for name, text in texts.items()}
-    return Total(it.ledger, it.group, it.currency, it.account_count + (before.account_count if before else 0), **sums)
+    count = it.account_count + (before.account_count if before else 0)
+    return Total(it.ledger, it.group, it.currency, count, **sums, label=it.label)
 
 
 def event(it: pb.BillingEvent) -> Event:

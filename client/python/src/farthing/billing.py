@@ -295,6 +295,8 @@ class AccountView:
     """``open``, ``frozen`` or ``closed``; empty in an event."""
     credit: Decimal | None = None
     """The granted credit that is part of ``available``; None without grants."""
+    label: str = field(default="", compare=False)
+    """What an unnamed account of Farthing's services is for."""
 
 
 @dataclass(frozen=True)
@@ -332,6 +334,14 @@ class TransferView:
     """It has a key, even if only its sender sees it."""
     spender: str = field(default="", compare=False)
     """The label that it or its original was spent under, if the caller may read the wallet."""
+    transaction_id: int | None = field(default=None, compare=False)
+    """For ``find_transaction``."""
+    label: str = field(default="", compare=False)
+    """What Farthing booked it for, such as ``Payout``; empty for an ordinary payment."""
+    debit_account_label: str = field(default="", compare=False)
+    """As in AccountView."""
+    credit_account_label: str = field(default="", compare=False)
+    payout_id: int | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -357,6 +367,8 @@ class Total:
     debits_posted: Decimal
     credits_pending: Decimal
     credits_posted: Decimal
+    label: str = field(default="", compare=False)
+    """For a service account or its code: the group in words."""
 
 
 @dataclass(frozen=True)

@@ -10,13 +10,15 @@ from ._core import QUEUE_BYTES
 from ._identity import Certificates
 from ._queries import QueryCalls
 from ._waiting import BLOCKING, blocking, iterating
+from .books import BookCalls
 from .lifecycle import LifecycleCalls
+from .lookups import LookupCalls
 from .risk import RiskCalls
 from .streams import StreamCalls
 from .wallets import WalletCalls
 
 
-class AsyncClient(WalletCalls, StreamCalls, LifecycleCalls, RiskCalls, QueryCalls):
+class AsyncClient(WalletCalls, StreamCalls, LifecycleCalls, BookCalls, LookupCalls, RiskCalls, QueryCalls):
     """The asyncio form of Client, with the same arguments and methods. A cancelled write may still be applied."""
 
     async def __aenter__(self) -> AsyncClient:
@@ -122,6 +124,17 @@ class Client:
     list_statement_page = blocking(AsyncClient.list_statement_page)
     list_statement = iterating(AsyncClient.list_statement)
     list_payouts = iterating(AsyncClient.list_payouts)
+
+    list_periods = iterating(AsyncClient.list_periods)
+    list_liabilities = iterating(AsyncClient.list_liabilities)
+    list_usage_page = blocking(AsyncClient.list_usage_page)
+    list_usage = iterating(AsyncClient.list_usage)
+    list_journal = iterating(AsyncClient.list_journal)
+    export_journal = blocking(AsyncClient.export_journal)
+    find_transaction = blocking(AsyncClient.find_transaction)
+    find_by_key = blocking(AsyncClient.find_by_key)
+    list_declines = iterating(AsyncClient.list_declines)
+    find_payout = blocking(AsyncClient.find_payout)
 
     write_records = blocking(AsyncClient.write_records)
     lookup_records = blocking(AsyncClient.lookup_records)

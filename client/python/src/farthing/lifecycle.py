@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping
-from dataclasses import dataclass
+from collections.abc import AsyncIterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from decimal import Decimal
 from operator import attrgetter
 from typing import Any, Literal
 
 from . import _billing_wire as wire
+from . import _wire
 from ._batcher import Method
 from ._billing import BillingCalls
 from ._core import all_rows
@@ -59,6 +60,17 @@ class PayoutView:
     payee_account: str
     remittance: str
     timestamp: int
+    debit_account_name: str = field(default="", compare=False)
+    rail: str = field(default="", compare=False)
+    """The rail of its current or successful order."""
+    attempts: int = field(default=0, compare=False)
+    last_failure: str = field(default="", compare=False)
+    part_ids: Sequence[int] = field(default=(), compare=False)
+    """The payouts that a divided one became."""
+
+
+def payout_view(it: pb.PayoutView) -> PayoutView:
+    return wire.view(PayoutView, it, part_ids=[_wire.id_from(text) for text in it.part_ids])
 
 
 class LifecycleCalls(BillingCalls, ReportCalls):
@@ -143,4 +155,4 @@ class LifecycleCalls(BillingCalls, ReportCalls):
         )
         async for page in self._pages("Lifecycle/ListPayouts", request, pb.PayoutPage):
             for payout in page.payouts:
-                yield wire.view(PayoutView, payout)
+                yield payout_view(payout)

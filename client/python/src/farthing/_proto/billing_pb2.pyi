@@ -152,7 +152,7 @@ class AccountResults(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[AccountResult, _Mapping]]] = ..., log_index: _Optional[int] = ...) -> None: ...
 
 class AccountView(_message.Message):
-    __slots__ = ("account", "name", "description", "metadata", "balance", "available", "overdraft_limit", "version", "currency", "scale", "state", "credit")
+    __slots__ = ("account", "name", "description", "metadata", "balance", "available", "overdraft_limit", "version", "currency", "scale", "state", "credit", "label")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -172,6 +172,7 @@ class AccountView(_message.Message):
     SCALE_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     CREDIT_FIELD_NUMBER: _ClassVar[int]
+    LABEL_FIELD_NUMBER: _ClassVar[int]
     account: _accounts_pb2.Account
     name: str
     description: str
@@ -184,7 +185,8 @@ class AccountView(_message.Message):
     scale: int
     state: str
     credit: str
-    def __init__(self, account: _Optional[_Union[_accounts_pb2.Account, _Mapping]] = ..., name: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., balance: _Optional[str] = ..., available: _Optional[str] = ..., overdraft_limit: _Optional[str] = ..., version: _Optional[int] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., state: _Optional[str] = ..., credit: _Optional[str] = ...) -> None: ...
+    label: str
+    def __init__(self, account: _Optional[_Union[_accounts_pb2.Account, _Mapping]] = ..., name: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., balance: _Optional[str] = ..., available: _Optional[str] = ..., overdraft_limit: _Optional[str] = ..., version: _Optional[int] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., state: _Optional[str] = ..., credit: _Optional[str] = ..., label: _Optional[str] = ...) -> None: ...
 
 class RiskDecline(_message.Message):
     __slots__ = ("status", "amount")
@@ -382,7 +384,7 @@ class Hold(_message.Message):
     def __init__(self, state: _Optional[_Union[HoldState, str]] = ..., resolved_by: _Optional[str] = ..., posted_amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., payee_controls: bool = ...) -> None: ...
 
 class TransferView(_message.Message):
-    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key", "spender")
+    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key", "spender", "transaction_id", "label", "debit_account_label", "credit_account_label", "payout_id")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -405,6 +407,11 @@ class TransferView(_message.Message):
     DRAW_FIELD_NUMBER: _ClassVar[int]
     HAS_KEY_FIELD_NUMBER: _ClassVar[int]
     SPENDER_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_ID_FIELD_NUMBER: _ClassVar[int]
+    LABEL_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_ACCOUNT_LABEL_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_ACCOUNT_LABEL_FIELD_NUMBER: _ClassVar[int]
+    PAYOUT_ID_FIELD_NUMBER: _ClassVar[int]
     transfer: _transfers_pb2.Transfer
     kind: LegKind
     debit_account_name: str
@@ -420,7 +427,12 @@ class TransferView(_message.Message):
     draw: Draw
     has_key: bool
     spender: str
-    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ..., spender: _Optional[str] = ...) -> None: ...
+    transaction_id: str
+    label: str
+    debit_account_label: str
+    credit_account_label: str
+    payout_id: str
+    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ..., spender: _Optional[str] = ..., transaction_id: _Optional[str] = ..., label: _Optional[str] = ..., debit_account_label: _Optional[str] = ..., credit_account_label: _Optional[str] = ..., payout_id: _Optional[str] = ...) -> None: ...
 
 class GetRequest(_message.Message):
     __slots__ = ("references", "consistency")
@@ -557,7 +569,7 @@ class ListTotalsRequest(_message.Message):
     def __init__(self, ledger: _Optional[int] = ..., code: _Optional[int] = ..., name_prefix: _Optional[str] = ..., group_by: _Optional[_Union[Grouping, str]] = ..., name_depth: _Optional[int] = ..., as_of: _Optional[int] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class TotalsRow(_message.Message):
-    __slots__ = ("ledger", "group", "account_count", "totals", "balance", "currency", "scale")
+    __slots__ = ("ledger", "group", "account_count", "totals", "balance", "currency", "scale", "label")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     ACCOUNT_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -565,6 +577,7 @@ class TotalsRow(_message.Message):
     BALANCE_FIELD_NUMBER: _ClassVar[int]
     CURRENCY_FIELD_NUMBER: _ClassVar[int]
     SCALE_FIELD_NUMBER: _ClassVar[int]
+    LABEL_FIELD_NUMBER: _ClassVar[int]
     ledger: int
     group: str
     account_count: int
@@ -572,7 +585,8 @@ class TotalsRow(_message.Message):
     balance: str
     currency: str
     scale: int
-    def __init__(self, ledger: _Optional[int] = ..., group: _Optional[str] = ..., account_count: _Optional[int] = ..., totals: _Optional[_Union[_queries_pb2.BalanceAmounts, _Mapping]] = ..., balance: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ...) -> None: ...
+    label: str
+    def __init__(self, ledger: _Optional[int] = ..., group: _Optional[str] = ..., account_count: _Optional[int] = ..., totals: _Optional[_Union[_queries_pb2.BalanceAmounts, _Mapping]] = ..., balance: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., label: _Optional[str] = ...) -> None: ...
 
 class TotalsPage(_message.Message):
     __slots__ = ("rows", "next_page_token", "sequence")

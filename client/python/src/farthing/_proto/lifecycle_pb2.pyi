@@ -137,7 +137,7 @@ class ListPayoutsRequest(_message.Message):
     def __init__(self, account: _Optional[str] = ..., status: _Optional[str] = ..., ledger: _Optional[int] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class PayoutView(_message.Message):
-    __slots__ = ("id", "status", "debit_account_id", "ledger", "amount", "currency", "scale", "payee_name", "payee_account", "remittance", "timestamp")
+    __slots__ = ("id", "status", "debit_account_id", "ledger", "amount", "currency", "scale", "payee_name", "payee_account", "remittance", "timestamp", "debit_account_name", "rail", "attempts", "last_failure", "part_ids")
     ID_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_ID_FIELD_NUMBER: _ClassVar[int]
@@ -149,6 +149,11 @@ class PayoutView(_message.Message):
     PAYEE_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     REMITTANCE_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
+    DEBIT_ACCOUNT_NAME_FIELD_NUMBER: _ClassVar[int]
+    RAIL_FIELD_NUMBER: _ClassVar[int]
+    ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
+    LAST_FAILURE_FIELD_NUMBER: _ClassVar[int]
+    PART_IDS_FIELD_NUMBER: _ClassVar[int]
     id: str
     status: str
     debit_account_id: str
@@ -160,7 +165,12 @@ class PayoutView(_message.Message):
     payee_account: str
     remittance: str
     timestamp: int
-    def __init__(self, id: _Optional[str] = ..., status: _Optional[str] = ..., debit_account_id: _Optional[str] = ..., ledger: _Optional[int] = ..., amount: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., payee_name: _Optional[str] = ..., payee_account: _Optional[str] = ..., remittance: _Optional[str] = ..., timestamp: _Optional[int] = ...) -> None: ...
+    debit_account_name: str
+    rail: str
+    attempts: int
+    last_failure: str
+    part_ids: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, id: _Optional[str] = ..., status: _Optional[str] = ..., debit_account_id: _Optional[str] = ..., ledger: _Optional[int] = ..., amount: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., payee_name: _Optional[str] = ..., payee_account: _Optional[str] = ..., remittance: _Optional[str] = ..., timestamp: _Optional[int] = ..., debit_account_name: _Optional[str] = ..., rail: _Optional[str] = ..., attempts: _Optional[int] = ..., last_failure: _Optional[str] = ..., part_ids: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class PayoutPage(_message.Message):
     __slots__ = ("payouts", "next_page_token", "applied_index")

@@ -1,0 +1,69 @@
+//! Reports for the month end, and lookups for support staff.
+
+use farthing_proto::v1::books_client::BooksClient;
+use tonic::transport::Channel;
+
+use super::{Billing, FoundTransactions, PayoutView, RESPONSE_BYTES_MAX, TransactionView, wire};
+use crate::Error;
+
+pub(super) fn service(channel: Channel) -> BooksClient<Channel> {
+    BooksClient::new(channel).max_decoding_message_size(RESPONSE_BYTES_MAX)
+}
+
+impl Billing {
+    /// A transaction by its id or that of any leg; `None` if it does not exist or the caller may not read it.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn find_transaction(&self, id: &str) -> Result<Option<TransactionView>, Error> {
+        let request = wire::FindTransactionsRequest {
+            id: id.to_owned(),
+            ..Default::default()
+        };
+        Ok(self.find(request).await?.transactions.pop())
+    }
+
+    /// The transactions, edge payments and payouts with a key. Without a `client`, it searches the caller's keys and, with the
+    /// `support` permission, everyone's. Only the client that sent a key can safely send it again.
+    ///
+    /// # Errors
+    /// [`Reason::PermissionDenied`](crate::Reason::PermissionDenied) for another client without `support`.
+    pub async fn find_by_key(
+        &self,
+        key: &str,
+        client: Option<&str>,
+    ) -> Result<FoundTransactions, Error> {
+        self.find(wire::FindTransactionsRequest {
+            key: key.to_owned(),
+            client: client.unwrap_or_default().to_owned(),
+            ..Default::default()
+        })
+        .await
+    }
+
+    async fn find(
+        &self,
+        mut request: wire::FindTransactionsRequest,
+    ) -> Result<FoundTransactions, Error> {
+        request.consistency = self.consistency.into();
+        self.read(self.consistency, request, |channel, request| async move {
+            service(channel).find_transactions(request).await
+        })
+        .await
+    }
+
+    /// A payout by its id; `None` if it does not exist or the caller may not see it.
+    ///
+    /// # Errors
+    /// [`Reason::PermissionDenied`](crate::Reason::PermissionDenied) without `support`, `request_payouts` or `settle`.
+    pub async fn find_payout(&self, id: &str) -> Result<Option<PayoutView>, Error> {
+        let request = wire::FindPayoutRequest {
+            id: id.to_owned(),
+            consistency: self.consistency.into(),
+        };
+        let found = self.read(self.consistency, request, |channel, request| async move {
+            service(channel).find_payout(request).await
+        });
+        Ok(found.await?.payout)
+    }
+}
