@@ -96,6 +96,27 @@ def test_credit_limits_debt_and_freezes_still_apply(today, known, raises_level):
 
 
 @at_both_levels
+def test_liabilities_cover_the_released_history(today, known, raises_level):
+    def owed(wallet, as_of=""):
+        [row] = today.run(f"report liabilities --account users:{wallet} {as_of and '--as-of'} {as_of}")
+        return [row[name] for name in ["cash", "credit", "expired_credit", "debt"]]
+
+    with today.node():
+        if raises_level:
+            today.run("cluster raise-level")
+        assert owed("prepaid") == ["100.00", "17.00", "0.00", "0.00"]
+        assert owed("debtor") == ["0.00", "0.00", "0.00", "25.00"]
+        today.run(f"transfer settle {known['hold']} --amount 7.00")
+        today.run(f"transfer refund {known['charge']}")
+        today.run(f"{CHARGE} --key last --amount 14.00")
+        rows = today.run("account statement users:prepaid --by transaction")[0]["rows"]
+        credit = [owed("prepaid", str(row["timestamp"]))[1] for row in rows]
+        assert credit == [f"{it}.00" for it in [0, 20, 17, 5, 17, 24, 28, 21, 17, 10, 13, 0]]
+        assert owed("prepaid") == ["99.00", "0.00", "0.00", "0.00"]
+        today.run("verify")
+
+
+@at_both_levels
 def test_a_frozen_payers_payouts_finish_and_the_proof_continues(today, raises_level):
     with today.node():
         if raises_level:

@@ -47,6 +47,8 @@ pub(super) enum AccountCommand {
     History(Box<History>),
     /// Show the changes of a period, with opening and closing balances and totals.
     Statement(Box<AccountStatement>),
+    /// List an account's declined transactions with their reasons, newest first. Needs `support`.
+    Declines(super::support::Declines),
     /// Show an account's balance history, or its balances at a given time.
     Balances(Box<Statement>),
     /// Count and sum an account's settled transfers, by code and period.
@@ -192,6 +194,7 @@ impl AccountCommand {
             Self::Alert(alert) => alert.run(&client, printer).await,
             Self::State(change) => change.run(&client, printer).await,
             Self::Statement(statement) => statement.run(&client, printer).await,
+            Self::Declines(declines) => declines.run(&client, printer).await,
             Self::Get { accounts } => show(&client, printer, &accounts).await,
             Self::Holds(holds) => holds.run(&client, printer).await,
             Self::List(list) => list.run(&client, printer).await,

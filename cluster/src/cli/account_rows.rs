@@ -35,6 +35,8 @@ pub(super) struct AccountRow {
 #[derive(Debug, Serialize)]
 struct Details {
     name: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    label: String,
     balance: String,
     available: String,
     overdraft_limit: Option<String>,
@@ -67,6 +69,7 @@ impl AccountRow {
         Ok(Self {
             details: Some(Details {
                 name: view.name,
+                label: view.label,
                 balance: padded(&view.balance, scale),
                 available: padded(&view.available, scale),
                 overdraft_limit: view.overdraft_limit.map(|limit| padded(&limit, scale)),
@@ -141,10 +144,9 @@ impl Accounts {
         let rows = views.into_iter().map(AccountRow::from_view);
         rows.collect::<Result<_, _>>().map(Self)
     }
-}
 
-impl Report for Accounts {
-    fn table(&self) -> Table {
+    /// A service account's label can stand in for the name that it lacks.
+    fn tabulate(&self, with_labels: bool) -> Table {
         let mut table = Table::new(&[
             ("id", Align::Left),
             ("ledger", Align::Right),
@@ -182,7 +184,10 @@ impl Report for Accounts {
             ];
             if let Some(details) = &row.details {
                 cells.extend([
-                    details.name.clone(),
+                    match with_labels && details.name.is_empty() {
+                        true => details.label.clone(),
+                        false => details.name.clone(),
+                    },
                     details.balance.clone(),
                     details.available.clone(),
                     details.overdraft_limit.clone().unwrap_or_default(),
@@ -193,6 +198,12 @@ impl Report for Accounts {
             table.row(cells);
         }
         table
+    }
+}
+
+impl Report for Accounts {
+    fn table(&self) -> Table {
+        self.tabulate(false)
     }
 
     fn display_table(&self) -> Table {
@@ -216,7 +227,7 @@ impl Report for Accounts {
             columns.push("overdraft limit");
         }
         columns.extend(["flags", "description", "metadata"]);
-        self.table().select(&columns).without_empty(&[
+        self.tabulate(true).select(&columns).without_empty(&[
             "name",
             "balance",
             "available",

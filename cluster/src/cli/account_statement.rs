@@ -5,7 +5,8 @@ use std::process::ExitCode;
 
 use clap::Args;
 use farthing_client::billing::{
-    BalanceChange, LegKind, ListStatementRequest, PageRequest, TransferFilter,
+    BalanceChange, LegKind, ListStatementRequest, PageRequest, ReportAccounts, ReportRange,
+    TransferFilter,
 };
 use farthing_client::{AccountId, Client, convert};
 use serde::Serialize;
@@ -13,7 +14,8 @@ use serde::Serialize;
 use super::account_ref::AccountRef;
 use super::items::Freshness;
 use super::listing::Range;
-use super::values::moment_text;
+use super::report::{By, Groups, Usage};
+use super::values::{end_moment, moment, moment_text};
 use super::views::{padded, unreadable};
 use super::wallet::Draw;
 use crate::connect::failure;
@@ -28,11 +30,21 @@ pub(super) struct AccountStatement {
     /// The account's name or id.
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: AccountRef,
-    #[command(flatten)]
-    range: Range,
+    /// Start time: 2026-11-23T04:00:00Z, 2026-11-23, or nanoseconds since 1970. With --by, also a month such as 2026-11.
+    #[arg(long, value_name = "TIME")]
+    from: Option<String>,
+    /// End time, inclusive. A date includes that whole day.
+    #[arg(long, value_name = "TIME")]
+    to: Option<String>,
     /// Leave out holds, voids and expiries.
     #[arg(long)]
     posted_only: bool,
+    /// Summarise, net of refunds. Comma-separated: hour, day or month; transaction; spender; metadata:KEY.
+    #[arg(long, value_parser = By::parse, value_delimiter = ',', value_name = "GROUPS")]
+    by: Vec<By>,
+    /// With --by, the time zone of dates and periods, such as Europe/Berlin [default: UTC].
+    #[arg(long, requires = "by", value_name = "ZONE")]
+    time_zone: Option<String>,
     #[command(flatten)]
     pub(super) freshness: Freshness,
 }
@@ -51,8 +63,13 @@ struct Statement {
 struct Line {
     timestamp: u64,
     transfer_id: String,
+    transaction_id: String,
     kind: &'static str,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    label: String,
     counterparty: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    counterparty_label: String,
     side: &'static str,
     amount: String,
     /// Whether the amount counts towards the balance.
@@ -71,12 +88,25 @@ struct Line {
 
 impl AccountStatement {
     pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
-        self.range.check()?;
+        if !self.by.is_empty() {
+            return self.summarise(client, printer).await;
+        }
+        let parse = |flag, text: &Option<String>, parse: fn(&str) -> Result<u64, String>| {
+            let time = text.as_deref().map(parse).transpose();
+            time.map_err(|why| {
+                Failure::new(Code::Usage, format!("invalid value for {flag}: {why}"))
+            })
+        };
+        let range = Range {
+            from: parse("--from", &self.from, moment)?.unwrap_or(0),
+            to: parse("--to", &self.to, end_moment)?,
+        };
+        range.check()?;
         let account = self.account.resolve_at(client, self.freshness).await?;
         let filter = TransferFilter {
             account_id: uuid(account.0),
-            timestamp_min: self.range.from,
-            timestamp_max: self.range.to.map_or(0, |to| to.max(1)),
+            timestamp_min: range.from,
+            timestamp_max: range.to.map_or(0, |to| to.max(1)),
             ..Default::default()
         };
         let (mut lines, mut token) = (Vec::new(), String::new());
@@ -105,7 +135,7 @@ impl AccountStatement {
                     Code::Usage,
                     format!("the statement has more than {LINES_MAX} lines"),
                 )
-                .advise("shorten the period with --from and --to"));
+                .advise("summarise it with --by, or shorten the period with --from and --to"));
             }
             token = page.next_page_token;
             if token.is_empty() {
@@ -120,6 +150,29 @@ impl AccountStatement {
             currency: summary.currency,
             lines,
         })?;
+        Ok(ExitCode::SUCCESS)
+    }
+
+    async fn summarise(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+        let groups = Groups::new(self.by)?;
+        let accounts = ReportAccounts {
+            account: uuid(self.account.resolve_at(client, self.freshness).await?.0),
+            ..Default::default()
+        };
+        // A report excludes the instant at its end.
+        let to = self.to.unwrap_or_default();
+        let instant = moment(&to)
+            .ok()
+            .filter(|start| Ok(*start) == end_moment(&to));
+        let range = ReportRange {
+            since: self.from.unwrap_or_default(),
+            until: instant.map_or(to, |time| time.saturating_add(1).to_string()),
+            period: groups.period.clone().unwrap_or_default(),
+            time_zone: self.time_zone.unwrap_or_default(),
+        };
+        printer.print(
+            &Usage::read(client, self.freshness, Some(accounts), Some(range), groups).await?,
+        )?;
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -140,18 +193,27 @@ impl Line {
             view.scale as u8,
         )
         .map_err(unreadable)?;
-        let (side, other, name) = match transfer.debit_account_id == account {
+        let (side, other, name, counterparty_label) = match transfer.debit_account_id == account {
             true => (
                 "debit",
                 transfer.credit_account_id,
                 view.credit_account_name,
+                view.credit_account_label,
             ),
-            false => ("credit", transfer.debit_account_id, view.debit_account_name),
+            false => (
+                "credit",
+                transfer.debit_account_id,
+                view.debit_account_name,
+                view.debit_account_label,
+            ),
         };
         Ok(Self {
             timestamp: change.timestamp,
             transfer_id: uuid(transfer.id.0),
+            transaction_id: view.transaction_id,
             kind,
+            label: view.label,
+            counterparty_label,
             counterparty: if name.is_empty() { uuid(other.0) } else { name },
             side,
             amount: scaled(&transfer.amount.to_string(), view.scale as u8),
@@ -166,8 +228,9 @@ impl Line {
     }
 }
 
-impl Report for Statement {
-    fn table(&self) -> Table {
+impl Statement {
+    /// With labels, a service account appears in words and not by its id.
+    fn tabulate(&self, with_labels: bool) -> Table {
         let mut table = Table::new(&[
             ("time", Align::Left),
             ("transfer", Align::Left),
@@ -201,12 +264,19 @@ impl Report for Statement {
                 &moment_text(line.timestamp),
                 &line.transfer_id,
                 line.kind,
-                &line.counterparty,
+                match with_labels && !line.counterparty_label.is_empty() {
+                    true => &line.counterparty_label,
+                    false => &line.counterparty,
+                },
                 amount_if(!line.posted),
                 amount_if(line.posted && line.side == "debit"),
                 amount_if(line.posted && line.side == "credit"),
                 &line.balance,
-                &line.description,
+                if line.description.is_empty() {
+                    &line.label
+                } else {
+                    &line.description
+                },
                 &Draw::cell(line.draw.as_ref(), &line.spender),
             ]);
         }
@@ -224,9 +294,15 @@ impl Report for Statement {
         ]);
         table
     }
+}
+
+impl Report for Statement {
+    fn table(&self) -> Table {
+        self.tabulate(false)
+    }
 
     fn display_table(&self) -> Table {
-        self.table()
+        self.tabulate(true)
             .without_empty(&["held", "description", "wallet"])
     }
 }

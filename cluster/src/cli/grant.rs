@@ -5,15 +5,23 @@ use std::str::FromStr;
 use farthing_client::Client;
 use farthing_client::access::{
     Grant, IdRange, MANAGE_WALLETS, NarrowGrant, OPEN_PREPAID, RECORD_DEBT, REQUEST_PAYOUTS, Role,
+    SUPPORT,
 };
 use farthing_ledger::billing::is_name;
+use farthing_ledger::billing::wallet::RULES_FEATURE_LEVEL;
 
 use super::account_ref::AccountRef;
 use super::values::id;
 use crate::failure::Failure;
 
 /// Permissions that are not a [`farthing_client::access::Verb`].
-const OTHERS: [&str; 4] = [OPEN_PREPAID, REQUEST_PAYOUTS, MANAGE_WALLETS, RECORD_DEBT];
+const OTHERS: [&str; 5] = [
+    OPEN_PREPAID,
+    REQUEST_PAYOUTS,
+    MANAGE_WALLETS,
+    RECORD_DEBT,
+    SUPPORT,
+];
 
 /// A grant as it is typed, and the named accounts that it still lacks.
 #[derive(Clone, Debug)]
@@ -21,7 +29,7 @@ pub(super) struct Granted {
     grant: Grant,
     names: Vec<AccountRef>,
     /// Which of [`OTHERS`] it gives.
-    others: [bool; 4],
+    others: [bool; 5],
     prefixes: Option<Vec<String>>,
     payees: Vec<String>,
 }
@@ -37,6 +45,7 @@ impl Granted {
                     requests_payouts,
                     manages_wallets,
                     records_debt,
+                    supports,
                 ],
             prefixes,
             payees,
@@ -57,10 +66,15 @@ impl Granted {
             )
             .await?;
         }
+        if supports {
+            super::api_key::require_level(client, RULES_FEATURE_LEVEL, "roles with support")
+                .await?;
+        }
         let mut narrow = NarrowGrant::new(grant.clone());
         narrow.open_prepaid = opens_prepaid;
         narrow.manage_wallets = manages_wallets;
         narrow.record_debt = records_debt;
+        narrow.support = supports;
         if let Some(prefixes) = prefixes {
             for prefix in prefixes.iter().filter(|prefix| !prefix.ends_with(':')) {
                 crate::output::tell(format!(
@@ -72,7 +86,7 @@ impl Granted {
             role.narrow.push(narrow);
             return Ok(());
         }
-        if opens_prepaid || manages_wallets || records_debt {
+        if opens_prepaid || manages_wallets || records_debt || supports {
             narrow.grant.verbs.clear();
             role.narrow.push(narrow);
         }
@@ -195,6 +209,7 @@ pub(super) fn lines(role: &Role) -> Vec<String> {
             (REQUEST_PAYOUTS, narrow.request_payouts),
             (MANAGE_WALLETS, narrow.manage_wallets),
             (RECORD_DEBT, narrow.record_debt),
+            (SUPPORT, narrow.support),
         ];
         let others: Vec<_> = others
             .into_iter()

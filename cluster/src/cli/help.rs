@@ -16,7 +16,8 @@ const HEADINGS: [&str; 6] = [
 /// The heading of a command. The fallback ensures that a new command is listed.
 fn heading_of(name: &str) -> &'static str {
     match name {
-        "ledger" | "account" | "transfer" | "report" | "import" | "reconcile" | "id" => "Ledger",
+        "ledger" | "account" | "transfer" | "transaction" | "report" | "import" | "reconcile"
+        | "id" => "Ledger",
         "credit" | "limit" | "stream" | "workflow" | "rails" | "bank" | "treasury" | "edge"
         | "risk" | "gateway" => "Payment",
         "events" | "sink" => "Event",

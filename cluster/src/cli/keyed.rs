@@ -4,10 +4,11 @@ use std::process::ExitCode;
 
 use clap::Args;
 use farthing_client::billing::{Decision, ItemResult, TransactionResult, wire};
-use farthing_client::{Client, Error, ids};
+use farthing_client::{Client, Error, Reason, ids};
 
 use super::account_ref::expand_bank;
 use super::notes::Notes;
+use super::support::NOT_FOUND_ADVICE;
 use super::transfer_rows::Transfers;
 use super::wallet::{cause, print_balances};
 use crate::connect::failure;
@@ -176,16 +177,48 @@ pub(super) async fn show_key(
     printer: Printer,
     key: &str,
 ) -> Result<ExitCode, Failure> {
-    match client.billing().transaction(key).await.map_err(failure)? {
+    let found = match client.billing().transaction(key).await {
+        Err(error) if error.reason() == Some(Reason::PermissionDenied) => {
+            return Err(failure(error).advise("to only look, use `farthing transaction get --key`"));
+        }
+        found => found.map_err(failure)?,
+    };
+    match found {
         Some(result) if result.status == "ok" => print(client, printer, &result).await,
         Some(result) => Err(cause::add(
             declined("transaction", &result.status, result.failed_leg),
             cause::of_transaction(&result, None),
         )),
-        None => Err(
-            Failure::new(Code::NotFound, format!("key {key:?} not found"))
-                .advise("a request in flight may still use it, so retry only with the same key"),
-        ),
+        None => Err(unused_key(client, key).await),
+    }
+}
+
+/// Says whose keys were searched, and who else has used this one.
+async fn unused_key(client: &Client, key: &str) -> Failure {
+    let billing = client.billing();
+    let principal = billing
+        .identify()
+        .await
+        .ok()
+        .filter(|name| !name.is_empty());
+    let whose = principal.as_deref().unwrap_or("this client");
+    let failure = Failure::new(
+        Code::NotFound,
+        format!("key {key:?} not found among the keys of {whose}"),
+    );
+    let found = billing.find_by_key(key, None).await.unwrap_or_default();
+    let uses: Vec<_> = found
+        .transactions
+        .iter()
+        .map(|view| match view.status.as_str() {
+            "ok" => format!("{} has used it, and it was applied", view.client),
+            status => format!("{} has used it, and it was declined: {status}", view.client),
+        })
+        .collect();
+    match (uses.is_empty(), found.searched.is_empty()) {
+        (false, _) => failure.because(uses.join("; ")).advise("see `farthing transaction get --key`. Sending it from this client would be a second payment"),
+        (true, false) => failure.because(found.searched).advise(NOT_FOUND_ADVICE),
+        (true, true) => failure.advise(NOT_FOUND_ADVICE),
     }
 }
 
@@ -248,7 +281,7 @@ pub(super) fn keyed_failure(what: &str, key: &str, error: Error) -> Failure {
             "see `farthing explain {status}`; the key keeps this result, so a new attempt needs a new key"
         )),
         Error::UnknownOutcome { .. } => failure(error).advise(format!(
-            "run the command again with --key='{}'; with any other key it could be applied twice",
+            "run the command again with --key='{}'; with any other key or identity it could be applied twice",
             output::printable(key).replace('\'', r"'\''")
         )),
         _ => failure(error),

@@ -49,11 +49,13 @@ mod refund;
 mod report;
 mod risk;
 mod role;
+mod rows;
 mod service;
 mod sink;
 mod statement;
 mod stream;
 mod stream_rows;
+mod support;
 mod top;
 mod transfer;
 mod transfer_details;
@@ -150,6 +152,9 @@ enum Everyday {
     /// Create, refund and look up transfers.
     #[command(subcommand)]
     Transfer(transfer::TransferCommand),
+    /// Find any client's transaction, by id or key.
+    #[command(subcommand)]
+    Transaction(support::TransactionCommand),
     /// Pay continuously, at a rate per second.
     #[command(subcommand)]
     Stream(stream::StreamCommand),
@@ -159,7 +164,7 @@ enum Everyday {
     /// Set, list and remove spending limits.
     #[command(subcommand)]
     Limit(wallet::LimitCommand),
-    /// Show a trial balance or account totals, now or at a past time.
+    /// Report balances, liabilities and usage, and write the journal for a general ledger.
     #[command(subcommand)]
     Report(report::ReportCommand),
     /// Follow, export and prove ledger events.
@@ -229,6 +234,7 @@ impl Everyday {
             Self::Ledger(command) => command.run(globals, printer).await,
             Self::Account(command) => command.run(globals, printer).await,
             Self::Transfer(command) => command.run(globals, printer).await,
+            Self::Transaction(command) => command.run(globals, printer).await,
             Self::Credit(command) => command.run(globals, printer).await,
             Self::Limit(command) => command.run(globals, printer).await,
             Self::Stream(command) => command.run(globals, printer).await,

@@ -98,7 +98,10 @@ impl BalanceRows {
                 expired: change.expired,
                 balances: balances.map_err(unreadable)?,
             });
-            descriptions.push(view.description);
+            descriptions.push(match view.description.is_empty() {
+                true => view.label,
+                false => view.description,
+            });
         }
         let mut statement = Self::of(account, &rows, scale);
         for (row, description) in statement.0.iter_mut().zip(descriptions) {

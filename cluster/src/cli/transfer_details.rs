@@ -37,6 +37,16 @@ pub(super) struct Details {
     draw: Option<Draw>,
     #[serde(skip_serializing_if = "String::is_empty")]
     spender: String,
+    pub(super) currency: String,
+    pub(super) transaction_id: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) label: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) debit_account_label: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) credit_account_label: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    payout_id: String,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -76,6 +86,12 @@ impl Details {
             metadata: view.metadata,
             draw: view.draw.map(Draw::from),
             spender: view.spender,
+            currency: view.currency,
+            transaction_id: view.transaction_id,
+            label: view.label,
+            debit_account_label: view.debit_account_label,
+            credit_account_label: view.credit_account_label,
+            payout_id: view.payout_id,
         }
     }
 

@@ -159,28 +159,45 @@ impl Transfers {
         ];
         columns.extend(COLUMNS);
         if !names_replace_ids {
-            columns.extend([("debit name", Align::Left), ("credit name", Align::Left)]);
+            let added = [
+                "debit name",
+                "credit name",
+                "currency",
+                "transaction",
+                "label",
+            ];
+            columns.extend(added.map(|name| (name, Align::Left)));
         } else {
             columns.push(("wallet", Align::Left));
         }
         let mut table = Table::new(&columns);
-        let account = |id: &str, name: &str| {
-            String::from(if names_replace_ids && !name.is_empty() {
-                name
-            } else {
-                id
-            })
+        let account = |id: &str, name: &str, label: &str| {
+            let words = [name, label]
+                .into_iter()
+                .find(|words| names_replace_ids && !words.is_empty());
+            words.unwrap_or(id).to_owned()
         };
         let none = Details::default();
         for row in &self.0 {
             let details = row.details.as_ref().unwrap_or(&none);
             let mut cells = vec![
                 row.id.clone(),
-                account(&row.debit_account_id, &details.debit_account_name),
-                account(&row.credit_account_id, &details.credit_account_name),
+                account(
+                    &row.debit_account_id,
+                    &details.debit_account_name,
+                    &details.debit_account_label,
+                ),
+                account(
+                    &row.credit_account_id,
+                    &details.credit_account_name,
+                    &details.credit_account_label,
+                ),
                 row.amount.clone(),
                 row.ledger.to_string(),
-                row.code.to_string(),
+                match names_replace_ids && !details.label.is_empty() {
+                    true => details.label.clone(),
+                    false => row.code.to_string(),
+                },
                 row.flags.join(" "),
             ];
             cells.extend(details.cells());
@@ -188,6 +205,9 @@ impl Transfers {
             cells.extend([
                 details.debit_account_name.clone(),
                 details.credit_account_name.clone(),
+                details.currency.clone(),
+                details.transaction_id.clone(),
+                details.label.clone(),
             ]);
             table.row(cells);
         }

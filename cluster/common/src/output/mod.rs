@@ -2,7 +2,6 @@
 //!
 //! Progress and failures go to standard error, so a pipe sees only the answer.
 
-mod cell;
 mod human;
 mod table;
 mod terminal;
@@ -10,6 +9,7 @@ mod terminal;
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 
+use farthing_support::cell;
 use serde::Serialize;
 
 pub use human::{bytes, count, duration, rate, scaled, uuid};

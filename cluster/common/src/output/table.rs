@@ -71,6 +71,14 @@ impl Table {
         self.keep(&positions)
     }
 
+    /// Drops the named columns.
+    #[must_use]
+    pub fn without(self, names: &[&str]) -> Self {
+        let is_kept = |at: &usize| !names.contains(&self.columns[*at].0.as_str());
+        let positions: Vec<usize> = (0..self.columns.len()).filter(is_kept).collect();
+        self.keep(&positions)
+    }
+
     /// Drops each of the named columns whose cells are all empty.
     #[must_use]
     pub fn without_empty(self, names: &[&str]) -> Self {

@@ -52,9 +52,23 @@ fn text(event: &DecodedEvent) -> Result<String, Failure> {
             first_of(leg, &["kind"]),
             first_of(leg, &["amount"]),
             leg["currency"].as_str().unwrap_or("units"),
-            first_of(leg, &["debit_account_name", "debit_account_id"]),
+            first_of(
+                leg,
+                &[
+                    "debit_account_name",
+                    "debit_account_label",
+                    "debit_account_id",
+                ],
+            ),
             "->",
-            first_of(leg, &["credit_account_name", "credit_account_id"]),
+            first_of(
+                leg,
+                &[
+                    "credit_account_name",
+                    "credit_account_label",
+                    "credit_account_id",
+                ],
+            ),
         ];
         let grants = leg["grants"].as_array().into_iter().flatten().map(|part| {
             format!(
@@ -66,7 +80,13 @@ fn text(event: &DecodedEvent) -> Result<String, Failure> {
         let spender = leg["spender"]
             .as_str()
             .map(|label| format!(", spender {label}"));
-        words.join(" ") + &grants.chain(spender).collect::<String>()
+        let label = leg["label"].as_str().map(|label| format!(" ({label})"));
+        words.join(" ")
+            + &label
+                .into_iter()
+                .chain(grants)
+                .chain(spender)
+                .collect::<String>()
     }));
     parts.extend(list("balances").map(|after| {
         format!(

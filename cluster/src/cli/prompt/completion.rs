@@ -125,6 +125,7 @@ mod tests {
                 "balances",
                 "close",
                 "create",
+                "declines",
                 "freeze",
                 "get",
                 "help",
@@ -145,7 +146,7 @@ mod tests {
         assert_eq!(at("-o "), ["csv", "csv-raw", "json", "table"]);
         assert_eq!(at("-o json acc"), ["account"]);
         assert_eq!(at("account get --out"), ["--output"]);
-        assert_eq!(at("help trans"), ["transfer"]);
+        assert_eq!(at("help trans"), ["transaction", "transfer"]);
         assert_eq!(at("help transfer c"), ["chain", "create"]);
         assert_eq!(at("nonsense"), [""; 0]);
     }

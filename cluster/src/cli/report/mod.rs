@@ -1,7 +1,10 @@
-//! `farthing report`: totals of many accounts at one point in the log.
+//! `farthing report`: totals of many accounts, at one point in the log or by period.
 
+mod balances;
+mod by;
 mod totals;
 mod trial_balance;
+mod usage;
 
 use std::process::ExitCode;
 
@@ -9,8 +12,10 @@ use clap::{Args, Subcommand, ValueEnum, value_parser};
 use farthing_client::billing::{Grouping, ListTotalsRequest, PageRequest, TotalsPage};
 use farthing_client::convert::query::PAGE_MAX;
 
+pub(super) use self::by::{By, Dates, Groups};
 use self::totals::Totals;
 use self::trial_balance::TrialBalance;
+pub(super) use self::usage::Usage;
 use super::globals::Globals;
 use super::items::Freshness;
 use super::values::end_moment;
@@ -20,6 +25,14 @@ use crate::output::Printer;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ReportCommand {
+    /// Show opening balance, debits, credits and closing balance by hour, day or month.
+    Periods(balances::Periods),
+    /// Divide balances into cash, granted credit and debt. Without --account, --prefix or --code, it covers all wallets.
+    Liabilities(balances::Liabilities),
+    /// Sum transfers by period, transaction, spender or metadata, net of refunds. It reads every transfer of its range.
+    Usage(usage::UsageArgs),
+    /// Write balanced summary entries for a general ledger, as a table, CSV or for hledger.
+    Journal(balances::Journal),
     /// List each account's posted debit or credit balance, with totals per ledger.
     TrialBalance(Scope),
     /// Total the accounts by ledger, code or name prefix.
@@ -101,6 +114,10 @@ impl ReportCommand {
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
         match self {
+            Self::Periods(args) => args.run(globals, printer).await?,
+            Self::Liabilities(args) => args.run(globals, printer).await?,
+            Self::Usage(args) => args.run(globals, printer).await?,
+            Self::Journal(args) => args.run(globals, printer).await?,
             Self::TrialBalance(scope) => {
                 let page = scope.read(globals, Grouping::Account, None).await?;
                 printer.print(&TrialBalance::new(&page)?)?;

@@ -18,6 +18,8 @@ struct Row {
     ledger: u32,
     currency: String,
     group: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    label: String,
     account_count: u64,
     debits_posted: String,
     credits_posted: String,
@@ -34,6 +36,7 @@ impl Totals {
                 ledger: row.ledger,
                 currency: row.currency,
                 group: row.group,
+                label: row.label,
                 account_count: row.account_count,
                 debits_posted: padded(&totals.debits_posted, row.scale),
                 credits_posted: padded(&totals.credits_posted, row.scale),
@@ -47,10 +50,8 @@ impl Totals {
             rows: rows.collect(),
         }
     }
-}
 
-impl Report for Totals {
-    fn table(&self) -> Table {
+    fn tabulate(&self, with_labels: bool) -> Table {
         let mut table = Table::new(&[
             ("ledger", Align::Right),
             ("currency", Align::Left),
@@ -66,7 +67,10 @@ impl Report for Totals {
             table.row(vec![
                 row.ledger.to_string(),
                 row.currency.clone(),
-                row.group.clone(),
+                match with_labels && !row.label.is_empty() {
+                    true => format!("{} {}", row.group, row.label),
+                    false => row.group.clone(),
+                },
                 row.account_count.to_string(),
                 row.debits_posted.clone(),
                 row.credits_posted.clone(),
@@ -77,8 +81,14 @@ impl Report for Totals {
         }
         table
     }
+}
+
+impl Report for Totals {
+    fn table(&self) -> Table {
+        self.tabulate(false)
+    }
 
     fn display_table(&self) -> Table {
-        self.table().without_empty(&["group"])
+        self.tabulate(true).without_empty(&["group"])
     }
 }

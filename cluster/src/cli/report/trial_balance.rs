@@ -22,6 +22,8 @@ struct Row {
     currency: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     account: Option<String>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    label: String,
     debit: String,
     credit: String,
 }
@@ -31,17 +33,25 @@ impl Row {
         Self {
             ledger: of.ledger,
             currency: of.currency.clone(),
+            label: account
+                .as_ref()
+                .map(|_| of.label.clone())
+                .unwrap_or_default(),
             account,
             debit: scaled(&sum(debits), of.scale as u8),
             credit: scaled(&sum(credits), of.scale as u8),
         }
     }
 
-    fn cells(&self) -> Vec<String> {
+    fn cells(&self, with_label: bool) -> Vec<String> {
+        let label = Some(self.label.as_str()).filter(|label| with_label && !label.is_empty());
         vec![
             self.ledger.to_string(),
             self.currency.clone(),
-            self.account.as_deref().unwrap_or("(total)").to_owned(),
+            label
+                .or(self.account.as_deref())
+                .unwrap_or("(total)")
+                .to_owned(),
             self.debit.clone(),
             self.credit.clone(),
         ]
@@ -91,10 +101,8 @@ impl TrialBalance {
             totals,
         })
     }
-}
 
-impl Report for TrialBalance {
-    fn table(&self) -> Table {
+    fn tabulate(&self, with_labels: bool) -> Table {
         let mut table = Table::new(&[
             ("ledger", Align::Right),
             ("currency", Align::Left),
@@ -103,15 +111,21 @@ impl Report for TrialBalance {
             ("credit", Align::Right),
         ]);
         for row in &self.rows {
-            table.row(row.cells());
+            table.row(row.cells(with_labels));
         }
         table
     }
+}
+
+impl Report for TrialBalance {
+    fn table(&self) -> Table {
+        self.tabulate(false)
+    }
 
     fn display_table(&self) -> Table {
-        let mut table = self.table();
+        let mut table = self.tabulate(true);
         for row in &self.totals {
-            table.row(row.cells());
+            table.row(row.cells(false));
         }
         table
     }

@@ -1,8 +1,8 @@
 //! `farthing payout list`.
 
 use clap::Args;
-use farthing_client::billing::{ListPayoutsRequest, PageRequest};
-use farthing_client::{Client, Reason, parse_id};
+use farthing_client::billing::{ListPayoutsRequest, PageRequest, PayoutView};
+use farthing_client::{Client, Error, parse_id};
 use farthing_rails::workflow::{Desk, DeskError, Found};
 use futures::{StreamExt as _, TryStreamExt as _};
 
@@ -19,7 +19,7 @@ pub(in crate::cli) struct List {
     /// Only payouts with an unknown outcome, which wait for `tell`.
     #[arg(long, conflicts_with_all = ["phase", "all", "account"])]
     unresolved: bool,
-    /// Include finished payouts, newest first. This is the default for a role with only `request_payouts`.
+    /// Include finished payouts, newest first. This is the default for a role with only `request_payouts` or `support`.
     #[arg(long)]
     all: bool,
     /// Only payouts from this account. Implies --all.
@@ -31,7 +31,7 @@ pub(in crate::cli) struct List {
 }
 
 impl List {
-    pub(super) async fn find(self, client: &Client, desk: &Desk) -> Result<Vec<Found>, DeskError> {
+    pub(super) async fn find(&self, client: &Client, desk: &Desk) -> Result<Vec<Found>, DeskError> {
         if self.unresolved {
             return desk.unresolved(self.limit).await;
         }
@@ -45,17 +45,33 @@ impl List {
             });
             match open.await {
                 // The directory of open payouts needs `settle`.
-                Err(DeskError::Client(error))
-                    if error.reason() == Some(Reason::PermissionDenied) => {}
+                Err(error) if super::is_denied(&error) => {}
                 found => return found,
             }
         }
+        futures::stream::iter(self.views(client).await?)
+            .map(|view| async move {
+                desk.show(parse_id(&view.id).map_err(|_| DeskError::NotFound)?)
+                    .await
+            })
+            .buffered(READS_MAX)
+            .try_collect()
+            .await
+    }
+
+    /// The nodes' summaries, newest first.
+    pub(super) async fn views(&self, client: &Client) -> Result<Vec<PayoutView>, Error> {
+        let phase = self
+            .phase
+            .as_deref()
+            .or(self.unresolved.then_some("review"));
         let views = client.billing().stream(ListPayoutsRequest {
             account: self
                 .account
-                .map(|account| account.to_string())
+                .as_ref()
+                .map(ToString::to_string)
                 .unwrap_or_default(),
-            status: self.phase.unwrap_or_default(),
+            status: phase.unwrap_or_default().to_owned(),
             page: Some(PageRequest {
                 size: self.limit.min(1_000) as u32,
                 token: String::new(),
@@ -63,14 +79,6 @@ impl List {
             }),
             ..Default::default()
         });
-        views
-            .take(self.limit)
-            .map(|view| async move {
-                desk.show(parse_id(&view?.id).map_err(|_| DeskError::NotFound)?)
-                    .await
-            })
-            .buffered(READS_MAX)
-            .try_collect()
-            .await
+        views.take(self.limit).try_collect().await
     }
 }

@@ -8,15 +8,17 @@ mod start;
 use std::process::ExitCode;
 
 use clap::Subcommand;
+use farthing_client::Reason;
 use farthing_rails::payee::Details;
 use farthing_rails::workflow::{Clock, Desk, DeskError};
 
 use self::rows::{Listed, Shown};
 use super::globals::Globals;
+use super::rows::Rows;
 use super::values::id;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
-use crate::output::Printer;
+use crate::output::{Printer, uuid};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum WorkflowCommand {
@@ -93,13 +95,29 @@ impl WorkflowCommand {
                 return Ok(ExitCode::SUCCESS);
             }
             Self::List(list) => {
-                let found = list.find(&client, &desk).await.map_err(refused)?;
-                printer.print(&Listed::new(found, now))?;
+                match list.find(&client, &desk).await {
+                    Err(error) if is_denied(&error) => {
+                        printer.print(&Rows(list.views(&client).await.map_err(failure)?))?
+                    }
+                    found => printer.print(&Listed::new(found.map_err(refused)?, now))?,
+                }
                 return Ok(ExitCode::SUCCESS);
             }
             Self::Show(named) => {
+                let found = desk.show(named.id).await;
+                if found.as_ref().is_err_and(is_denied) {
+                    let view = client
+                        .billing()
+                        .find_payout(&uuid(named.id))
+                        .await
+                        .map_err(failure)?;
+                    printer.print(&Rows(vec![
+                        view.ok_or_else(|| refused(DeskError::NotFound))?,
+                    ]))?;
+                    return Ok(ExitCode::SUCCESS);
+                }
                 details = desk.details(named.id).await.map_err(refused)?;
-                desk.show(named.id).await
+                found
             }
             Self::Retry(named) => desk.retry(named.id, now).await,
             Self::Cancel(named) => desk.cancel(named.id, now).await,
@@ -140,6 +158,11 @@ impl WorkflowCommand {
         printer.print(&Shown::new(&desk, found.map_err(refused)?, details, now).await)?;
         Ok(ExitCode::SUCCESS)
     }
+}
+
+/// A payout's record needs `settle` or `request_payouts`. With `support`, a role still gets the nodes' summary.
+fn is_denied(error: &DeskError) -> bool {
+    matches!(error, DeskError::Client(error) if error.reason() == Some(Reason::PermissionDenied))
 }
 
 /// What a refusal at the desk means to a person.
