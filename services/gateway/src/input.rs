@@ -110,7 +110,16 @@ impl Received {
         }
     }
 
-    fn take_query<T: DeserializeOwned>(&mut self, wanted: fn(&str) -> bool) -> Result<T, Problem> {
+    /// Every value of a parameter that may be repeated.
+    pub(crate) fn take_repeated(&mut self, wanted: &str) -> Vec<String> {
+        let pairs = self.query.extract_if(.., |(name, _)| name == wanted);
+        pairs.map(|(_, value)| value).collect()
+    }
+
+    pub(crate) fn take_query<T: DeserializeOwned>(
+        &mut self,
+        wanted: fn(&str) -> bool,
+    ) -> Result<T, Problem> {
         let pairs = self.query.extract_if(.., |(name, _)| wanted(name));
         let text = form_urlencoded::Serializer::new(String::new())
             .extend_pairs(pairs)
@@ -280,10 +289,7 @@ impl Input for MetadataFilter {
         let mut pairs: BTreeMap<String, String> =
             serde_json::from_str(metadata_json.as_deref().unwrap_or("{}"))
                 .map_err(|error| Problem::invalid(format!("metadata_json: {error}")))?;
-        for (_, text) in received
-            .query
-            .extract_if(.., |(name, _)| name == "metadata")
-        {
+        for text in received.take_repeated("metadata") {
             let MetadataPair(pair) = MetadataPair::try_from(text).map_err(Problem::malformed)?;
             let (key, value) = pair.split_once('=').unwrap_or_default();
             if pairs

@@ -56,6 +56,29 @@ impl<T: Serialize + JsonSchema + Send + 'static> Output for Created<T> {
     }
 }
 
+/// A file of CSV or plain text.
+pub(crate) struct Download<const IS_CSV: bool>(pub(crate) String);
+
+impl<const IS_CSV: bool> Download<IS_CSV> {
+    const MEDIA_TYPE: &str = if IS_CSV { "text/csv" } else { "text/plain" };
+}
+
+impl<const IS_CSV: bool> Output for Download<IS_CSV> {
+    fn respond(self) -> Response {
+        let media_type = format!("{}; charset=utf-8", Self::MEDIA_TYPE);
+        let headers = [
+            (header::CONTENT_TYPE, media_type.as_str()),
+            (header::CACHE_CONTROL, "no-store"),
+            (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        ];
+        (headers, self.0).into_response()
+    }
+
+    fn describe(operation: &mut Operation<'_>) {
+        operation.response::<String>(StatusCode::OK, Self::MEDIA_TYPE);
+    }
+}
+
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "{T}Page")]
 pub(crate) struct Page<T> {

@@ -73,6 +73,9 @@ impl Totals {
 pub(crate) struct AccountDetails {
     id: String,
     name: Option<String>,
+    /// What an unnamed account of Farthing's services is for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    label: Option<String>,
     ledger: u32,
     currency: Option<String>,
     code: u32,
@@ -96,6 +99,7 @@ impl From<AccountView> for AccountDetails {
             closed: has(AccountFlag::Closed),
             id: account.id,
             name: non_empty(view.name),
+            label: non_empty(view.label),
             ledger: account.ledger,
             currency: non_empty(view.currency),
             code: account.code,
@@ -201,6 +205,18 @@ pub(crate) struct Transfer {
     /// The label that it was spent under; absent if there is none, or the key may not read the wallet.
     #[serde(skip_serializing_if = "Option::is_none")]
     spender: Option<String>,
+    /// For `/v1/lookup/transactions/{id}`. Null until the nodes are upgraded.
+    transaction_id: Option<String>,
+    /// What Farthing booked it for, such as "Payout"; absent for an ordinary payment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    label: Option<String>,
+    /// What the debit account is for, if it belongs to one of Farthing's services.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    debit_account_label: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    credit_account_label: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    payout_id: Option<String>,
     created_at: Timestamp,
 }
 
@@ -272,6 +288,11 @@ impl From<TransferView> for Transfer {
             original_id: non_empty(view.original_id),
             draw: view.draw.into(),
             spender: non_empty(view.spender),
+            transaction_id: non_empty(view.transaction_id),
+            label: non_empty(view.label),
+            debit_account_label: non_empty(view.debit_account_label),
+            credit_account_label: non_empty(view.credit_account_label),
+            payout_id: non_empty(view.payout_id),
             refunded: Some(Decimal::new(&view.refunded, scale)),
             created_at: transfer.timestamp.into(),
         }

@@ -2,11 +2,13 @@
 
 mod accounts;
 mod bank_accounts;
+mod books;
 mod bulk;
 mod events;
 mod ledgers;
 mod legs;
 mod lifecycle;
+mod lookups;
 mod payouts;
 mod reports;
 mod risk;
@@ -72,6 +74,18 @@ pub(crate) fn api() -> Api {
 
     api.add(Get, "/v1/reports/totals", reports::get_totals, "Total balances by ledger, code or name");
     api.add(Get, "/v1/reports/trial-balance", reports::get_trial_balance, "List balances; all pages show the same point in time");
+    api.add(Get, "/v1/reports/periods", books::get_periods, "Opening balance, debits, credits and closing balance by period");
+    api.add(Get, "/v1/reports/liabilities", books::get_liabilities, "Cash, credit and debt of wallets, now or at a past time");
+    api.add(Get, "/v1/reports/usage", books::get_usage, "Sum transfers by period, transaction, spender or metadata, net of refunds");
+    api.add(Get, "/v1/reports/journal", books::get_journal, "Balanced summary entries for a general ledger");
+    api.add(Get, "/v1/reports/journal.csv", books::get_journal_csv, "The whole journal as CSV");
+    api.add(Get, "/v1/reports/journal.hledger", books::get_journal_hledger, "The whole journal in hledger's format");
+
+    api.add(Get, "/v1/lookup/transactions/{id}", lookups::find_transaction, "Get any client's transaction, by its id or that of a leg");
+    api.add(Get, "/v1/lookup/keys/{key}", lookups::find_by_key, "Find a key; other clients' keys need `support`");
+    api.add(Get, "/v1/lookup/payouts", lookups::find_payouts, "List the payouts of any client");
+    api.add(Get, "/v1/lookup/payouts/{id}", lookups::find_payout, "Get any client's payout");
+    api.add(Get, "/v1/accounts/{account}/declines", lookups::list_declines, "List declined transactions, newest first; needs `support`");
 
     api.add(Post, "/v1/payouts", payouts::create_payout, "Reserve funds and start a payout");
     api.add(Get, "/v1/payouts", payouts::list_payouts, "List the caller's payouts");

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use farthing_client::billing::{ListPayoutsRequest, PayoutView};
+use farthing_client::services::payout_id;
 use farthing_client::{AccountId, CreateTransferStatus, format_id, parse_id};
 use farthing_ledger::amount;
 use farthing_rails::order;
@@ -17,12 +18,11 @@ use super::risk::{self, RiskContext};
 use crate::input::{Json, Order, Paging, Path, Query};
 use crate::json::Object;
 use crate::output::{Created, Page, page};
-use crate::payout_id;
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Amount, Code, Currency, Id, Key, Number, Positive, Text};
 use crate::scoring::Debit;
 use crate::sessions::Session;
-use crate::views::{Decimal, Timestamp};
+use crate::views::{Decimal, Timestamp, non_empty};
 
 /// Beyond this, parts that were divided again are shown as such.
 const PARTS_MAX: usize = 256;
@@ -285,6 +285,18 @@ pub(super) struct PayoutSearch {
     order: Option<Order>,
 }
 
+impl PayoutSearch {
+    pub(super) fn request(self, paging: Paging) -> ListPayoutsRequest {
+        ListPayoutsRequest {
+            account: self.account.unwrap_or_default().0,
+            status: self.status.unwrap_or_default().0,
+            ledger: self.ledger.unwrap_or_default().0,
+            page: Some(paging.request(self.order)),
+            ..Default::default()
+        }
+    }
+}
+
 #[derive(Serialize, JsonSchema)]
 pub(super) struct PayoutSummary {
     id: String,
@@ -296,6 +308,13 @@ pub(super) struct PayoutSummary {
     payee_account: String,
     remittance: String,
     reserved_at: Timestamp,
+    debit_account_name: Option<String>,
+    /// The rail that has or paid the order.
+    rail: Option<String>,
+    /// The most recent failure, which a later attempt may have overcome.
+    last_failure: Option<String>,
+    /// The payouts that a divided one became.
+    part_ids: Vec<String>,
 }
 
 impl From<PayoutView> for PayoutSummary {
@@ -311,6 +330,10 @@ impl From<PayoutView> for PayoutSummary {
             payee_account: view.payee_account,
             remittance: view.remittance,
             reserved_at: view.timestamp.into(),
+            debit_account_name: non_empty(view.debit_account_name),
+            rail: non_empty(view.rail),
+            last_failure: non_empty(view.last_failure),
+            part_ids: view.part_ids,
         }
     }
 }
@@ -319,14 +342,7 @@ pub(super) async fn list_payouts(
     session: Arc<Session>,
     (paging, Query(search)): (Paging, Query<PayoutSearch>),
 ) -> Result<Json<Page<PayoutSummary>>, Problem> {
-    let request = ListPayoutsRequest {
-        account: search.account.unwrap_or_default().0,
-        status: search.status.unwrap_or_default().0,
-        ledger: search.ledger.unwrap_or_default().0,
-        page: Some(paging.request(search.order)),
-        ..Default::default()
-    };
-    let mut found = session.billing.page(request).await?;
+    let mut found = session.billing.page(search.request(paging)).await?;
     found.payouts.retain(|payout| {
         parse_id(&payout.id).is_ok_and(|id| payout_id::belongs_to(id, &session.principal))
     });

@@ -55,6 +55,9 @@ pub(super) struct ReportRow {
     currency: Option<String>,
     /// A code or name prefix. In a trial balance, the account's name or else its id.
     group: String,
+    /// For a service account or its code: the group in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    label: Option<String>,
     /// Posted credits minus posted debits.
     balance: Decimal,
     account_count: u64,
@@ -67,6 +70,7 @@ impl From<TotalsRow> for ReportRow {
             ledger: row.ledger,
             currency: non_empty(row.currency),
             group: row.group,
+            label: non_empty(row.label),
             balance: Decimal::new(&row.balance, row.scale),
             account_count: row.account_count,
             totals: Totals::new(row.totals, row.scale),

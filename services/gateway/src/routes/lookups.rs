@@ -1,0 +1,198 @@
+//! Lookups for support staff. Unlike the other routes, they are not limited to what the caller sent.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use farthing_client::billing::{DeclineView, ListDeclinesRequest, ReportRange, TransactionView};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::books::{LocalTime, TimeZone};
+use super::payouts::{PayoutSearch, PayoutSummary};
+use crate::input::{Json, Paging, Path, Query};
+use crate::output::{Page, page};
+use crate::problem::Problem;
+use crate::scalars::{AccountRef, Id, Text};
+use crate::sessions::Session;
+use crate::views::{Decimal, Timestamp, Transfer, non_empty};
+use crate::wallet_views::SpendingLimit;
+
+/// The amount and accounts are those of the declined leg.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Decline {
+    transaction_id: String,
+    /// A stable code, such as `exceeds_credits`.
+    status: String,
+    /// The same in words.
+    reason: String,
+    key: Option<String>,
+    client: Option<String>,
+    description: String,
+    spender: Option<String>,
+    amount: Option<Decimal>,
+    currency: Option<String>,
+    debit_account_id: Option<String>,
+    debit_account_name: Option<String>,
+    credit_account_id: Option<String>,
+    credit_account_name: Option<String>,
+    /// The account's balance at that time.
+    balance: Option<Decimal>,
+    /// The part of it that holds reserved.
+    held: Option<Decimal>,
+    exceeded_limit: Option<SpendingLimit>,
+    created_at: Timestamp,
+}
+
+impl From<DeclineView> for Decline {
+    fn from(view: DeclineView) -> Self {
+        let balance = view.balance.unwrap_or_default();
+        Self {
+            transaction_id: view.transaction_id,
+            status: view.status,
+            reason: view.reason,
+            key: non_empty(view.key),
+            client: non_empty(view.client),
+            description: view.description,
+            spender: non_empty(view.spender),
+            amount: non_empty(view.amount).map(Decimal),
+            currency: non_empty(view.currency),
+            debit_account_id: non_empty(view.debit_account_id),
+            debit_account_name: non_empty(view.debit_account_name),
+            credit_account_id: non_empty(view.credit_account_id),
+            credit_account_name: non_empty(view.credit_account_name),
+            balance: non_empty(balance.balance).map(Decimal),
+            held: non_empty(balance.held).map(Decimal),
+            exceeded_limit: view.exceeded_limit.map(SpendingLimit::from),
+            created_at: view.timestamp.into(),
+        }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct FoundTransaction {
+    id: String,
+    /// `ok`, or why it was declined.
+    status: String,
+    /// Shown to its sender, and with `support`.
+    key: Option<String>,
+    client: Option<String>,
+    description: String,
+    metadata: BTreeMap<String, String>,
+    /// The legs that the caller may read.
+    legs: Vec<Transfer>,
+    decline: Option<Decline>,
+    created_at: Timestamp,
+}
+
+impl From<TransactionView> for FoundTransaction {
+    fn from(view: TransactionView) -> Self {
+        Self {
+            id: view.id,
+            status: view.status,
+            key: non_empty(view.key),
+            client: non_empty(view.client),
+            description: view.description,
+            metadata: view.metadata,
+            legs: view.legs.into_iter().map(Transfer::from).collect(),
+            decline: view.decline.map(Decline::from),
+            created_at: view.timestamp.into(),
+        }
+    }
+}
+
+pub(super) async fn find_transaction(
+    session: Arc<Session>,
+    Path(id): Path<Id>,
+) -> Result<Json<FoundTransaction>, Problem> {
+    let found = session.billing.find_transaction(&id.0).await?;
+    found
+        .map(|view| Json(view.into()))
+        .ok_or_else(|| Problem::not_found("transaction"))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct KeySearch {
+    /// Whose key. By default the caller's and, with `support`, everyone's.
+    client: Option<Text<1, 64>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct KeyMatches {
+    /// Several clients can use the same key.
+    data: Vec<FoundTransaction>,
+    /// Whose keys were searched. Only the client that sent a key can safely send it again.
+    searched: String,
+}
+
+pub(super) async fn find_by_key(
+    session: Arc<Session>,
+    (Path(key), Query(search)): (Path<Text<1, 255>>, Query<KeySearch>),
+) -> Result<Json<KeyMatches>, Problem> {
+    let client = search.client.map(|client| client.0);
+    let found = session
+        .billing
+        .find_by_key(&key.0, client.as_deref())
+        .await?;
+    Ok(Json(KeyMatches {
+        data: found
+            .transactions
+            .into_iter()
+            .map(FoundTransaction::from)
+            .collect(),
+        searched: found.searched,
+    }))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct DeclineSearch {
+    /// A month such as 2026-12, a day, a local time, or an RFC 3339 time.
+    since: Option<LocalTime>,
+    /// A month or day is included in full, and a time is excluded.
+    until: Option<LocalTime>,
+    /// An IANA name, such as Europe/Berlin; UTC by default.
+    time_zone: Option<TimeZone>,
+}
+
+pub(super) async fn list_declines(
+    session: Arc<Session>,
+    (Path(account), paging, Query(search)): (Path<AccountRef>, Paging, Query<DeclineSearch>),
+) -> Result<Json<Page<Decline>>, Problem> {
+    let request = ListDeclinesRequest {
+        account: account.0.clone(),
+        range: Some(ReportRange {
+            since: search.since.unwrap_or_default().0,
+            until: search.until.unwrap_or_default().0,
+            period: String::new(),
+            time_zone: search.time_zone.unwrap_or_default().0,
+        }),
+        page: Some(paging.request(None)),
+        consistency: None,
+    };
+    session
+        .billing
+        .account(&account.0)
+        .await?
+        .ok_or_else(|| Problem::not_found("account"))?;
+    let found = session.billing.page(request).await?;
+    Ok(page(found.declines, found.next_page_token))
+}
+
+pub(super) async fn find_payout(
+    session: Arc<Session>,
+    Path(id): Path<Id>,
+) -> Result<Json<PayoutSummary>, Problem> {
+    let found = session.billing.find_payout(&id.0).await?;
+    found
+        .map(|view| Json(view.into()))
+        .ok_or_else(|| Problem::not_found("payout"))
+}
+
+pub(super) async fn find_payouts(
+    session: Arc<Session>,
+    (paging, Query(search)): (Paging, Query<PayoutSearch>),
+) -> Result<Json<Page<PayoutSummary>>, Problem> {
+    let found = session.billing.page(search.request(paging)).await?;
+    Ok(page(found.payouts, found.next_page_token))
+}
