@@ -22,6 +22,7 @@ from simulation.__main__ import VICTIMS, now
 from simulation.bank import Bank
 from simulation.customers import Customers
 from simulation.stack import ENVIRONMENT, EXAMPLE, Stack, endpoints, farthing
+from tests.reports import check_reports
 
 ENVIRONMENT["PATH"] = f"{Path(os.environ['FARTHING_BIN']).parent}:{os.environ['PATH']}"
 SHORT = 1_000
@@ -55,7 +56,13 @@ def test_a_month_with_crashes(request: pytest.FixtureRequest, tmp_path: Path) ->
     assert results["risk_denied"] == len(range(50, CALLS, 100))
     assert results["monthly_limit"] > 0
     assert set(results) <= {"paid", "risk_denied", "monthly_limit", "exceeds_credits"}
-    assert "Expired credit" in (directory / "statements/customers-dormant.csv").read_text()
+    assert "Expired or revoked credit" in (directory / "statements/customers-dormant.csv").read_text()
+    farthing(directory, "cluster", "up")
+    try:
+        check_reports(directory)
+    finally:
+        if CALLS != SHORT:
+            farthing(directory, "cluster", "down")
 
 
 @pytest.mark.parametrize(
@@ -69,7 +76,7 @@ def test_a_month_with_crashes(request: pytest.FixtureRequest, tmp_path: Path) ->
         ("bank/inbox/statement.xml", r'CLBD.*?"EUR">', r"\g<0>1", "bank balance"),
         ("bank/collected/*", r"(?s)<CdtTrfTxInf>.*</CdtTrfTxInf>", r"\g<0>\g<0>", "SEPA files"),
         ("stripe.csv", r",2000,0", ",2001,0", "Stripe report and ledger"),
-        ("statements/customers-team-1.csv", r".*keywords.*\n", "", "statement of customers:team-1"),
+        ("statements/customers-team-1.csv", r".*Calls.*\n", "", "statement of customers:team-1"),
     ],
 )
 def test_the_audit_detects_a_damaged_file(

@@ -1,27 +1,25 @@
-"""Pays the provider and writes the statements of a period that has ended. It is safe to run again."""
+"""Pays the provider and writes the statements and reports of a period that has ended. It is safe to run again."""
 
 import argparse
 import csv
 import time
+from collections.abc import Iterable, Iterator
 from datetime import datetime, timezone
 from decimal import ROUND_DOWN, Decimal
 from os import environ
 from pathlib import Path
 
-from farthing import Client, Payouts, TransferFilter
+from farthing import Client, Payouts, ReportAccounts, ReportRange
 
-from .settings import CENT, LEDGER, OUR_BANK_ACCOUNT, PROVIDER, PROVIDER_BANK_ACCOUNT, connect, sign
+from .settings import CENT, CUSTOMERS, LEDGER, OUR_BANK_ACCOUNT, PROVIDER, PROVIDER_BANK_ACCOUNT, REVENUE, connect, sign
 
 PAYOUT_CODE = 20
-# By code, for the transfers that Farthing makes.
-DESCRIPTIONS = {PAYOUT_CODE: "Payout", 60011: "Bank deposit", 60032: "Expired credit"}
 
 
 def earned_before(client: Client, time_ns: int) -> Decimal:
     """In whole cents, as banks move them. The fraction counts towards the next period."""
-    totals = client.totals(ledger=LEDGER, name_prefix=PROVIDER, group_by="account", as_of=time_ns - 1)
-    earned = sum((total.credits_posted for total in totals if total.group == PROVIDER), Decimal(0))
-    return earned.quantize(CENT, ROUND_DOWN)
+    rows = client.list_periods(ReportAccounts(PROVIDER), ReportRange(until=time_ns))
+    return sum((row.credits for row in rows), Decimal(0)).quantize(CENT, ROUND_DOWN)
 
 
 def pay_provider(client: Client, start_ns: int, end_ns: int) -> None:
@@ -42,21 +40,36 @@ def pay_provider(client: Client, start_ns: int, end_ns: int) -> None:
         print(f"Payout of {payout.amount} EUR to {payout.payee_name}: {payout.status}")
 
 
-def write_statement(client: Client, account: str, period: TransferFilter, path: Path) -> None:
-    summary = client.list_statement_page(account, filter=period, size=1).summary
-    if summary is None:
-        raise RuntimeError(f"cannot read {account}")
+def write_csv(path: Path, header: str, rows: Iterable[Iterable[object]]) -> None:
     with path.open("w", newline="", encoding="utf-8") as file:
-        rows = csv.writer(file)
-        rows.writerow(["time", "description", "call", "amount", "balance"])
-        rows.writerow(["", "Opening balance", "", "", summary.opening_balance])
-        for row in client.list_statement(account, filter=period, posted_only=True, size=1000):
-            transfer = row.transfer
-            amount = transfer.amount if transfer.credit_account_name == account else -transfer.amount
-            booked = datetime.fromtimestamp(row.timestamp // 10**9, timezone.utc).isoformat()
-            description = transfer.description or DESCRIPTIONS.get(transfer.transfer.code, "")
-            rows.writerow([booked, description, transfer.metadata.get("call"), amount, row.balance])
-        rows.writerow(["", "Closing balance", "", "", summary.closing_balance])
+        csv.writer(file).writerows([header.split(), *rows])
+
+
+def statement(client: Client, account: str, days: ReportRange) -> Iterator[list[object]]:
+    """A line for each day and kind of movement, however many calls the account made."""
+    ends = client.list_usage_page(ReportAccounts(account), days, size=1)
+    yield ["", "Opening balance", "", "", ends.opening_balance]
+    for row in client.list_usage(ReportAccounts(account), days):
+        yield [row.period, row.label or "Calls and card payments", row.transaction_count, row.net, row.balance]
+    yield ["", "Closing balance", "", "", ends.closing_balance]
+
+
+def write_books(client: Client, start_ns: int, end_ns: int, directory: Path) -> None:
+    days = ReportRange(start_ns, end_ns, "day")
+    for account in [PROVIDER, *(it.name for it in client.list_accounts(name_prefix=CUSTOMERS))]:
+        path = directory / f"{account.replace(':', '-')}.csv"
+        write_csv(path, "day description count amount balance", statement(client, account, days))
+
+    earnings = client.list_periods(ReportAccounts(REVENUE), days)
+    write_csv(directory / "revenue.csv", "day sales shares", ([it.period, it.credits, it.debits] for it in earnings))
+
+    owed = client.list_liabilities(ReportAccounts(name_prefix=CUSTOMERS), as_of=end_ns - 1)
+    rows = ([it.cash, it.credit, it.expired_credit, it.debt] for it in owed)
+    write_csv(directory / "liabilities.csv", "cash credit expired_credit debt", rows)
+
+    # An account with the metadata key gl_account has its own line. Others are grouped by the first part of their name.
+    accounts, period = ReportAccounts(ledger=LEDGER, account_key="gl_account"), ReportRange(start_ns, end_ns)
+    (directory / "journal.csv").write_text(client.export_journal("csv", accounts, period), encoding="utf-8")
 
 
 def timestamp(text: str) -> int:
@@ -68,16 +81,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m metered.month_end", description=__doc__)
     parser.add_argument("start", type=timestamp, help="the end of the last period: a date or time, UTC by default")
     parser.add_argument("end", type=timestamp, help="the start of the next period")
-    parser.add_argument("directory", type=Path, help="for the statements")
+    parser.add_argument("directory", type=Path, help="for the statements and reports")
     options = parser.parse_args()
     if not 0 < options.start < options.end <= time.time_ns():
         parser.error("the period must start before its end, and must have ended")
     options.directory.mkdir(parents=True, exist_ok=True)
-    period = TransferFilter(timestamp_min=options.start, timestamp_max=options.end - 1)
     with connect("finance") as client:
-        # The role sees only customers and providers.
-        for account in client.list_accounts():
-            write_statement(client, account.name, period, options.directory / f"{account.name.replace(':', '-')}.csv")
+        write_books(client, options.start, options.end, options.directory)
         pay_provider(client, options.start, options.end)
 
 

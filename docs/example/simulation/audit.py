@@ -155,17 +155,15 @@ def check_statements(directory: Path, ledger: list[Posting]) -> Iterator[str]:
     for row in ledger:
         # The payout belongs to the next period.
         if row.credit:
-            changes[row.debit].append((row.call, -row.amount))
-            changes[row.credit].append((row.call, row.amount))
-    for account, expected in changes.items():
+            changes[row.debit].append(-row.amount)
+            changes[row.credit].append(row.amount)
+    for account, amounts in changes.items():
         if account.startswith((CUSTOMERS, PROVIDER)):
             with (directory / f"statements/{account.replace(':', '-')}.csv").open(newline="") as file:
                 _, *lines, last = csv.DictReader(file)
-            stated = [(line["call"], Decimal(line["amount"])) for line in lines]
-            closing = sum(amount for _, amount in expected)
-            yield from compare(
-                f"statement of {account}", [*stated, Decimal(last["balance"])], "ledger", [*expected, closing]
-            )
+            stated = [("lines", sum(Decimal(line["amount"]) for line in lines)), ("closing", Decimal(last["balance"]))]
+            expected = [("lines", sum(amounts)), ("closing", sum(amounts))]
+            yield from compare(f"statement of {account}", stated, "ledger", expected)
 
 
 def check_proof(directory: Path) -> Iterator[str]:

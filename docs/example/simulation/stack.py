@@ -28,7 +28,7 @@ ROLES = {
         f"transfer prefix={PROMOTIONS} payees={REVENUE}",
     ],
     "client/cards": ["read,transfer,record_debt prefix=cards:,customers:"],
-    "client/finance": ["read prefix=customers:", "read,request_payouts prefix=providers:"],
+    "client/finance": ["read", "request_payouts prefix=providers:"],
     "client/auditor": ["read"],
     "client/worker": ["read,transfer,open_accounts,settle"],
     "client/webhook": ["follow prefix=customers:"],
@@ -81,9 +81,8 @@ class Stack:
         self.farthing("cluster", "up", "--nodes=3")
         self.farthing("ledger", "create", str(LEDGER), "--currency=EUR", "--scale=6")
         for name, code in [(PROMOTIONS, WALLET_CODE), (REVENUE, 20), (PROVIDER, 30)]:
-            self.farthing(
-                "account", "create", f"--ledger={LEDGER}", f"--name={name}", f"--code={code}", "--overdraft-limit=0"
-            )
+            details = [f"--name={name}", f"--code={code}", f"--metadata=gl_account={name}"]
+            self.farthing("account", "create", f"--ledger={LEDGER}", *details, "--overdraft-limit=0")
         for name in [STRIPE, SUSPENSE, CARD_FEES]:
             self.farthing("account", "create", f"--ledger={LEDGER}", f"--name={name}", "--code=40")
         for principal, grants in ROLES.items():
