@@ -149,27 +149,52 @@ impl Service {
     }
 
     /// Like [`Service::run`], and reports readiness and metrics to `monitor`.
-    pub async fn run_monitored(self, client: Client, stop: CancellationToken, monitor: &Monitor) {
-        let Self {
-            config,
-            listener,
-            mut acceptor,
-            scorer,
-        } = self;
+    pub async fn run_monitored(
+        mut self,
+        client: Client,
+        stop: CancellationToken,
+        monitor: &Monitor,
+    ) {
+        let scorer = std::mem::take(&mut self.scorer);
         let grace = client.deadline() + LINGER;
-        let mut gateway = Gateway::new(client.clone(), &config, stop.clone());
+        let mut gateway = Gateway::new(client.clone(), &self.config, stop.clone());
         let mut registry = gateway.observer.registry();
         scorer.register(&mut registry);
         gateway.scorer = Arc::new(scorer);
         monitor.started(registry);
         let router = routes::api().into_router(Arc::new(gateway), monitor.probes());
-        let mut readiness = std::pin::pin!(monitor.watch("cluster", || client.check_ready()));
+        let readiness = monitor.watch("cluster", || client.check_ready());
+        self.accept(router, stop, readiness, grace).await;
+    }
+
+    /// Serves other routes in place of the API, with the same TLS and connection limits. The console uses it.
+    #[doc(hidden)]
+    pub async fn run_router(self, router: Router, stop: CancellationToken) {
+        self.accept(router, stop, std::future::pending(), LINGER)
+            .await;
+    }
+
+    /// Accepts connections until `stop` or `ended`, and then gives them `grace` to finish.
+    async fn accept(
+        self,
+        router: Router,
+        stop: CancellationToken,
+        ended: impl Future<Output = ()>,
+        grace: Duration,
+    ) {
+        let Self {
+            config,
+            listener,
+            mut acceptor,
+            ..
+        } = self;
+        let mut ended = std::pin::pin!(ended);
         let mut connections = JoinSet::new();
         let mut reload = interval(RELOAD_INTERVAL);
         loop {
             tokio::select! {
                 () = stop.cancelled() => break,
-                () = &mut readiness => break,
+                () = &mut ended => break,
                 Some(_) = connections.join_next() => {}
                 _ = reload.tick() => match config.tls.as_ref().map(TlsFiles::load).transpose() {
                     Ok(loaded) => acceptor = loaded,

@@ -7,22 +7,20 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use axum::http::{HeaderMap, StatusCode, header};
+use farthing_client::Client;
 use farthing_client::billing::Billing;
-use farthing_client::{Client, KeyPool, Reason};
 use farthing_proto::api_key;
 use farthing_rails::workflow::Desk;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
 
+use crate::keys::{KeyError, Keys};
 use crate::observe::Observer;
 use crate::problem::Problem;
 use crate::scoring::Scorer;
 use crate::server::Config;
 
 const SESSIONS_MAX: usize = 16_384;
-const REFUSED_FOR: Duration = Duration::from_secs(10);
-/// Unknown keys being checked at once. A flood of them waits here, and known keys do not.
-const CHECKS_MAX: usize = 16;
 /// Bulk requests in memory at once, in total and for one key.
 const BULK_MAX: usize = 8;
 const BULK_PER_CLIENT_MAX: usize = 2;
@@ -34,13 +32,10 @@ pub(crate) struct Gateway {
     pub(crate) client_timeout: Duration,
     pub(crate) observer: Observer,
     pub(crate) scorer: Arc<Scorer>,
-    /// Private, so that no operation can act with the gateway's own certificate.
-    client: Client,
-    pool: KeyPool,
+    keys: Keys,
+    /// How long a request may wait for a slot.
+    deadline: Duration,
     sessions: Mutex<Sessions>,
-    /// Keys that the nodes refused, and when.
-    refused: Mutex<HashMap<String, Instant>>,
-    checks: Semaphore,
     bulk: Semaphore,
     streams: Arc<Semaphore>,
     stop: CancellationToken,
@@ -65,11 +60,9 @@ impl Gateway {
             client_timeout: config.client_timeout,
             observer: Observer::new(config.access_log),
             scorer: Arc::default(),
-            pool: KeyPool::new(&client),
-            client,
+            deadline: client.deadline(),
+            keys: Keys::new(client),
             sessions: Mutex::default(),
-            refused: Mutex::default(),
-            checks: Semaphore::new(CHECKS_MAX),
             bulk: Semaphore::new(BULK_MAX),
             streams: Arc::new(Semaphore::new(config.connections_max.div_ceil(2))),
             stop,
@@ -89,42 +82,21 @@ impl Gateway {
         if let Some(session) = touch(&mut self.sessions(), key) {
             return Ok(session);
         }
-        let refused = || self.refused.lock().unwrap_or_else(PoisonError::into_inner);
-        if refused()
-            .get(key)
-            .is_some_and(|at| at.elapsed() < REFUSED_FOR)
-        {
-            return Err(Problem::new(
+        let principal = self.keys.identify(key).await.map_err(|error| match error {
+            KeyError::Refused => Problem::new(
                 StatusCode::UNAUTHORIZED,
                 "unauthenticated",
                 "the API key is invalid or was revoked",
-            ));
-        }
-        let _checking = self.wait_for(&self.checks).await?;
-        // This also fails while the cluster may contain older nodes, which would ignore the key.
-        let identified = Box::pin(self.client.billing().identify_key(key)).await;
-        if identified
-            .as_ref()
-            .is_err_and(|error| error.reason() == Some(Reason::Unauthenticated))
-        {
-            let mut refused = refused();
-            if refused.len() >= SESSIONS_MAX {
-                refused.clear();
-            }
-            refused.insert(key.to_owned(), Instant::now());
-        }
-        self.open(key, identified?)
+            ),
+            KeyError::Busy => busy(),
+            KeyError::Client(error) => error.into(),
+        })?;
+        self.open(key, principal)
     }
 
     async fn wait_for<'a>(&self, slots: &'a Semaphore) -> Result<SemaphorePermit<'a>, Problem> {
-        let permit = tokio::time::timeout(self.client.deadline(), slots.acquire()).await;
-        permit.ok().and_then(Result::ok).ok_or_else(|| {
-            Problem::new(
-                StatusCode::TOO_MANY_REQUESTS,
-                "overloaded",
-                "the gateway is busy; retry",
-            )
-        })
+        let permit = tokio::time::timeout(self.deadline, slots.acquire()).await;
+        permit.ok().and_then(Result::ok).ok_or_else(busy)
     }
 
     /// Permits to hold one bulk request in memory.
@@ -149,7 +121,7 @@ impl Gateway {
             let cutoff = *times.select_nth_unstable(SESSIONS_MAX / 8).1;
             sessions.retain(|_, (session, used)| *used > cutoff || Arc::strong_count(session) > 1);
         }
-        let client = self.pool.client(key)?;
+        let client = self.keys.client(key)?;
         let sibling = sessions
             .values()
             .find(|(session, _)| session.principal == principal);
@@ -187,6 +159,14 @@ impl Session {
         };
         Ok([take(&self.own_streams)?, take(&self.all_streams)?])
     }
+}
+
+fn busy() -> Problem {
+    Problem::new(
+        StatusCode::TOO_MANY_REQUESTS,
+        "overloaded",
+        "the gateway is busy; retry",
+    )
 }
 
 fn touch(sessions: &mut Sessions, key: &str) -> Option<Arc<Session>> {
