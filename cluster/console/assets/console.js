@@ -3,9 +3,12 @@
 
 const at = (id) => document.getElementById(id);
 for (const link of document.querySelectorAll("nav a")) {
-  const here = link.pathname === "/" ? location.pathname === "/" : location.pathname.startsWith(link.pathname);
+  const isExact = link.pathname === "/" || link.closest(".reports");
+  const here = isExact ? location.pathname === link.pathname : location.pathname.startsWith(link.pathname);
   if (here) link.setAttribute("aria-current", "page");
 }
+
+at("zones")?.append(...Intl.supportedValuesOf("timeZone").map((zone) => new Option(zone)));
 
 function chart(place, values, series = {}) {
   const style = getComputedStyle(document.documentElement);
@@ -70,7 +73,9 @@ if (at("edges")) {
 // Parts that the console makes anew; whoever is on a link in them keeps it. They ask and do not listen: a browser has six connections to a
 // place, for all its tabs.
 async function renew(part) {
-  const told = await fetch(part.dataset.live).then((answer) => (answer.ok ? answer.text() : null)).catch(() => null);
+  const answer = await fetch(part.dataset.live).catch(() => null);
+  if (answer?.status === 401) return location.reload(); // The session has ended.
+  const told = answer?.ok ? await answer.text().catch(() => null) : null;
   part.classList.toggle("old", told === null);
   if (told !== null) {
     const link = part.contains(document.activeElement) && document.activeElement.getAttribute("href");

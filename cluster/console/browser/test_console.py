@@ -252,7 +252,8 @@ def test_payments_that_need_somebody_come_first(page, tmp_path):
     assert "invalid destination" in history and "ended and refunded" in history
     assert "farthing workflow retry" in page.locator("main").inner_text()
     money = page.locator("#transfers").inner_text()
-    assert [money.count(word) for word in ("pending", "voids", "at overseas", "the payer")] == [2, 2, 2, 2], money
+    words = ("hold voided", "voids", "Funds in bank account overseas", CUSTOMERS)
+    assert [money.count(word) for word in words] == [2, 2, 2, 2], money
 
 
 def test_pools_stand_against_their_bands_and_a_stop_is_seen(page, ledger, tmp_path):

@@ -1,41 +1,57 @@
-//! Who may look: whoever opened the address with the key once. A browser keeps it as a cookie.
+//! Access in single-user mode, where the key in the printed URL becomes a cookie, and the security headers of both modes.
 
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::html;
 
-use super::pages::document;
+use super::pages::layout::bare_document;
 use super::shared::Shared;
 
 /// Pages load nothing from elsewhere and are shown in no frame.
-const POLICY: &str =
-    "default-src 'self'; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'";
+const POLICY: &str = "default-src 'self'; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'";
+
+pub(super) struct Door {
+    shared: Arc<Shared>,
+    key: String,
+    cookie_name: String,
+}
+
+impl Door {
+    pub(super) fn new(shared: Shared, key: String, port: u16) -> Self {
+        Self {
+            shared: Arc::new(shared),
+            key,
+            // Browsers share cookies between ports, and two consoles may be open.
+            cookie_name: format!("farthing-{port}"),
+        }
+    }
+}
 
 /// Lets requests through that show the key, and turns the key of an address into a cookie.
 pub(super) async fn pass(
-    State(shared): State<Arc<Shared>>,
-    request: Request,
+    State(door): State<Arc<Door>>,
+    mut request: Request,
     next: Next,
 ) -> Response {
     let query = request.uri().query().unwrap_or_default();
     let told = query.split('&').find_map(|pair| pair.strip_prefix("key="));
-    let mut response = if told == Some(shared.key()) {
+    if told == Some(door.key.as_str()) {
         // The key leaves the address, which people copy.
         let cookie = format!(
             "{}={}; HttpOnly; SameSite=Strict; Path=/",
-            shared.cookie(),
-            shared.key()
+            door.cookie_name, door.key
         );
         let to = Redirect::to(request.uri().path());
         ([(header::SET_COOKIE, cookie)], to).into_response()
-    } else if has_cookie(&request, &shared) {
+    } else if cookies(request.headers(), &door.cookie_name).any(|value| value == door.key) {
+        request.extensions_mut().insert(Arc::clone(&door.shared));
         next.run(request).await
     } else {
-        let body = document(
+        let body = bare_document(
             "Access key required",
             &html! {
                 p { "The console URL must include the access key." }
@@ -43,11 +59,16 @@ pub(super) async fn pass(
             },
         );
         (StatusCode::UNAUTHORIZED, body).into_response()
-    };
+    }
+}
+
+/// Adds the security headers.
+pub(super) async fn protect(mut response: Response) -> Response {
     let headers = response.headers_mut();
     for (name, value) in [
         (header::CONTENT_SECURITY_POLICY, POLICY),
-        (header::REFERRER_POLICY, "no-referrer"),
+        // With `no-referrer`, browsers would hide the origin of the sign-in form.
+        (header::REFERRER_POLICY, "same-origin"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::CACHE_CONTROL, "no-store"),
     ] {
@@ -56,11 +77,12 @@ pub(super) async fn pass(
     response
 }
 
-fn has_cookie(request: &Request, shared: &Shared) -> bool {
-    let cookies = request.headers().get_all(header::COOKIE).iter();
-    let mut pairs = cookies
+/// The values of the cookies with this name.
+pub(super) fn cookies<'a>(headers: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = &'a str> {
+    headers
+        .get_all(header::COOKIE)
+        .iter()
         .filter_map(|value| value.to_str().ok())
         .flat_map(|value| value.split(';'))
-        .filter_map(|pair| pair.trim().split_once('='));
-    pairs.any(|(name, value)| name == shared.cookie() && value == shared.key())
+        .filter_map(move |pair| pair.trim().strip_prefix(name)?.strip_prefix('='))
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use farthing_client::edge::{Answer, EdgeClient, StatusReply};
 use futures::future::join_all;
 
-use super::shared::Shared;
+use super::operations::Operations;
 
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -51,10 +51,10 @@ pub(super) fn refusals(status: &StatusReply) -> impl Iterator<Item = (String, u6
 }
 
 /// Never ends.
-pub(super) async fn keep(shared: Arc<Shared>) {
+pub(super) async fn keep(operations: Arc<Operations>) {
     let (mut before, mut at) = (Vec::<EdgeLook>::new(), Instant::now());
-    while !shared.edges().is_empty() {
-        let mut looks = join_all(shared.edges().iter().map(look)).await;
+    while !operations.beside.edges.is_empty() {
+        let mut looks = join_all(operations.beside.edges.iter().map(look)).await;
         let seconds = at.elapsed().as_secs_f64().max(0.001);
         at = Instant::now();
         for (look, before) in looks.iter_mut().zip(&before) {
@@ -63,7 +63,7 @@ pub(super) async fn keep(shared: Arc<Shared>) {
             }
         }
         before.clone_from(&looks);
-        shared.saw_edges(looks);
+        operations.saw_edges(looks);
         tokio::time::sleep(PAUSE).await;
     }
 }

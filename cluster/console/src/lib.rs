@@ -1,27 +1,28 @@
-//! A console in the browser: the nodes of a cluster and what they do, accounts, transfers, payments out of the ledger with their rails, the
-//! treasury, events. It looks and changes nothing.
+//! A read-only web console: accounts, transactions, reports, payouts, the treasury, events and nodes.
 //!
-//! It is a client of the cluster like any other, so it sees all nodes, outlives each of them, and shows what the certificate that it
-//! was given may see. Pages are made here, and are whole without scripts; scripts only draw and keep figures new. It deliberately does
-//! not know how a node works or where a cluster comes from. Start reading at [`serve`].
+//! It is an ordinary client of the cluster, and the nodes decide what it may read. Pages are rendered here and are complete without
+//! scripts, which only draw and refresh them. It does not know how a node works or where a cluster comes from. Start reading at
+//! [`serve`] for one user, and at [`TeamConsole`] for a team.
 
 mod banks;
 mod door;
 mod edges;
 mod kept;
-mod labels;
+mod operations;
 mod pages;
 pub mod payments;
 mod shared;
+mod team;
 mod text;
 mod treasury;
+mod viewer;
 mod watch;
 
 use std::io;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::middleware::from_fn_with_state;
+use axum::middleware::{from_fn_with_state, map_response};
 use axum::routing::get;
 use farthing_backup::Place;
 use farthing_client::Client;
@@ -29,7 +30,10 @@ use farthing_client::edge::EdgeClient;
 use farthing_rails::registry::Registry;
 use tokio::net::TcpListener;
 
+use self::door::Door;
+use self::operations::Operations;
 use self::shared::Shared;
+pub use self::team::TeamConsole;
 
 /// A key that nobody can guess: who has it may look.
 ///
@@ -64,32 +68,38 @@ pub async fn serve(
     stop: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
     let port = listener.local_addr()?.port();
-    let shared = Arc::new(Shared::new(client, beside, key, port));
-    let watching = tokio::spawn(watch::keep(Arc::clone(&shared)));
-    let watching_edges = tokio::spawn(edges::keep(Arc::clone(&shared)));
-    let served = axum::serve(listener, router(shared))
+    let (operations, _sampling) = Operations::start(&client, beside);
+    let door = Door::new(Shared::of_owner(client, operations), key, port);
+    let pages = pages().layer(from_fn_with_state(Arc::new(door), door::pass));
+    axum::serve(listener, finish(pages))
         .with_graceful_shutdown(stop)
-        .await;
-    watching.abort();
-    watching_edges.abort();
-    served
+        .await
 }
 
-fn router(shared: Arc<Shared>) -> Router {
-    let door = from_fn_with_state(Arc::clone(&shared), door::pass);
+/// Adds the security headers, and the assets, which the sign-in page needs too.
+fn finish(router: Router) -> Router {
+    router
+        .layer(map_response(door::protect))
+        .route("/assets/{name}", get(pages::asset))
+}
+
+/// Each needs the viewer's [`Shared`], which only a layer that has checked the viewer provides.
+fn pages() -> Router {
     Router::new()
         .route("/", get(pages::overview::page))
         .route("/history", get(pages::overview::history))
         .route("/live", get(pages::overview::live))
         .route("/accounts", get(pages::accounts::list))
         .route("/accounts/{id}", get(pages::accounts::one))
+        .route("/accounts/{id}/{file}", get(pages::customer::export))
         .route("/transfers", get(pages::transfers::list))
         .route("/transfers/{id}", get(pages::transfers::one))
         .route("/transactions", get(pages::transactions::list))
-        .route("/transactions/{id}", get(pages::transactions::one))
+        .route("/transactions/{id}", get(pages::transaction::page))
         .route("/streams", get(pages::streams::list))
         .route("/streams/{id}", get(pages::streams::one))
         .route("/reports", get(pages::reports::page))
+        .route("/reports/{name}", get(pages::books::page))
         .route("/search", get(pages::search::page))
         .route("/payments", get(pages::payments::list))
         .route("/payments/live", get(pages::payments::live))
@@ -103,9 +113,5 @@ fn router(shared: Arc<Shared>) -> Router {
         .route("/edges", get(pages::edges::page))
         .route("/edges/live", get(pages::edges::live))
         .route("/backups", get(pages::backups::page))
-        .route("/find", get(pages::find))
-        .layer(door)
-        // Nothing to hide, and the page that says who may come in needs them.
-        .route("/assets/{name}", get(pages::asset))
-        .with_state(shared)
+        .route("/find", get(pages::find::page))
 }

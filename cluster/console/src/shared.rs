@@ -1,38 +1,29 @@
-//! What all pages have: the way to the cluster, its ledgers, and what was seen of its nodes.
+//! What the pages of one viewer share: a client with that viewer's permissions, and caches of what it has read.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use farthing_backup::Place;
-use farthing_client::edge::EdgeClient;
 use farthing_client::{Client, Error, Ledger};
 use farthing_rails::registry::Registry;
 use farthing_rails::workflow::Clock;
 use maud::Markup;
-use tokio::sync::watch;
+use tokio::sync::SemaphorePermit;
 
-use super::Beside;
 use super::banks::Banks;
-use super::edges::EdgeLook;
 use super::kept::Kept;
+use super::operations::Operations;
 use super::payments::Open;
 use super::treasury::{Glance, Unseen, Watcher};
-use super::watch::Look;
-
-/// Looks that are kept: ten minutes.
-const LOOKS_MAX: usize = 600;
+use super::viewer::check_operate;
 
 /// See the module.
 pub(super) struct Shared {
     client: Client,
-    beside: Beside,
-    key: String,
-    cookie: String,
+    operations: Arc<Operations>,
+    /// Whether the viewer has the console's own identity.
+    is_owner: bool,
     clock: Clock,
     ledgers: Mutex<BTreeMap<u32, Ledger>>,
-    looks: Mutex<VecDeque<Arc<Look>>>,
-    newest: watch::Sender<Arc<Look>>,
-    edges: watch::Sender<Arc<Vec<EdgeLook>>>,
     open: Kept<Result<Arc<Open>, Error>>,
     watcher: Watcher,
     treasury: Kept<Result<Arc<Glance>, Unseen>>,
@@ -41,19 +32,15 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    pub(super) fn new(client: Client, beside: Beside, key: String, port: u16) -> Self {
+    /// For a person in team mode. `client` sends their API key.
+    pub(super) fn of_member(client: Client, operations: Arc<Operations>) -> Self {
         Self {
             watcher: Watcher::new(&client),
             client,
-            beside,
-            key,
-            // Cookies know no ports, and two consoles may be open.
-            cookie: format!("farthing-{port}"),
+            operations,
+            is_owner: false,
             clock: Clock::of_cluster(),
             ledgers: Mutex::default(),
-            looks: Mutex::default(),
-            newest: watch::Sender::new(Arc::default()),
-            edges: watch::Sender::new(Arc::default()),
             open: Kept::default(),
             treasury: Kept::default(),
             rails_seen: Kept::default(),
@@ -61,24 +48,37 @@ impl Shared {
         }
     }
 
+    /// For single-user mode.
+    pub(super) fn of_owner(client: Client, operations: Arc<Operations>) -> Self {
+        Self {
+            is_owner: true,
+            ..Self::of_member(client, operations)
+        }
+    }
+
     pub(super) fn client(&self) -> &Client {
         &self.client
     }
 
-    pub(super) fn backups(&self) -> Option<&Place> {
-        self.beside.backups.as_ref()
+    /// Nodes, edges and backups. They describe every tenant, so a member needs `operate`.
+    pub(super) async fn operations(&self) -> Result<&Operations, Error> {
+        if !self.is_owner {
+            check_operate(&self.client).await?;
+        }
+        Ok(&self.operations)
     }
 
-    pub(super) fn edges(&self) -> &[EdgeClient] {
-        &self.beside.edges
+    /// Waits for a turn to hold an export in memory.
+    pub(super) async fn export_turn(&self) -> Option<SemaphorePermit<'_>> {
+        self.operations.exports.acquire().await.ok()
     }
 
-    /// The rails that somebody has named, with their hours and fees.
+    /// The rails file. Only a page that has read records which need `settle` may show it.
     pub(super) fn rails(&self) -> &Registry {
-        &self.beside.rails
+        &self.operations.beside.rails
     }
 
-    /// The page about rails, which is the same for all.
+    /// The page about rails.
     pub(super) fn rails_seen(&self) -> &Kept<Result<Markup, Error>> {
         &self.rails_seen
     }
@@ -106,23 +106,6 @@ impl Shared {
         self.treasury.get(look).await
     }
 
-    pub(super) fn saw_edges(&self, edges: Vec<EdgeLook>) {
-        self.edges.send_replace(Arc::new(edges));
-    }
-
-    /// What was last seen of the edges, in their order.
-    pub(super) fn newest_edges(&self) -> watch::Receiver<Arc<Vec<EdgeLook>>> {
-        self.edges.subscribe()
-    }
-
-    pub(super) fn key(&self) -> &str {
-        &self.key
-    }
-
-    pub(super) fn cookie(&self) -> &str {
-        &self.cookie
-    }
-
     /// The cluster's ledgers by number: those known, or all anew when one of `wanted` is not among them.
     pub(super) async fn ledgers(
         &self,
@@ -141,29 +124,9 @@ impl Shared {
         lock(&self.ledgers).clone_from(&ledgers);
         Ok(ledgers)
     }
-
-    pub(super) fn saw(&self, look: Look) {
-        let look = Arc::new(look);
-        let mut looks = lock(&self.looks);
-        if looks.len() == LOOKS_MAX {
-            looks.pop_front();
-        }
-        looks.push_back(Arc::clone(&look));
-        drop(looks);
-        self.newest.send_replace(look);
-    }
-
-    /// What was seen so far, oldest first.
-    pub(super) fn looks(&self) -> Vec<Arc<Look>> {
-        lock(&self.looks).iter().map(Arc::clone).collect()
-    }
-
-    pub(super) fn newest(&self) -> watch::Receiver<Arc<Look>> {
-        self.newest.subscribe()
-    }
 }
 
 /// Nothing that can panic runs while it is held.
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, SecondsFormat};
+use chrono_tz::Tz;
 use farthing_client::{Ledger, format_id};
 use farthing_ledger::AccountId;
 
@@ -18,8 +19,14 @@ pub(super) fn short_id(id: u128) -> String {
 
 /// A time of the cluster's clock, in ns, to the millisecond.
 pub(super) fn moment(ns: u64) -> String {
-    let ns = i64::try_from(ns).unwrap_or(i64::MAX);
-    DateTime::from_timestamp_nanos(ns).to_rfc3339_opts(SecondsFormat::Millis, true)
+    moment_in(ns, Tz::UTC)
+}
+
+/// The same in a time zone, with its offset.
+pub(super) fn moment_in(ns: u64, zone: Tz) -> String {
+    let time = DateTime::from_timestamp_nanos(i64::try_from(ns).unwrap_or(i64::MAX));
+    time.with_timezone(&zone)
+        .to_rfc3339_opts(SecondsFormat::Millis, true)
 }
 
 /// Bytes in the unit that leaves one to three digits before the point.

@@ -6,9 +6,12 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use farthing_client::{AccountId, Client, Role, StatusReply};
 use serde::Serialize;
 
-use super::shared::Shared;
+use super::operations::Operations;
+use super::viewer::is_denied;
 
 const PAUSE: Duration = Duration::from_secs(1);
+/// The nodes audit each denial, so an identity without `read` rarely tries the lookup.
+const PAUSE_AFTER_DENIAL: Duration = Duration::from_secs(3_600);
 
 /// A node as it was seen.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
@@ -40,10 +43,11 @@ pub(super) struct Look {
 }
 
 /// Never ends.
-pub(super) async fn keep(shared: Arc<Shared>) {
+pub(super) async fn keep(client: Client, operations: Arc<Operations>) {
     let (mut transfers, mut accounts, mut at) = (None, 0, Instant::now());
+    let mut next_read = Instant::now();
     loop {
-        let mut look = look(shared.client()).await;
+        let mut look = look(&client, &mut next_read).await;
         let (seen, now) = (look.transfers, Instant::now());
         if let Some(before) = transfers {
             let seconds = (now - at).as_secs_f64();
@@ -56,16 +60,22 @@ pub(super) async fn keep(shared: Arc<Shared>) {
         } else {
             (look.transfers, look.accounts) = (transfers.unwrap_or(0), accounts);
         }
-        shared.saw(look);
+        operations.saw(look);
         tokio::time::sleep(PAUSE).await;
     }
 }
 
-async fn look(client: &Client) -> Look {
+async fn look(client: &Client, next_read: &mut Instant) -> Look {
     let client = client.with_deadline(PAUSE);
     let begun = Instant::now();
-    let read = client.lookup_accounts(&[AccountId(1)]).await;
-    let read_ms = read.ok().map(|_| begun.elapsed().as_secs_f64() * 1e3);
+    let mut read_ms = None;
+    if begun >= *next_read {
+        let read = client.lookup_accounts(&[AccountId(1)]).await;
+        if is_denied(&read) {
+            *next_read = begun + PAUSE_AFTER_DENIAL;
+        }
+        read_ms = read.ok().map(|_| begun.elapsed().as_secs_f64() * 1e3);
+    }
     let statuses = client.statuses().await;
     let answers = || {
         statuses

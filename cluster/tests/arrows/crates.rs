@@ -202,8 +202,10 @@ const ROWS: &[Row] = &[
     Row {
         folder: "cluster/console",
         ours: &[
+            "farthing-support",
             "farthing-backup",
             "farthing-client",
+            "farthing-gateway",
             "farthing-ledger",
             "farthing-rails",
             "farthing-treasury",

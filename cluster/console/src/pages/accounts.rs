@@ -2,17 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use axum::extract::{Path, Query, State};
+use axum::Extension;
+use axum::extract::{Path, Query};
 use farthing_client::queries::QueryOptions;
-use farthing_client::{Account, AccountFilter, Ledger, Order, TransferFilter};
+use farthing_client::{Account, AccountFilter, AccountFlags, Ledger, Order, TransferFilter};
 use farthing_ledger::billing::STREAM_CODE;
 use maud::{Markup, html};
 use serde::Deserialize;
 
-use super::super::text::{account_path, id, moment, money};
+use super::super::text::{account_path, id, moment_in, money};
+use super::customer::{Customer, Form};
 use super::details::{self, account_link, amount};
 use super::transfers::table;
-use super::{Asked, Console, Failed, ROWS, document, head, more};
+use super::{Asked, Console, Failed, ROWS, document, head, more, section};
 
 /// Changes drawn on an account's page.
 const CHANGES: u32 = 1_000;
@@ -32,7 +34,7 @@ const COLUMNS: [&str; 10] = [
 
 /// Accounts in the order in which they were created.
 pub(in super::super) async fn list(
-    State(shared): Console,
+    Extension(shared): Console,
     Query(asked): Query<Asked>,
 ) -> Result<Markup, Failed> {
     let filter = AccountFilter {
@@ -102,9 +104,9 @@ pub(in super::super) struct Turn {
 
 /// One account: what it holds, how that came about, its transfers, newest first.
 pub(in super::super) async fn one(
-    State(shared): Console,
+    Extension(shared): Console,
     Path(sought): Path<String>,
-    Query(turn): Query<Turn>,
+    Query(form): Query<Form>,
 ) -> Result<Markup, Failed> {
     let client = shared.client();
     let sought = details::resolve(client, &sought).await?;
@@ -112,6 +114,8 @@ pub(in super::super) async fn one(
     let found: Vec<Account> = found.into_iter().flatten().collect();
     let found = details::accounts(&shared, &found).await?.pop();
     let (account, view) = found.ok_or(Failed::NotFound("Account not found."))?;
+    let customer = Customer::new(&shared, sought, &form)?;
+    let (start, end) = (customer.dates.start().unwrap_or(0), customer.dates.end());
     let ledgers = shared.ledgers([account.ledger]).await?;
     let scale = ledgers
         .get(&account.ledger)
@@ -122,7 +126,7 @@ pub(in super::super) async fn one(
         ..QueryOptions::default()
     };
     let statement = client
-        .account_balances_page(sought, 0, 0, &newest_first(CHANGES), "")
+        .account_balances_page(sought, start, end.unwrap_or(0), &newest_first(CHANGES), "")
         .await?;
     let changes = statement
         .map(|statement| statement.page.rows)
@@ -138,10 +142,12 @@ pub(in super::super) async fn one(
     let drawn = serde_json::json!([times, values]).to_string();
     let filter = TransferFilter {
         account_id: Some(sought),
+        timestamp_min: start,
+        timestamp_max: end,
         ..TransferFilter::default()
     };
     let transfers = client
-        .query_transfers_page(&filter, &newest_first(ROWS), &turn.page)
+        .query_transfers_page(&filter, &newest_first(ROWS), &form.page)
         .await?;
     let rows = details::transfers(&shared, &transfers.rows).await?;
     let title = if view.name.is_empty() {
@@ -149,16 +155,28 @@ pub(in super::super) async fn one(
     } else {
         view.name.clone()
     };
-    let more = more(&account_path(sought), &[], transfers.next);
-    let wallet = super::wallet::section(client, sought).await?;
+    let query = form
+        .query()
+        .map(|(name, value)| (name, Some(value.clone())));
+    let more = more(&account_path(sought), &query, transfers.next);
+    let wallet = section(super::wallet::section(client, sought).await);
+    let funds = match account
+        .flags
+        .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
+    {
+        true => customer.funds().await,
+        false => html! {},
+    };
+    let sections = Box::pin(customer.sections()).await;
     let names = ["Debits", "Credits", "Pending debits", "Pending credits"];
     Ok(document(
         &format!("Account {title}"),
         &html! {
             @if !view.description.is_empty() { p.description { (view.description) } }
             @if account.code == STREAM_CODE { p { a href={ "/streams/" (id(sought.0)) } { "Show the stream" } } }
-            dl.figures {
+            dl.figures.many {
                 div { dt { "Balance" } dd { (balance(&account, &ledgers)) } }
+                (funds)
                 @if !view.available.is_empty() { div { dt { "Available" } dd { (amount(&view.available, view.scale, &view.currency)) } } }
                 @if let Some(limit) = &view.overdraft_limit { div { dt { "Overdraft limit" } dd { (amount(limit, view.scale, &view.currency)) } } }
                 @for (name, units) in names.into_iter().zip(sides(&account)) {
@@ -167,17 +185,17 @@ pub(in super::super) async fn one(
                 @if !view.state.is_empty() && view.state != "open" { div { dt { "State" } dd { (view.state) } } }
                 div { dt { "Ledger" } dd { (account.ledger) } }
                 div { dt { "Code" } dd { (account.code) } }
-                div { dt { "Created" } dd { (moment(account.timestamp)) } }
-                @if !view.name.is_empty() { div { dt { "Id" } dd { (id(sought.0)) } } }
             }
+            p.description { "Created " (moment_in(account.timestamp, customer.dates.zone)) " with the id " (id(sought.0)) "." }
             (details::metadata(&view.metadata))
             (wallet)
+            (sections)
+            h2 { "Transfers" }
             @if times.len() > 1 {
                 figure { figcaption { "Credits minus debits, over the last " (times.len()) " changes" }
                     div #chart-balance role="img" aria-label="Balance over time" data-points=(drawn) {} }
             }
-            h2 { "Transfers" }
-            (table(&rows, &ledgers, Some(sought)))
+            (table(&rows, &ledgers, Some(sought), customer.dates.zone))
             (more)
         },
     ))

@@ -1,21 +1,21 @@
 //! What is kept elsewhere: bases, and how far a restore from each reaches.
 
-use axum::extract::State;
+use axum::Extension;
 use farthing_backup::{Catalog, Place};
 use maud::{Markup, html};
 
 use super::super::text::{bytes, count, moment};
-use super::{Console, document};
+use super::{Console, Failed, document};
 
 /// The page.
-pub(in super::super) async fn page(State(shared): Console) -> Markup {
-    let contents = match shared.backups() {
+pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
+    let contents = match &shared.operations().await?.beside.backups {
         None => html! {
             p { "No destination is configured: " code { "farthing console --backups PLACE" } " lists its backups." }
         },
         Some(place) => list(place).await,
     };
-    document("Backups", &contents)
+    Ok(document("Backups", &contents))
 }
 
 async fn list(place: &Place) -> Markup {

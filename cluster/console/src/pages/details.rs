@@ -9,7 +9,6 @@ use maud::{Markup, html};
 
 use super::super::text::{account_path, id};
 use super::{Failed, id_of, search};
-use crate::labels;
 use crate::shared::Shared;
 
 pub(super) fn if_supported<T: Default>(found: Result<T, Error>) -> Result<T, Error> {
@@ -36,11 +35,10 @@ pub(super) async fn accounts(
 ) -> Result<Vec<(Account, AccountView)>, Error> {
     let ids: Vec<String> = accounts.iter().map(|it| id(it.id.0)).collect();
     let mut views = if_supported(shared.client().billing().accounts(&ids).await)?.into_iter();
-    let banks = shared.banks().await;
     let rows = accounts.iter().map(|account| {
         let mut view = views.next().flatten().unwrap_or_default();
         if view.name.is_empty() {
-            view.name = labels::of_account(shared, &banks, account).unwrap_or_default();
+            view.name.clone_from(&view.label);
         }
         // Totals and available balance must come from the same read.
         let newer = view
@@ -59,30 +57,26 @@ pub(super) async fn transfers(
 ) -> Result<Vec<(Transfer, TransferView)>, Error> {
     let ids: Vec<String> = transfers.iter().map(|it| id(it.id.0)).collect();
     let mut views = if_supported(shared.client().billing().transfers(&ids).await)?.into_iter();
-    let rows = transfers
-        .iter()
-        .map(|transfer| (*transfer, views.next().flatten().unwrap_or_default()))
-        .collect();
-    labelled(shared, rows).await
+    let rows = transfers.iter().map(|transfer| {
+        (
+            *transfer,
+            labelled(views.next().flatten().unwrap_or_default()),
+        )
+    });
+    Ok(rows.collect())
 }
 
 /// Puts labels in place of the names that service accounts lack.
-pub(super) async fn labelled(
-    shared: &Shared,
-    mut rows: Vec<(Transfer, TransferView)>,
-) -> Result<Vec<(Transfer, TransferView)>, Error> {
-    let mut unnamed = Vec::new();
-    for (transfer, view) in &mut rows {
-        unnamed.push((transfer.debit_account_id, &mut view.debit_account_name));
-        unnamed.push((transfer.credit_account_id, &mut view.credit_account_name));
+pub(super) fn labelled(mut view: TransferView) -> TransferView {
+    if view.debit_account_name.is_empty() {
+        view.debit_account_name
+            .clone_from(&view.debit_account_label);
     }
-    unnamed.retain(|(_, name)| name.is_empty());
-    let ids = unnamed.iter().map(|(account, _)| *account).collect();
-    let names = Names::read(shared, ids).await?;
-    for (account, name) in unnamed {
-        name.push_str(names.of(account));
+    if view.credit_account_name.is_empty() {
+        view.credit_account_name
+            .clone_from(&view.credit_account_label);
     }
-    Ok(rows)
+    view
 }
 
 /// The names or labels of the accounts on a page.
@@ -123,6 +117,11 @@ pub(super) fn amount(text: &str, scale: u32, currency: &str) -> String {
         0 => format!("{text} {currency}"),
         width => format!("{whole}.{decimals:0<width$} {currency}"),
     }
+}
+
+/// Whether decimal text is zero or empty.
+pub(super) fn is_zero(amount: &str) -> bool {
+    amount.trim_matches(['0', '.']).is_empty()
 }
 
 /// A link that shows the account's name, or else its id.

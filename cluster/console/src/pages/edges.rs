@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 
-use axum::extract::State;
+use axum::Extension;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use farthing_client::edge::StatusReply;
 use futures::{Stream, stream};
@@ -11,7 +11,7 @@ use maud::{Markup, html};
 use super::super::edges::{EdgeLook, accepted, refusals};
 use super::super::shared::Shared;
 use super::super::text::{count, money};
-use super::{Console, document};
+use super::{Console, Failed, document};
 
 /// Behind its name.
 const COLUMNS: [&str; 8] = [
@@ -26,17 +26,18 @@ const COLUMNS: [&str; 8] = [
 ];
 
 /// The page.
-pub(in super::super) async fn page(State(shared): Console) -> Markup {
-    if shared.edges().is_empty() {
-        return document(
+pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
+    let operations = shared.operations().await?;
+    if operations.beside.edges.is_empty() {
+        return Ok(document(
             "Edges",
             &html! {
                 p { "No edge is configured: " code { "farthing console --edge HOST:PORT" } " shows its activity." }
             },
-        );
+        ));
     }
-    let newest = shared.newest_edges().borrow().clone();
-    document(
+    let newest = operations.newest_edges().borrow().clone();
+    Ok(document(
         "Edges",
         &html! {
             div.wide { table {
@@ -47,7 +48,7 @@ pub(in super::super) async fn page(State(shared): Console) -> Markup {
                 tbody #edges { (rows(&shared, &newest).await) }
             } }
         },
-    )
+    ))
 }
 
 /// Microseconds, with the unit that suits the larger one.
@@ -104,15 +105,16 @@ async fn rows(shared: &Shared, looks: &[EdgeLook]) -> Markup {
 
 /// What is seen from now on: the rows.
 pub(in super::super) async fn live(
-    State(shared): Console,
-) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    let newest = shared.newest_edges();
+    Extension(shared): Console,
+) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, Failed> {
+    let newest = shared.operations().await?.newest_edges();
     let looks = stream::unfold((shared, newest), async |(shared, mut newest)| {
         newest.changed().await.ok()?;
+        shared.operations().await.ok()?;
         let looks = newest.borrow_and_update().clone();
         let rows = rows(&shared, &looks).await.into_string();
         let told = serde_json::json!({ "rows": rows }).to_string();
         Some((Ok(Event::default().data(told)), (shared, newest)))
     });
-    Sse::new(looks).keep_alive(KeepAlive::default())
+    Ok(Sse::new(looks).keep_alive(KeepAlive::default()))
 }

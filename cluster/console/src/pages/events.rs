@@ -1,20 +1,22 @@
 //! The newest events, and those that come.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 
-use axum::extract::{Query, State};
+use axum::Extension;
+use axum::extract::Query;
 use axum::response::sse::{Event as Told, KeepAlive, Sse};
+use farthing_client::billing::TransferView;
 use farthing_client::events::{Event, EventBody, EventsOptions, Subscription};
-use farthing_client::{Ledger, Transfer};
+use farthing_client::{Ledger, Transfer, TransferId};
 use farthing_ledger::billing::{self, BillingEvent};
 use futures::{Stream, stream};
 use maud::{Markup, html};
 use serde::Deserialize;
 
 use super::super::text::{count, id, moment, money};
-use super::details::{Names, account_link};
-use super::{Console, Failed, document};
+use super::details::{self, Names, account_link};
+use super::{Console, Failed, document, transfers};
 use crate::shared::Shared;
 
 /// Events shown when the page is opened.
@@ -23,7 +25,7 @@ const SHOWN: u64 = 50;
 const ROWS_MAX: usize = 50;
 
 /// The page: newest first.
-pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Failed> {
+pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
     let client = shared.client();
     let newest = client.newest_sequence().await?;
     let mut events = Vec::new();
@@ -40,33 +42,49 @@ pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Fai
     }
     events.reverse();
     let ledgers = shared.ledgers(events.iter().filter_map(ledger)).await?;
-    let names = names(&shared, &events).await;
+    let words = words(&shared, &events).await;
     Ok(document(
         "Events",
         &html! {
             p { "Event " span #newest { (count(newest)) } " is the newest. New events appear on top, sampled if the ledger is busy." }
             div.wide { table {
                 thead { tr { @for name in ["Sequence", "Time", "Kind", "Details"] { th scope="col" { (name) } } } }
-                tbody #events data-from=(newest + 1) { @for event in &events { (row(event, &ledgers, &names)) } }
+                tbody #events data-from=(newest + 1) { @for event in &events { (row(event, &ledgers, &words)) } }
             } }
         },
     ))
 }
 
+/// The names and labels of what the events refer to.
+struct Words {
+    accounts: Names,
+    transfers: BTreeMap<TransferId, TransferView>,
+}
+
 /// An identity that may follow events need not be allowed to read accounts. It sees ids.
-async fn names(shared: &Shared, events: &[Event]) -> Names {
-    let ids = events
-        .iter()
-        .flat_map(|event| match &event.body {
-            EventBody::TransferCreated(moved) | EventBody::TransferExpired(moved) => vec![
-                moved.transfer.debit_account_id,
-                moved.transfer.credit_account_id,
-            ],
-            EventBody::AccountCreated(account) => vec![account.id],
-            _ => Vec::new(),
-        })
-        .collect();
-    Names::read(shared, ids).await.unwrap_or_default()
+async fn words(shared: &Shared, events: &[Event]) -> Words {
+    let (mut accounts, mut transfers) = (BTreeSet::new(), Vec::new());
+    for event in events {
+        match &event.body {
+            EventBody::TransferCreated(moved) | EventBody::TransferExpired(moved) => {
+                transfers.push(moved.transfer)
+            }
+            EventBody::AccountCreated(account) => {
+                accounts.insert(account.id);
+            }
+            _ => {}
+        }
+    }
+    let transfers = details::transfers(shared, &transfers)
+        .await
+        .unwrap_or_default();
+    Words {
+        accounts: Names::read(shared, accounts).await.unwrap_or_default(),
+        transfers: transfers
+            .into_iter()
+            .map(|(transfer, view)| (transfer.id, view))
+            .collect(),
+    }
 }
 
 fn ledger(event: &Event) -> Option<u32> {
@@ -78,27 +96,33 @@ fn ledger(event: &Event) -> Option<u32> {
     }
 }
 
-fn row(event: &Event, ledgers: &BTreeMap<u32, Ledger>, names: &Names) -> Markup {
+fn row(event: &Event, ledgers: &BTreeMap<u32, Ledger>, words: &Words) -> Markup {
     html! { tr {
         td.number { (count(event.sequence)) }
         td { (moment(event.timestamp)) }
         td { (event.kind().name().replace('_', " ")) }
-        td { (what(event, ledgers, names)) }
+        td { (what(event, ledgers, words)) }
     } }
 }
 
-fn what(event: &Event, ledgers: &BTreeMap<u32, Ledger>, names: &Names) -> Markup {
+fn what(event: &Event, ledgers: &BTreeMap<u32, Ledger>, words: &Words) -> Markup {
     let moved = |transfer: &Transfer| {
+        let view = words
+            .transfers
+            .get(&transfer.id)
+            .cloned()
+            .unwrap_or_default();
         html! {
+            @if !view.label.is_empty() { (transfers::label(&view)) ": " }
             a href=(format!("/transfers/{}", id(transfer.id.0))) { (money(transfer.amount, transfer.ledger, ledgers)) }
-            " from " (names.link(transfer.debit_account_id))
-            " to " (names.link(transfer.credit_account_id))
+            " from " (account_link(transfer.debit_account_id, &view.debit_account_name))
+            " to " (account_link(transfer.credit_account_id, &view.credit_account_name))
         }
     };
     match &event.body {
         EventBody::TransferCreated(it) | EventBody::TransferExpired(it) => moved(&it.transfer),
         EventBody::AccountCreated(account) => html! {
-            (names.link(account.id)) " on ledger " (account.ledger)
+            (words.accounts.link(account.id)) " on ledger " (account.ledger)
         },
         EventBody::LedgerRegistered(ledger) => html! {
             (ledger.ledger) " " (ledger.currency().unwrap_or_default()) " with " (ledger.scale) " decimals"
@@ -130,7 +154,7 @@ pub(in super::super) struct From {
 
 /// Rows of events from a sequence on, newest first within each message.
 pub(in super::super) async fn live(
-    State(shared): Console,
+    Extension(shared): Console,
     Query(From { from }): Query<From>,
 ) -> Sse<impl Stream<Item = Result<Told, Infallible>>> {
     let options = EventsOptions {
@@ -143,8 +167,8 @@ pub(in super::super) async fn live(
         let ledgers = shared.ledgers(rows.iter().filter_map(ledger)).await;
         // Without them amounts count the smallest unit, which would be read wrongly.
         let ledgers = ledgers.ok()?;
-        let names = names(&shared, &rows).await;
-        let rows = html! { @for event in &rows { (row(event, &ledgers, &names)) } }.into_string();
+        let words = words(&shared, &rows).await;
+        let rows = html! { @for event in &rows { (row(event, &ledgers, &words)) } }.into_string();
         let told = serde_json::json!({ "rows": rows, "newest": count(newest), "next": newest + 1 });
         Some((Ok(Told::default().data(told.to_string())), (shared, events)))
     });

@@ -2,38 +2,48 @@
 
 pub(super) mod accounts;
 pub(super) mod backups;
+pub(super) mod books;
 mod cash;
+mod chart;
+pub(super) mod customer;
+mod dates;
 mod details;
 pub(super) mod edges;
 pub(super) mod events;
+pub(super) mod find;
+pub(super) mod layout;
 pub(super) mod overview;
 pub(super) mod payment;
 pub(super) mod payments;
+mod payouts;
 pub(super) mod rails;
 pub(super) mod reports;
 pub(super) mod search;
+mod sheet;
 pub(super) mod streams;
+pub(super) mod transaction;
 pub(super) mod transactions;
 pub(super) mod transfers;
 pub(super) mod treasury;
+mod usage;
 mod wallet;
 
 use std::sync::Arc;
 
-use axum::extract::{Path, Query, State};
+use axum::Extension;
+use axum::extract::Path;
 use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Redirect, Response};
-use farthing_client::{AccountId, Error, Reason, TransferId, parse_id};
-use farthing_ledger::billing::KEY_BYTES_MAX;
-use maud::{DOCTYPE, Markup, html};
+use axum::response::{IntoResponse, Response};
+use farthing_client::{Error, Reason, parse_id};
+use maud::{Markup, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 
+use self::layout::document;
 use super::shared::Shared;
-use super::text;
 
 /// What every page gets.
-pub(super) type Console = State<Arc<Shared>>;
+pub(super) type Console = Extension<Arc<Shared>>;
 
 /// Rows of a page.
 const ROWS: u32 = 50;
@@ -44,6 +54,8 @@ pub(super) enum Failed {
     NotFound(&'static str),
     /// A form has a value that cannot be used.
     Invalid(&'static str),
+    /// An export would be incomplete.
+    TooLarge,
     /// The cluster did not answer, or refused.
     Client(Error),
 }
@@ -63,6 +75,11 @@ impl IntoResponse for Failed {
                 "Permission denied",
                 error.to_string(),
             ),
+            Self::TooLarge => (
+                StatusCode::UNPROCESSABLE_ENTITY,
+                "Export too large",
+                "The export has too many rows or takes too long, so no file was made. Choose fewer days, or use the command line, which has no such limit.".to_owned(),
+            ),
             Self::Invalid(why) => (StatusCode::BAD_REQUEST, "Invalid request", why.to_owned()),
             Self::Client(error)
                 if error.reason() == Some(Reason::InvalidField)
@@ -80,50 +97,19 @@ impl IntoResponse for Failed {
     }
 }
 
-/// A page around its contents.
-pub(super) fn document(title: &str, contents: &Markup) -> Markup {
-    html! {
-        (DOCTYPE)
-        html lang="en" {
-            head {
-                meta charset="utf-8";
-                meta name="viewport" content="width=device-width, initial-scale=1";
-                meta name="color-scheme" content="light dark";
-                title { (title) " - Farthing" }
-                link rel="icon" href="/assets/icon.svg";
-                link rel="stylesheet" href="/assets/uPlot.min.css";
-                link rel="stylesheet" href="/assets/console.css";
-                script src="/assets/uPlot.iife.min.js" defer {}
-                script src="/assets/console.js" defer {}
-            }
-            body {
-                a.skip href="#contents" { "Skip to content" }
-                header {
-                    nav aria-label="Pages" {
-                        a href="/" { "Cluster" }
-                        a href="/accounts" { "Accounts" }
-                        a href="/transactions" { "Transactions" }
-                        a href="/transfers" { "Transfers" }
-                        a href="/streams" { "Streams" }
-                        a href="/reports" { "Reports" }
-                        a href="/search" { "Search" }
-                        a href="/payments" { "Payouts" }
-                        a href="/treasury" { "Treasury" }
-                        a href="/rails" { "Rails" }
-                        a href="/events" { "Events" }
-                        a href="/edges" { "Edges" }
-                        a href="/backups" { "Backups" }
-                    }
-                    form action="/find" role="search" {
-                        input type="search" name="id" placeholder="name, id or key"
-                            aria-label="Account name, id, idempotency key or metadata pair" required;
-                        button { "Find" }
-                    }
-                }
-                main #contents { h1 { (title) } (contents) }
-            }
+/// A part of a page, or why it is missing.
+fn section(contents: Result<Markup, Error>) -> Markup {
+    contents.unwrap_or_else(|error| match error.reason() {
+        Some(Reason::PermissionDenied) => {
+            html! { p.withheld { "Your role may not read this. " small { (error) } } }
         }
-    }
+        _ => html! { p.alarm { "This section is unavailable: " (error) } },
+    })
+}
+
+/// A labelled choice of a form.
+fn select(label: &str, name: &str, options: &[&str], chosen: &str) -> Markup {
+    html! { label { (label) " " select name=(name) { @for text in options { option selected[*text == chosen] { (text) } } } } }
 }
 
 /// The link to the next page of a list; `query` says what is asked for.
@@ -198,53 +184,6 @@ impl Asked {
         let ledger = self.ledger().map(|ledger| ledger.to_string());
         let code = self.code().map(|code| code.to_string());
         more(path, &[("ledger", ledger), ("code", code)], next)
-    }
-}
-
-#[derive(Deserialize)]
-pub(super) struct Sought {
-    id: String,
-}
-
-/// Leads to whatever has this id, name or idempotency key, or to the search for a metadata pair.
-pub(super) async fn find(
-    State(shared): Console,
-    Query(sought): Query<Sought>,
-) -> Result<Redirect, Failed> {
-    let text = sought.id.trim();
-    match find_by_id(&shared, text).await {
-        Err(Failed::NotFound(_)) => {}
-        found => return found,
-    }
-    if (1..=KEY_BYTES_MAX).contains(&text.len()) {
-        let found = details::if_supported(shared.client().billing().transaction(text).await)?;
-        if let Some(result) = found {
-            let first = result.transfer_ids.first().ok_or(Failed::NotFound(
-                "The transaction with this key was declined and booked nothing.",
-            ))?;
-            return Ok(Redirect::to(&format!("/transactions/{first}")));
-        }
-    }
-    let (field, value) = text.split_once('=').ok_or(Failed::NotFound("Nothing has this name, id or key. The console finds only the keys that its own identity sent."))?;
-    Ok(Redirect::to(&search::path(field, value)))
-}
-
-async fn find_by_id(shared: &Shared, text: &str) -> Result<Redirect, Failed> {
-    let id = details::resolve(shared.client(), text).await?.0;
-    let accounts = shared.client().lookup_accounts(&[AccountId(id)]).await?;
-    if accounts.first().is_some_and(Option::is_some) {
-        return Ok(Redirect::to(&text::account_path(AccountId(id))));
-    }
-    // The transfer that first keeps a payment's money has the payment's id, and tells less. Who may not see payments may see transfers.
-    if let Ok(Some(_)) = payment::find(shared, id).await {
-        return Ok(Redirect::to(&payment::path(id)));
-    }
-    let transfers = shared.client().lookup_transfers(&[TransferId(id)]).await?;
-    match transfers.first() {
-        Some(Some(_)) => Ok(Redirect::to(&format!("/transfers/{}", text::id(id)))),
-        _ => Err(Failed::NotFound(
-            "No account, transfer or payout has this id.",
-        )),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 
-use axum::extract::State;
+use axum::Extension;
 use axum::http::header;
 use axum::response::IntoResponse;
 use axum::response::sse::{Event, KeepAlive, Sse};
@@ -11,11 +11,11 @@ use maud::{Markup, html};
 
 use super::super::text::{bytes, count};
 use super::super::watch::{Look, Node};
-use super::{Console, document};
+use super::{Console, Failed, document};
 
 /// The page.
-pub(in super::super) async fn page(State(shared): Console) -> Markup {
-    let newest = shared.newest().borrow().clone();
+pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
+    let newest = shared.operations().await?.newest().borrow().clone();
     let read = newest
         .read_ms
         .map_or("none".to_owned(), |ms| format!("{ms:.1} ms"));
@@ -29,7 +29,7 @@ pub(in super::super) async fn page(State(shared): Console) -> Markup {
         ("accounts", "Accounts", count(newest.accounts)),
         ("read", "Lookup latency", read),
     ];
-    document(
+    Ok(document(
         "Cluster",
         &html! {
             dl.figures {
@@ -51,7 +51,7 @@ pub(in super::super) async fn page(State(shared): Console) -> Markup {
                 tbody #nodes { (nodes(&newest)) }
             } }
         },
-    )
+    ))
 }
 
 fn nodes(look: &Look) -> Markup {
@@ -81,23 +81,30 @@ fn row(node: &Node) -> Markup {
 }
 
 /// What was seen in the last ten minutes.
-pub(in super::super) async fn history(State(shared): Console) -> impl IntoResponse {
-    let looks = shared.looks();
+pub(in super::super) async fn history(
+    Extension(shared): Console,
+) -> Result<impl IntoResponse, Failed> {
+    let looks = shared.operations().await?.looks();
     let looks: Vec<&Look> = looks.iter().map(|look| &**look).collect();
     let text = serde_json::json!(looks).to_string();
-    ([(header::CONTENT_TYPE, "application/json")], text)
+    Ok(([(header::CONTENT_TYPE, "application/json")], text))
 }
 
 /// What is seen from now on: figures, and the rows of the nodes.
 pub(in super::super) async fn live(
-    State(shared): Console,
-) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    let looks = stream::unfold(shared.newest(), async |mut newest| {
+    Extension(shared): Console,
+) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, Failed> {
+    let newest = shared.operations().await?.newest();
+    let looks = stream::unfold((shared, newest), async |(shared, mut newest)| {
         newest.changed().await.ok()?;
+        shared.operations().await.ok()?;
         let look = newest.borrow_and_update().clone();
         let rows = nodes(&look).into_string();
         let told = serde_json::json!({ "look": *look, "rows": rows });
-        Some((Ok(Event::default().data(told.to_string())), newest))
+        Some((
+            Ok(Event::default().data(told.to_string())),
+            (shared, newest),
+        ))
     });
-    Sse::new(looks).keep_alive(KeepAlive::default())
+    Ok(Sse::new(looks).keep_alive(KeepAlive::default()))
 }

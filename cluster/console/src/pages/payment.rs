@@ -1,21 +1,21 @@
 //! One payment out of the ledger: where it stands, what went wrong and what was done differently, and its money.
 
-use std::collections::BTreeMap;
-
-use axum::extract::{Path, State};
+use axum::Extension;
+use axum::extract::Path;
+use chrono_tz::Tz;
 use farthing_client::queries::QueryOptions;
-use farthing_client::{AccountId, Error, Ledger, Order, Transfer, TransferFilter};
+use farthing_client::{Error, Order, TransferFilter};
 use farthing_rails::workflow::heal::Adjustment;
-use farthing_rails::workflow::{Attempt, Desk, Note, Phase, Workflow, books, workflow_key};
+use farthing_rails::workflow::{Attempt, Desk, Note, Phase, Workflow, workflow_key};
 use maud::{Markup, html};
 
-use super::super::banks::Banks;
 use super::super::payments::{Need, need};
 use super::super::shared::Shared;
-use super::super::text::{self, account_path, id, minor, moment};
+use super::super::text::{id, minor, moment};
+use super::details::{self, Names};
 use super::payments::{next, stands};
-use super::transfers::phase;
-use super::{Console, Failed, ROWS, document, id_of};
+use super::{Console, Failed, ROWS, document, id_of, payouts, transfers};
+use crate::viewer::is_denied;
 
 /// The path of a payment's page.
 pub(super) fn path(payment: u128) -> String {
@@ -32,17 +32,34 @@ pub(super) async fn find(shared: &Shared, id: u128) -> Result<Option<Workflow>, 
     Ok(record.and_then(|record| Workflow::from_bytes(&record.value)))
 }
 
-/// The page.
+/// The page. The attempts and what to do next need `settle`.
 pub(in super::super) async fn page(
-    State(shared): Console,
+    Extension(shared): Console,
     Path(sought): Path<String>,
 ) -> Result<Markup, Failed> {
     let sought = id_of(&sought)?;
-    let workflow = find(&shared, sought).await?;
-    let workflow = workflow.ok_or(Failed::NotFound("Payout not found."))?;
+    let client = shared.client();
+    let workflow = find(&shared, sought).await;
+    let (ledger, summary) = if is_denied(&workflow) {
+        let payout = client.billing().find_payout(&id(sought)).await?;
+        let payout = payout.ok_or(Failed::NotFound("Payout not found."))?;
+        (payout.ledger, payouts::figures(&payout))
+    } else {
+        let workflow = workflow?.ok_or(Failed::NotFound("Payout not found."))?;
+        let payer = workflow.payment.account;
+        let payer = Names::read(&shared, [payer].into()).await?.link(payer);
+        let created_at = Desk::new(client).created_at(sought).await.ok();
+        let summary = html! {
+            (advice(&workflow, shared.now()))
+            (figures(&workflow, &payer, created_at, shared.now()))
+            h2 { "Failures" }
+            (history(&workflow))
+        };
+        (workflow.payment.ledger, summary)
+    };
     let filter = TransferFilter {
         user_data_128: Some(sought),
-        ledger: Some(workflow.payment.ledger),
+        ledger: Some(ledger),
         ..TransferFilter::default()
     };
     let options = QueryOptions {
@@ -50,21 +67,16 @@ pub(in super::super) async fn page(
         page_size: ROWS,
         ..QueryOptions::default()
     };
-    let client = shared.client();
-    let transfers = client.query_transfers_page(&filter, &options, "").await?;
-    let ledgers = shared.ledgers([workflow.payment.ledger]).await?;
-    let banks = shared.banks().await;
-    let created_at = Desk::new(client).created_at(sought).await.ok();
+    let page = client.query_transfers_page(&filter, &options, "").await?;
+    let rows = details::transfers(&shared, &page.rows).await?;
+    let ledgers = shared.ledgers([ledger]).await?;
     Ok(document(
         &format!("Payout {}", id(sought)),
         &html! {
-            (advice(&workflow, shared.now()))
-            (figures(&workflow, created_at, shared.now()))
-            h2 { "Failures" }
-            (history(&workflow))
+            (summary)
             h2 { "Transfers" }
-            (money(&workflow, &transfers.rows, &ledgers, &banks))
-            @if transfers.next.is_some() { p { "Showing the newest " (ROWS) "." } }
+            div #transfers { (transfers::table(&rows, &ledgers, None, Tz::UTC)) }
+            @if page.next.is_some() { p { "Showing the newest " (ROWS) "." } }
         },
     ))
 }
@@ -90,7 +102,7 @@ fn advice(workflow: &Workflow, now: u64) -> Markup {
     }
 }
 
-fn figures(workflow: &Workflow, created_at: Option<u64>, now: u64) -> Markup {
+fn figures(workflow: &Workflow, payer: &Markup, created_at: Option<u64>, now: u64) -> Markup {
     let payment = &workflow.payment;
     let (digits, currency) = (payment.currency.digits(), payment.currency.as_str());
     let money = |amount: u64| minor(i64::try_from(amount).unwrap_or(i64::MAX), digits, currency);
@@ -110,7 +122,7 @@ fn figures(workflow: &Workflow, created_at: Option<u64>, now: u64) -> Markup {
             @if !next.is_empty() { div { dt { "Next" } dd { (next) } } }
             div { dt { "To" } dd { (to.name) br; small { (to.account) @if !to.bank.is_empty() { ", " (to.bank) } } } }
             @if !payment.remittance.is_empty() { div { dt { "Reference" } dd { (payment.remittance) } } }
-            div { dt { "From" } dd { a href=(account_path(payment.account)) { (id(payment.account.0)) } } }
+            div { dt { "From" } dd { (payer) } }
             @if let Some(at) = created_at { div { dt { "Started" } dd { (moment(at)) } } }
             @match ended {
                 Some(at) => div { dt { "Ended" } dd { (moment(at)) } },
@@ -136,54 +148,6 @@ fn order(attempt: &Attempt, fee: &str) -> Markup {
         div { dt { "Order" } dd { (id(attempt.order)) br; small { "sent " (moment(attempt.at)) ", valid until " (moment(attempt.valid_until)) } } }
         @if attempt.asked > 0 { div { dt { "Polled" } dd { (attempt.asked) " times" } } }
     }
-}
-
-/// Its transfers, with the accounts named after what they are to it.
-fn money(
-    workflow: &Workflow,
-    transfers: &[Transfer],
-    ledgers: &BTreeMap<u32, Ledger>,
-    banks: &Banks,
-) -> Markup {
-    let ledger = workflow.payment.ledger;
-    let mut names = BTreeMap::from([
-        (workflow.payment.account, "the payer".to_owned()),
-        (books::transit_account(ledger), "in flight".to_owned()),
-        (books::fees_account(ledger), "fees".to_owned()),
-    ]);
-    let noted = workflow.history.iter().map(|note| &note.rail);
-    let rails = noted.chain(attempt(workflow).map(|attempt| &attempt.rail));
-    for rail in rails
-        .map(String::as_str)
-        .filter(|rail| !rail.is_empty())
-        .chain(banks.names())
-    {
-        names.insert(
-            books::incoming_account(rail, ledger),
-            format!("in transit to {rail}"),
-        );
-        names.insert(books::rail_account(rail, ledger), format!("at {rail}"));
-        names.insert(books::owed_account(rail, ledger), format!("owed to {rail}"));
-    }
-    let side = |account: AccountId| {
-        let name = names.get(&account);
-        html! { a href=(account_path(account)) { @match name { Some(name) => (name), None => (id(account.0)) } } }
-    };
-    html! { div.wide { table {
-        thead { tr {
-            @for name in ["Time", "Transfer", "Debits", "Credits"] { th scope="col" { (name) } }
-            th.number scope="col" { "Amount" }
-            th scope="col" {}
-        } }
-        tbody #transfers { @for transfer in transfers { tr {
-            td { (moment(transfer.timestamp)) }
-            td { a href=(format!("/transfers/{}", id(transfer.id.0))) { (id(transfer.id.0)) } }
-            td { (side(transfer.debit_account_id)) }
-            td { (side(transfer.credit_account_id)) }
-            td.number { (text::money(transfer.amount, transfer.ledger, ledgers)) }
-            td { (phase(transfer)) }
-        } } }
-    } } }
 }
 
 /// The order that is with a rail, or that paid.

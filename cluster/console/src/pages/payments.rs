@@ -1,6 +1,7 @@
 //! Payments out of the ledger that are open, those that need somebody first.
 
-use axum::extract::{Query, State};
+use axum::Extension;
+use axum::extract::Query;
 use farthing_rails::workflow::{Phase, Workflow};
 use maud::{Markup, html};
 use serde::Deserialize;
@@ -9,7 +10,8 @@ use super::super::payments::{Need, Open, need};
 use super::super::shared::Shared;
 use super::super::text::{count, id, minor, span};
 use super::payment::path;
-use super::{Console, Failed, ROWS, document};
+use super::{Console, Failed, ROWS, document, payouts};
+use crate::viewer::is_denied;
 
 /// How payments stand, as the page groups them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
@@ -65,13 +67,19 @@ impl Group {
 #[derive(Deserialize)]
 pub(in super::super) struct Narrowed {
     only: Option<Group>,
+    #[serde(default)]
+    page: String,
 }
 
-/// The page.
+/// The open payouts for a viewer with `settle`, and otherwise all that the viewer may see.
 pub(in super::super) async fn list(
-    State(shared): Console,
+    Extension(shared): Console,
     Query(narrowed): Query<Narrowed>,
 ) -> Result<Markup, Failed> {
+    if is_denied(&shared.open().await) {
+        let list = payouts::list(&shared.client().billing(), &narrowed.page).await?;
+        return Ok(document("Payouts", &list));
+    }
     let live = match narrowed.only {
         Some(group) => format!("/payments/live?only={}", group.names().0),
         None => "/payments/live".to_owned(),
@@ -86,7 +94,7 @@ pub(in super::super) async fn list(
 
 /// Its contents alone, for the page to renew them.
 pub(in super::super) async fn live(
-    State(shared): Console,
+    Extension(shared): Console,
     Query(narrowed): Query<Narrowed>,
 ) -> Result<Markup, Failed> {
     contents(&shared, narrowed.only).await

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use axum::extract::State;
+use axum::Extension;
 use farthing_client::queries::QueryOptions;
 use farthing_client::{Account, AccountFilter, AccountId, Error, Ledger};
 use farthing_rails::failure::Class;
@@ -16,7 +16,7 @@ use maud::{Markup, html};
 use super::super::banks::Banks;
 use super::super::payments::Open;
 use super::super::shared::Shared;
-use super::super::text::{account_path, count, id, minor, moment, money};
+use super::super::text::{account_path, count, minor, moment, money, short_id};
 use super::{Console, Failed, document};
 
 /// Accounts at rails that are shown.
@@ -24,7 +24,7 @@ const ACCOUNTS_MAX: u32 = 200;
 const HOUR_NS: u64 = 3_600_000_000_000;
 
 /// The page.
-pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Failed> {
+pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
     let contents = contents(&shared).await?;
     Ok(document(
         "Rails",
@@ -33,7 +33,7 @@ pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Fai
 }
 
 /// Its contents alone, for the page to renew them.
-pub(in super::super) async fn live(State(shared): Console) -> Result<Markup, Failed> {
+pub(in super::super) async fn live(Extension(shared): Console) -> Result<Markup, Failed> {
     contents(&shared).await
 }
 
@@ -170,7 +170,7 @@ async fn look(shared: &Shared) -> Result<Markup, Error> {
                 @let have = net(account.debits_posted, account.credits_posted);
                 @let seen = name.and_then(|name| busy.get(name)).copied().unwrap_or_default();
                 tr {
-                    td { a href=(account_path(account.id)) { @match name { Some(name) => (name), None => (id(account.id.0)) } } }
+                    td { a href=(account_path(account.id)) { @match name { Some(name) => (name), None => { "Bank account " (short_id(account.id.0)) } } } }
                     td { @if let Some(name) = name { (banks.rails_of(name).join(", ")) } }
                     td.number { (account.ledger) }
                     td.number { (money(have)) }

@@ -2,22 +2,22 @@
 
 use std::str::FromStr;
 
-use axum::extract::{Query, State};
+use axum::Extension;
+use axum::extract::Query;
 use chrono::{NaiveDate, NaiveTime};
+use farthing_client::Error;
 use farthing_client::billing::{Grouping, ListTotalsRequest, PageRequest, TotalsRow};
-use farthing_client::{AccountId, Error, parse_id};
 use maud::{Markup, html};
 use serde::Deserialize;
 
-use super::details::{Names, amount};
-use super::{Console, Failed, document, head, more, next_page, no_results};
-use crate::labels;
+use super::details::amount;
+use super::{Console, Failed, document, head, more, next_page, no_results, select};
 use crate::text::count;
 
 /// Groups in a report, and accounts on a page of the trial balance.
 const ROWS_MAX: u32 = 1_000;
 /// The first is the default.
-const GROUPINGS: [(&str, Grouping); 4] = [
+pub(super) const GROUPINGS: [(&str, Grouping); 4] = [
     ("Name", Grouping::Name),
     ("Account", Grouping::Account),
     ("Code", Grouping::Code),
@@ -45,10 +45,26 @@ pub(crate) struct Form {
     page: String,
 }
 
-fn optional<T: FromStr>(text: &str, problem: &'static str) -> Result<Option<T>, Failed> {
+pub(super) fn optional<T: FromStr>(text: &str, problem: &'static str) -> Result<Option<T>, Failed> {
     (!text.is_empty())
         .then(|| text.parse().map_err(|_| Failed::Invalid(problem)))
         .transpose()
+}
+
+pub(super) fn grouping(chosen: &str) -> Result<Grouping, Failed> {
+    let found = GROUPINGS
+        .into_iter()
+        .find(|(name, _)| chosen.is_empty() || chosen == *name);
+    let (_, grouping) = found.ok_or(Failed::Invalid("Group by Name, Account, Code or Ledger."))?;
+    Ok(grouping)
+}
+
+/// The links between the reports.
+pub(super) fn tabs() -> Markup {
+    html! { nav.reports aria-label="Reports" {
+        a href="/reports" { "Totals" }
+        @for name in ["Periods", "Liabilities", "Usage", "Journal"] { a href={ "/reports/" (name.to_lowercase()) } { (name) } }
+    } }
 }
 
 fn end_of(day: NaiveDate) -> Option<u64> {
@@ -59,14 +75,10 @@ fn end_of(day: NaiveDate) -> Option<u64> {
 impl Form {
     fn request(&self) -> Result<ListTotalsRequest, Failed> {
         const DAY: &str = "The day must be a date such as 2026-11-30, from 1970 to 2261.";
-        let (_, grouping) = GROUPINGS
-            .into_iter()
-            .find(|(name, _)| self.group.is_empty() || self.group == *name)
-            .ok_or(Failed::Invalid("Group by Name, Account, Code or Ledger."))?;
         Ok(ListTotalsRequest {
             ledger: optional(&self.ledger, "The ledger must be a number.")?.unwrap_or(0),
             name_prefix: self.prefix.trim().to_owned(),
-            group_by: grouping.into(),
+            group_by: grouping(&self.group)?.into(),
             name_depth: optional(&self.depth, "The name depth must be a number.")?.unwrap_or(0),
             as_of: optional(&self.day, DAY)?
                 .map_or(Some(0), end_of)
@@ -81,8 +93,8 @@ impl Form {
     }
 
     fn render(&self) -> Markup {
-        html! { form.filter {
-            label { "Group by " select name="group" { @for (name, _) in GROUPINGS { option selected[self.group == name] { (name) } } } }
+        html! { (tabs()) form.filter {
+            (select("Group by", "group", &GROUPINGS.map(|(name, _)| name), &self.group))
             label { "Name depth " input type="number" name="depth" min="1" placeholder="1" value=(self.depth); }
             label { "Name prefix " input name="prefix" size="12" value=(self.prefix); }
             label { "Ledger " input type="number" name="ledger" min="1" value=(self.ledger); }
@@ -107,25 +119,20 @@ impl Form {
     }
 }
 
-fn unnamed(row: &TotalsRow) -> Option<AccountId> {
-    parse_id(&row.group).ok().map(AccountId)
-}
-
-fn group(row: &TotalsRow, grouping: Grouping, names: &Names) -> Markup {
-    match (grouping, unnamed(row)) {
-        (Grouping::Account, Some(account)) => names.link(account),
-        (Grouping::Account, None) => html! { a href={ "/accounts/" (row.group) } { (row.group) } },
-        (Grouping::Code, _) => {
-            html! { (row.group) " " (row.group.parse().ok().and_then(labels::of_code).unwrap_or_default()) }
+fn group(row: &TotalsRow, grouping: Grouping) -> Markup {
+    match grouping {
+        Grouping::Account => {
+            html! { a href={ "/accounts/" (row.group) } { @if row.label.is_empty() { (row.group) } @else { (row.label) } } }
         }
-        (Grouping::Ledger, _) => html! { "Total" },
+        Grouping::Code => html! { (row.group) " " (row.label) },
+        Grouping::Ledger => html! { "Total" },
         _ if row.group.is_empty() => html! { "Unnamed and service accounts" },
         _ => html! { (row.group) },
     }
 }
 
 pub(crate) async fn page(
-    State(shared): Console,
+    Extension(shared): Console,
     Query(form): Query<Form>,
 ) -> Result<Markup, Failed> {
     let (billing, request) = (shared.client().billing(), form.request()?);
@@ -145,7 +152,6 @@ pub(crate) async fn page(
         }
         found => found?,
     };
-    let names = Names::read(&shared, report.rows.iter().filter_map(unnamed).collect()).await?;
     let next = next_page(report.next_page_token);
     let contents = html! {
         (form.render())
@@ -154,7 +160,7 @@ pub(crate) async fn page(
                 (head(&COLUMNS, &COLUMNS[1..]))
                 tbody { @for row in &report.rows { tr {
                     @let totals = row.totals.clone().unwrap_or_default();
-                    td.text { (group(row, grouping, &names)) }
+                    td.text { (group(row, grouping)) }
                     td.number { (row.ledger) }
                     td.number { (count(row.account_count)) }
                     @for figure in [&totals.debits_posted, &totals.credits_posted, &row.balance, &totals.debits_pending, &totals.credits_pending] {

@@ -1,6 +1,8 @@
 //! Payment streams, and one of them with its transfers.
 
-use axum::extract::{Path, Query, State};
+use axum::Extension;
+use axum::extract::{Path, Query};
+use chrono_tz::Tz;
 use farthing_client::billing::StreamView;
 use farthing_client::queries::QueryOptions;
 use farthing_client::{AccountFilter, AccountId, Client, Error, Order, TransferFilter, parse_id};
@@ -40,7 +42,7 @@ fn parties(stream: &StreamView) -> [AccountId; 2] {
 }
 
 pub(crate) async fn list(
-    State(shared): Console,
+    Extension(shared): Console,
     Query(turn): Query<Turn>,
 ) -> Result<Markup, Failed> {
     const COLUMNS: [&str; 9] = [
@@ -77,7 +79,7 @@ pub(crate) async fn list(
 }
 
 pub(crate) async fn one(
-    State(shared): Console,
+    Extension(shared): Console,
     Path(sought): Path<String>,
     Query(turn): Query<Turn>,
 ) -> Result<Markup, Failed> {
@@ -117,7 +119,7 @@ pub(crate) async fn one(
             @if let Some(time) = stream.runs_dry_at { div { dt { "Runs dry" } dd { (moment(time)) } } }
         }
         h2 { "Transfers" }
-        (transfers::table(&rows, &ledgers, None))
+        (transfers::table(&rows, &ledgers, None, Tz::UTC))
         (more(&format!("/streams/{}", stream.id), &[], page.next))
     };
     Ok(document(&format!("Stream {}", stream.id), &contents))

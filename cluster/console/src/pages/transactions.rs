@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use axum::extract::{Path, Query, State};
+use axum::Extension;
+use axum::extract::Query;
 use farthing_client::billing::{ListTransfersRequest, PageRequest, TransferFilter, TransferView};
 use farthing_client::{Error, Transfer, TransferFlags, convert};
 use farthing_ledger::billing::LEGS_MAX;
@@ -10,7 +11,7 @@ use maud::{Markup, html};
 use serde::Deserialize;
 
 use super::details::{self, account_link, amount};
-use super::{Console, Failed, ROWS, document, head, id_of, more, next_page, no_results, transfers};
+use super::{Console, Failed, ROWS, document, head, more, next_page, no_results, transfers};
 use crate::shared::Shared;
 use crate::text::{id, moment};
 
@@ -45,10 +46,10 @@ impl Search {
     }
 }
 
-fn leg(view: TransferView) -> Option<Leg> {
+pub(super) fn leg(view: TransferView) -> Option<Leg> {
     let transfer =
         convert::transfer::stored_from_wire(view.transfer.as_ref()?, view.scale as u8).ok()?;
-    Some((transfer, view))
+    Some((transfer, details::labelled(view)))
 }
 
 fn first_id(id: u128) -> u128 {
@@ -64,7 +65,7 @@ fn continues((earlier, _): &Leg, (later, _): &Leg) -> bool {
 }
 
 /// The visible legs of the transaction that has this transfer, in order.
-async fn legs_around(shared: &Shared, transfer: u128) -> Result<Vec<Leg>, Error> {
+pub(super) async fn legs_around(shared: &Shared, transfer: u128) -> Result<Vec<Leg>, Error> {
     let ids: Vec<_> = (0..LEGS_MAX as u128)
         .map(|number| id(first_id(transfer) + number))
         .collect();
@@ -104,11 +105,10 @@ pub(super) async fn table(shared: &Shared, search: &Search) -> Result<Markup, Er
         until = legs[0].0.timestamp - 1;
         next = (until > 0).then(String::new);
     }
-    let legs = details::labelled(shared, legs).await?;
     Ok(html! {
         @if legs.is_empty() { (no_results(next.is_some())) } @else {
             div.wide { table #transactions {
-                (head(&["Time", "Key", "Description", "Amount", "Debits", "Credits", "State"], &["Amount"]))
+                (head(&["Time", "Key", "Description", "Amount", "Debits", "Credits", "Type"], &["Amount"]))
                 @for legs in legs.chunk_by(continues).rev() { (rows(legs)) }
             } }
         }
@@ -126,17 +126,17 @@ fn rows(legs: &[Leg]) -> Markup {
         td.number { (leg_amount(transfer, view)) }
         td.text { (account_link(transfer.debit_account_id, &view.debit_account_name)) }
         td.text { (account_link(transfer.credit_account_id, &view.credit_account_name)) }
-        td { (transfers::state(transfer, view)) }
+        td { (transfers::kind(transfer, view)) }
     } } } }
 }
 
-fn leg_amount(transfer: &Transfer, view: &TransferView) -> String {
+pub(super) fn leg_amount(transfer: &Transfer, view: &TransferView) -> String {
     let text = convert::amount::format_amount(transfer.amount, view.scale as u8);
     amount(&text, view.scale, &view.currency)
 }
 
 pub(crate) async fn list(
-    State(shared): Console,
+    Extension(shared): Console,
     Query(search): Query<Search>,
 ) -> Result<Markup, Failed> {
     let table = table(&shared, &search).await?;
@@ -145,45 +145,4 @@ pub(crate) async fn list(
         (table)
     };
     Ok(document("Transactions", &contents))
-}
-
-/// One transaction, by the id of any leg.
-pub(crate) async fn one(
-    State(shared): Console,
-    Path(sought): Path<String>,
-) -> Result<Markup, Failed> {
-    let legs = legs_around(&shared, id_of(&sought)?).await?;
-    let legs = details::labelled(&shared, legs).await?;
-    let (first, notes) = legs
-        .first()
-        .ok_or(Failed::NotFound("Transaction not found."))?;
-    let contents = html! {
-        @if !notes.description.is_empty() { p.description { (notes.description) } }
-        dl.figures {
-            div { dt { "Time" } dd { (moment(first.timestamp)) } }
-            @if !notes.key.is_empty() { div { dt { "Idempotency key" } dd { (notes.key) } } }
-        }
-        h2 { "Legs" }
-        div.wide { table #legs {
-            (head(&["Amount", "Debits", "Credits", "State", "Refunded", "Related"], &["Amount", "Refunded"]))
-            tbody { @for (transfer, view) in &legs { tr {
-                td.number { a href={ "/transfers/" (id(transfer.id.0)) } { (leg_amount(transfer, view)) } }
-                td.text { (account_link(transfer.debit_account_id, &view.debit_account_name)) }
-                td.text { (account_link(transfer.credit_account_id, &view.credit_account_name)) }
-                td { (transfers::state(transfer, view)) }
-                td.number { (amount(&view.refunded, view.scale, &view.currency)) }
-                td {
-                    @if !view.original_id.is_empty() { a href={ "/transactions/" (view.original_id) } { "Original" } }
-                    @if let Some(hold) = view.hold.as_ref().filter(|hold| !hold.resolved_by.is_empty()) {
-                        a href={ "/transactions/" (hold.resolved_by) } { "Capture or void" }
-                    }
-                }
-            } } }
-        } }
-        (details::metadata(&notes.metadata))
-    };
-    Ok(document(
-        &format!("Transaction {}", id(first.id.0)),
-        &contents,
-    ))
 }

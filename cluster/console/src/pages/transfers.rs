@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use axum::extract::{Path, Query, State};
+use axum::Extension;
+use axum::extract::{Path, Query};
+use chrono_tz::Tz;
 use farthing_client::billing::{HoldState, LegKind, TransferView};
 use farthing_client::queries::QueryOptions;
 use farthing_client::{
@@ -10,13 +12,13 @@ use farthing_client::{
 };
 use maud::{Markup, html};
 
-use super::super::text::{id, moment, money};
+use super::super::text::{id, moment, moment_in, money};
 use super::details::{self, account_link, amount};
 use super::{Asked, Console, Failed, ROWS, document, head, id_of};
 
 /// Transfers, newest first.
 pub(in super::super) async fn list(
-    State(shared): Console,
+    Extension(shared): Console,
     Query(asked): Query<Asked>,
 ) -> Result<Markup, Failed> {
     let filter = TransferFilter {
@@ -41,7 +43,7 @@ pub(in super::super) async fn list(
         "Transfers",
         &html! {
             (asked.form())
-            (table(&rows, &ledgers, None))
+            (table(&rows, &ledgers, None, Tz::UTC))
             (more)
         },
     ))
@@ -52,6 +54,7 @@ pub(super) fn table(
     transfers: &[(Transfer, TransferView)],
     ledgers: &BTreeMap<u32, Ledger>,
     of: Option<AccountId>,
+    zone: Tz,
 ) -> Markup {
     let side = |account: AccountId, name: &str| {
         html! {
@@ -62,22 +65,34 @@ pub(super) fn table(
     html! {
         @if transfers.is_empty() { p { "No results." } }
         @else { div.wide { table {
-            (head(&["Time", "Amount", "State", "Debits", "Credits", "Description", "Code"], &["Amount", "Code"]))
+            (head(&["Time", "Amount", "Type", "Debits", "Credits", "Description", "Code", "Part of"], &["Amount", "Code"]))
             tbody { @for (transfer, view) in transfers { tr {
-                td { a href=(format!("/transfers/{}", id(transfer.id.0))) title=(id(transfer.id.0)) { (moment(transfer.timestamp)) } }
+                td { a href=(format!("/transfers/{}", id(transfer.id.0))) title=(id(transfer.id.0)) { (moment_in(transfer.timestamp, zone)) } }
                 td.number { (money(transfer.amount, transfer.ledger, ledgers)) }
-                td { (state(transfer, view)) }
+                td { (kind(transfer, view)) }
                 td.text { (side(transfer.debit_account_id, &view.debit_account_name)) }
                 td.text { (side(transfer.credit_account_id, &view.credit_account_name)) }
                 td.text { (view.description) }
                 td.number { (transfer.code) }
+                td { a href={ "/transactions/" (id(transfer.id.0)) } { "transaction" } }
             } } }
         } } }
     }
 }
 
+/// What Farthing booked a transfer for, with a link to its payout.
+pub(super) fn label(view: &TransferView) -> Markup {
+    html! { @if view.payout_id.is_empty() { (view.label) } @else { a href={ "/payments/" (view.payout_id) } { (view.label) } } }
+}
+
+/// A transfer's label and state.
+pub(super) fn kind(transfer: &Transfer, view: &TransferView) -> Markup {
+    let state = state(transfer, view);
+    html! { (label(view)) @if !view.label.is_empty() && !state.is_empty() { ", " } (state) }
+}
+
 /// What became of a hold, or the role of any other transfer.
-pub(super) fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
+fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
     match view.hold.as_ref().map(|hold| hold.state()) {
         Some(HoldState::Open) => "hold open",
         Some(HoldState::Posted) => "hold posted",
@@ -89,7 +104,7 @@ pub(super) fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
 }
 
 /// Which part of a two-phase transfer it is.
-pub(super) fn phase(transfer: &Transfer) -> &'static str {
+fn phase(transfer: &Transfer) -> &'static str {
     let phases = [
         (TransferFlags::PENDING, "pending"),
         (TransferFlags::POST_PENDING_TRANSFER, "posts"),
@@ -103,7 +118,7 @@ pub(super) fn phase(transfer: &Transfer) -> &'static str {
 
 /// One transfer.
 pub(in super::super) async fn one(
-    State(shared): Console,
+    Extension(shared): Console,
     Path(sought): Path<String>,
 ) -> Result<Markup, Failed> {
     let sought = TransferId(id_of(&sought)?);
@@ -113,7 +128,7 @@ pub(in super::super) async fn one(
     let (transfer, view) = found.ok_or(Failed::NotFound("Transfer not found."))?;
     let ledgers = shared.ledgers([transfer.ledger]).await?;
     let state = state(&transfer, &view);
-    let is_refunded = !view.refunded.trim_matches(['0', '.']).is_empty();
+    let is_refunded = !details::is_zero(&view.refunded);
     let link = |id: &str| html! { a href=(format!("/transfers/{id}")) { (id) } };
     let pending = transfer.pending_id.0;
     Ok(document(
@@ -123,6 +138,7 @@ pub(in super::super) async fn one(
             p { a href={ "/transactions/" (id(sought.0)) } { "Show the whole transaction" } }
             dl.figures {
                 div { dt { "Amount" } dd { (money(transfer.amount, transfer.ledger, &ledgers)) } }
+                @if !view.label.is_empty() { div { dt { "Type" } dd { (label(&view)) } } }
                 div { dt { "Time" } dd { (moment(transfer.timestamp)) } }
                 div { dt { "Debits" } dd { (account_link(transfer.debit_account_id, &view.debit_account_name)) } }
                 div { dt { "Credits" } dd { (account_link(transfer.credit_account_id, &view.credit_account_name)) } }

@@ -1,6 +1,6 @@
 //! The treasury: pools against their bands, what was moved and what it cost, and what would be moved next.
 
-use axum::extract::State;
+use axum::Extension;
 use farthing_treasury::operate::{Entry, Seen, Standing, View};
 use farthing_treasury::plan::Pool;
 use maud::{Markup, html};
@@ -20,7 +20,7 @@ const MOVES_MAX: usize = 20;
 const BAR: f64 = 200.0;
 
 /// The page.
-pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Failed> {
+pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
     let contents = contents(&shared).await?;
     Ok(document(
         "Treasury",
@@ -29,7 +29,7 @@ pub(in super::super) async fn page(State(shared): Console) -> Result<Markup, Fai
 }
 
 /// Its contents alone, for the page to renew them.
-pub(in super::super) async fn live(State(shared): Console) -> Result<Markup, Failed> {
+pub(in super::super) async fn live(Extension(shared): Console) -> Result<Markup, Failed> {
     contents(&shared).await
 }
 

@@ -6,7 +6,7 @@ use farthing_ledger::billing::wallet::SUSPENSE_CODE;
 use maud::{Markup, html};
 
 use super::super::text::moment;
-use super::details::{account_link, amount};
+use super::details::{account_link, amount, is_zero};
 
 /// Empty for an account that has none of them.
 pub(super) async fn section(client: &Client, account: AccountId) -> Result<Markup, Error> {
@@ -68,7 +68,7 @@ pub(super) fn draw(view: &TransferView) -> Markup {
     html! {
         @if let Some(draw) = &view.draw {
             @for (name, figure) in [("Granted credit", &draw.credit_amount), ("Shortfall", &draw.shortfall), ("Debt", &draw.debt)] {
-                @if !figure.trim_matches(['0', '.']).is_empty() { div { dt { (name) } dd { (amount(figure, view.scale, &view.currency)) } } }
+                @if !is_zero(figure) { div { dt { (name) } dd { (amount(figure, view.scale, &view.currency)) } } }
             }
             @for part in &draw.grants {
                 div { dt { "Grant" } dd { (amount(&part.amount, view.scale, &view.currency)) " of " a href={ "/transfers/" (part.grant_id) } { (part.grant_id) } } }
