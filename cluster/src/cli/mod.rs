@@ -122,7 +122,7 @@ enum Everyday {
     #[command(subcommand)]
     Cluster(cluster::ClusterCommand),
     Top(top::TopArgs),
-    Console(console::ConsoleArgs),
+    Console(Box<console::ConsoleArgs>),
     Gateway(Box<gateway::GatewayArgs>),
     /// Issue, renew and revoke TLS certificates.
     #[command(subcommand)]
@@ -166,7 +166,7 @@ enum Everyday {
     Limit(wallet::LimitCommand),
     /// Report balances, liabilities and usage, and write the journal for a general ledger.
     #[command(subcommand)]
-    Report(report::ReportCommand),
+    Report(Box<report::ReportCommand>),
     /// Follow, export and prove ledger events.
     #[command(subcommand)]
     Events(events::EventsCommand),

@@ -6,10 +6,10 @@
 mod api;
 mod input;
 mod json;
+mod keys;
 mod observe;
 mod original;
 mod output;
-mod payout_id;
 mod problem;
 mod routes;
 mod scalars;
@@ -22,6 +22,9 @@ mod wallet_views;
 
 pub use farthing_proto::api_key;
 
+// The console signs people in with them.
+#[doc(hidden)]
+pub use keys::{KeyError, Keys};
 pub use scoring::{ScoringRules, WhenDown};
 pub use server::{Config, Error, Service};
 pub use tls::TlsFiles;
