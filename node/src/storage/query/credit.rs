@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use farthing_ledger::billing::Row;
-use farthing_ledger::billing::wallet::{DrawKind, Notice, PostedCredit};
+use farthing_ledger::billing::wallet::{DrawKind, Notice, PostedCredit, Wallet};
 use farthing_ledger::{Account, AccountId, Order, Record};
 
 use super::sums::is_settled;
@@ -14,6 +14,11 @@ use crate::storage::rows::catalog::Topic;
 use crate::storage::rows::current::record_key;
 use crate::storage::window::ListKey;
 use crate::storage::{Error, Reader};
+
+/// Whether no hold or sweep can keep credit of a grant that has ended.
+fn is_at_rest(account: &Account, wallet: &Wallet) -> bool {
+    account.debits_pending == 0 && wallet.lapsed == 0
+}
 
 impl Reader {
     /// The newest row of a wallet that applies once it has these posted debits, at this sequence.
@@ -47,10 +52,15 @@ impl Reader {
         }
         // A wallet that has been idle since then may never get a row.
         let (wallet, extension) = self.whole_wallet(account)?;
-        let is_idle = account.balances() == change.balances
-            && account.debits_pending == 0
-            && wallet.lapsed == 0;
+        let is_idle = account.balances() == change.balances && is_at_rest(account, &wallet);
         Ok(is_idle.then(|| PostedCredit::of(account, &wallet, &extension)))
+    }
+
+    /// The credit now, without reading any history. `None` if the wallet's row is from below feature level 4, and does not tell.
+    pub(crate) fn current_credit(&self, account: &Account) -> Result<Option<PostedCredit>, Error> {
+        let (wallet, extension) = self.whole_wallet(account)?;
+        let is_known = extension.ended_held.is_some() || is_at_rest(account, &wallet);
+        Ok(is_known.then(|| PostedCredit::of(account, &wallet, &extension)))
     }
 
     /// Continues to replay the account's draws up to sequence `high`, and returns where to go on.

@@ -37,17 +37,19 @@ pub(super) fn list(
     let mut report = Report::open(views, &selection, question, (calendar, Some(0), end))?;
     let mut rows = Vec::new();
     report.each_period(|report, period| {
+        let (reader, began) = (report.views.reader, report.cursor.began);
+        let is_now = period.end > began.time && reader.applied().clock.timestamp == began.time;
         let is_complete = report.each_account(|report, account, group| {
-            let (total, credit) = match report
-                .views
-                .reader
-                .last_change(account.id, period.closing)?
-            {
-                None if account.timestamp >= period.end => return Ok(true),
-                None => Default::default(),
-                Some(last) => match credit(report, account, &last)? {
-                    Some(credit) => (balance(&last.balances), credit),
-                    None => return Ok(false),
+            let current = is_now.then(|| reader.current_credit(account));
+            let (total, credit) = match current.transpose()?.flatten() {
+                Some(credit) => (balance(&account.balances()), credit),
+                None => match reader.last_change(account.id, period.closing)? {
+                    None if account.timestamp >= period.end => return Ok(true),
+                    None => Default::default(),
+                    Some(last) => match credit(report, account, &last)? {
+                        Some(credit) => (balance(&last.balances), credit),
+                        None => return Ok(false),
+                    },
                 },
             };
             let (valid, ended) = credit.valid_and_ended(period.end - 1);
