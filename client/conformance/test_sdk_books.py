@@ -50,7 +50,7 @@ def test_usage(sdk: Driver, shop: Shop) -> None:
     assert report["progress"] == 1
     assert [
         (it.get("label") or "", it.get("spender") or "", *amounts(it, "net", "balance")) for it in report["rows"]
-    ] == [("", "", 20, 20), ("Credit grant", "", 5, 25), ("", "", -3, 22), ("", "bot", -4, 18), ("", "", 1, 19)]
+    ] == [("", "", 20, 20), ("Credit grant", "", 5, 25), ("", "", -3, 22), ("", "bot", -4, 18), ("Refund", "", 1, 19)]
     assert (report["rows"][2]["transaction_id"], report["rows"][2]["description"]) == (
         first["transfer_ids"][0],
         "First",

@@ -62,7 +62,7 @@ type DeclineView struct {
 	Debit, Credit         ID
 	DebitName, CreditName string
 
-	Balance       *AccountBalance // Of the listed account, or else of the debit account, at that time.
+	Balance       *AccountBalance // Of the debit account at that time.
 	ExceededLimit *SpendingLimit  // The limit that caused "exceeds_credits", if one did.
 }
 

@@ -42,6 +42,9 @@ def test_a_paid_payout_comes_back_once(cluster: Cluster, api: Api, books: Books,
         assert api.post(f"transfers/{last}/refund", {}, 409)["code"] == "not_refundable"
         assert api.funds(books.wallet) == (balance, balance)
         cluster.run("payout", "tell", started, "returned", status=0 if balance == "0.00" else 3)
+    found = api.get(f"lookup/payouts/{started}")
+    assert (found["status"], found["rail"], found["last_failure"]) == ("returned", "custody", "recorded_by_operator")
+    assert books.wallet in cluster.run("payout", "show", started)
 
 
 def test_request_payouts_honours_its_limits(cluster: Cluster, api: Api, books: Books) -> None:

@@ -3,7 +3,6 @@
 import csv
 import io
 import subprocess
-import time
 from collections import Counter
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
@@ -12,6 +11,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 from gateway_support import ENVIRONMENT, Api, new_cluster, unique
+from test_bank_accounts import wait_until
 from test_wallets import grant
 
 UTF8 = ENVIRONMENT | {"LC_ALL": "C.UTF-8"}
@@ -74,11 +74,15 @@ def test_liabilities_keep_cash_credit_and_debt_apart_at_any_time(cluster, api, b
     step(api.post(f"grants/{given['id']}/revoke", {}), 90, 0, 20, 9)
     step(api.post(f"holds/{hold['id']}/settle", {"amount": "26"}), 84, 0, 0, 9)
 
+    given = grant(api, books, "6")
+    hold = api.post("holds", books.charge("6"))
+    step(api.post(f"grants/{given['id']}/revoke", {}), 84, 0, 6, 9)
+    api.post(f"holds/{hold['id']}/void", {})
+    wait_until(lambda: owed() == [84, 0, 0, 9])
+
     step(grant(api, books, "5", expires_in_s=3), 84, 5, 0, 9)
     expires_at = api.get(f"accounts/{books.wallet}/wallet")["grants"][0]["expires_at"]
-    while owed() != [84, 0, 0, 9]:
-        assert datetime.fromisoformat(expires_at[:19] + "+00:00").timestamp() > time.time() - 60
-        time.sleep(0.2)
+    wait_until(lambda: owed() == [84, 0, 0, 9])
     past[expires_at] = [84, 0, 5, 9]
     assert {moment: owed(as_of=moment) for moment in past} == past
 
@@ -155,7 +159,7 @@ def test_metadata_stays_text_in_the_journal(api, books):
         {"time_zone": "Berlin"},
         {"period": "week"},
         {"since": "2026-13"},
-        {"since": "2026-12", "until": "2026-10"},
+        {"since": "2026-12", "until": "2026-11"},
         {"since": "2001-01", "period": "hour"},
         {"metadata_key": list("abcde")},
         {"cursor": "AAAA"},

@@ -32,6 +32,7 @@ def test_an_unfunded_payout_keeps_its_start_and_takes_the_cheapest_rail(tmp_path
         with cluster.background("payout", "run", "--rails", rails, "--prefer", "cheapest"):
             wait_until(lambda: api.get(path)["last_failure"])
             assert api.get(path)["last_failure"] == "insufficient_funds"
+            assert api.get(f"lookup/{path}")["last_failure"] == "our_bank_account_lacks_funds"
             cluster.run("bank", "fund", "pay", "--amount=500", "--from", books.bank, "--key=capital")
             wait_until(lambda: api.get(path)["rail"])
             assert api.get(path)["rail"] == "slow"

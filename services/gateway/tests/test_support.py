@@ -101,6 +101,8 @@ def test_payouts_grants_and_freezes_appear_in_words(cluster, api, books, staff):
     for command in [["account", "statement"], ["transfer", "list", "--account"]]:
         table = cluster.run(*staff[1], *command, books.wallet)
         assert all(word in table for word in [*words, "Payouts in transit"]), table
+    # A later test's worker would pay it.
+    api.post(f"payouts/{sent['id']}/cancel", {}, 200)
 
     # A client chooses its own codes and user data, which must not earn a label.
     forged = [
@@ -117,3 +119,27 @@ def test_payouts_grants_and_freezes_appear_in_words(cluster, api, books, staff):
     ]
     cluster.run("transfer", "create", *forged)
     assert [row.get("label") for row in api.rows("transfers", account=books.shop)] == [None]
+
+
+def test_a_decline_shows_the_payers_details_only_to_its_readers(cluster, api, books, staff):
+    key = unique()
+    empty = api.post("accounts", {"name": unique(), "ledger": 978, "overdraft_limit": "0"})["account"]["name"]
+    api.post("transfers", books.charge("500", debit_account=empty, fallback_accounts=[books.wallet]), 409)
+    [split] = staff[0].rows(f"accounts/{empty}/declines")
+    assert (split["debit_account_name"], split["balance"]) == (books.wallet, "100.00")
+
+    api.post(f"accounts/{books.shop}/freeze", {}, 200)
+    api.post("transfers", books.charge("1", spender="ann@example.com"), 409, key)
+    assert staff[0].rows(f"accounts/{books.shop}/declines")[0]["spender"] == "ann@example.com"
+
+    payee = Api(api.url, cluster.key(f"read,support accounts={books.shop}"))
+    listed = payee.rows(f"accounts/{books.shop}/declines")[0]
+    assert [listed[name] for name in ["key", "spender", "balance", "debit_account_name"]] == [key, None, None, None]
+    assert payee.get(f"lookup/keys/{key}")["data"][0]["decline"] == listed
+
+
+def test_a_streams_key_is_found(api, books, staff):
+    key = unique()
+    api.post("streams", {"payer": books.wallet, "payee": books.shop, "amount": "20", "rate": "0.01"}, key=key)
+    [found] = staff[0].get(f"lookup/keys/{key}")["data"]
+    assert [(leg["label"], leg["amount"]) for leg in found["legs"]] == [("Stream deposit", "20.00")]

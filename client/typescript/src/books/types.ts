@@ -235,7 +235,7 @@ export interface DeclineView {
   debitAccountName: string;
   creditAccountId: string;
   creditAccountName: string;
-  /** Of the listed account, or else of the debit account, at that time. */
+  /** Of the debit account at that time. */
   balance: AccountBalance | undefined;
   /** The limit that caused `exceeds_credits`, if one did. */
   exceededLimit: SpendingLimit | undefined;

@@ -155,7 +155,7 @@ impl WorkflowCommand {
                 }
             },
         };
-        printer.print(&Shown::new(&desk, found.map_err(refused)?, details, now).await)?;
+        printer.print(&Shown::new(&client, &desk, found.map_err(refused)?, details, now).await)?;
         Ok(ExitCode::SUCCESS)
     }
 }

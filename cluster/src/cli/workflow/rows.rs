@@ -1,6 +1,6 @@
 //! Payments as people and scripts read them.
 
-use farthing_client::format_id;
+use farthing_client::{Client, format_id};
 use farthing_rails::payee::Details;
 use farthing_rails::workflow::{Desk, Found, Phase, Workflow};
 use serde::Serialize;
@@ -116,15 +116,26 @@ pub(super) struct Shown {
     #[serde(skip_serializing_if = "Details::is_empty")]
     details: Details,
     #[serde(skip)]
+    account_name: String,
+    #[serde(skip)]
     now: u64,
 }
 
 impl Shown {
-    pub(super) async fn new(desk: &Desk, found: Found, details: Details, now: u64) -> Self {
+    pub(super) async fn new(
+        client: &Client,
+        desk: &Desk,
+        found: Found,
+        details: Details,
+        now: u64,
+    ) -> Self {
         // The command has taken effect, so a failed read must not report it as failed.
         let created_at = desk.created_at(found.workflow.id).await;
+        let payer = format_id(found.workflow.payment.account.0);
+        let payer = client.billing().account(&payer).await.ok().flatten();
         Shown {
             created_at: created_at.ok(),
+            account_name: payer.map(|view| view.name).unwrap_or_default(),
             workflow: found.workflow,
             details,
             now,
@@ -145,6 +156,7 @@ impl Report for Shown {
                 format!("{} {currency}", amount(workflow, payment.amount)),
             ),
             ("out of account", format_id(payment.account.0)),
+            ("account name", self.account_name.clone()),
             (
                 "to",
                 format!("{}, {}", payment.creditor.name, payment.creditor.account),

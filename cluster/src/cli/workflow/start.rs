@@ -149,7 +149,7 @@ impl StartArgs {
                 .because(error)
                 .advise(format!("`farthing payout show {}`", format_id(id)))
         })?;
-        Ok(Shown::new(desk, found, details, now).await)
+        Ok(Shown::new(client, desk, found, details, now).await)
     }
 }
 

@@ -37,7 +37,8 @@ pub(super) fn by_key(
         }
         return Err(invalid(
             "original_key",
-            "this client has no transaction with that key; wait for its result, then send this request again",
+            "this client has no transaction with that key; if it is in flight, wait for its result, then send this request again. \
+             Another client's transaction needs its id",
         ));
     };
     Ok((id, lead.row()))

@@ -35,7 +35,7 @@ pub(super) struct Decline {
     debit_account_name: Option<String>,
     credit_account_id: Option<String>,
     credit_account_name: Option<String>,
-    /// The account's balance at that time.
+    /// The debit account's balance at that time.
     balance: Option<Decimal>,
     /// The part of it that holds reserved.
     held: Option<Decimal>,

@@ -311,7 +311,7 @@ pub(super) struct PayoutSummary {
     debit_account_name: Option<String>,
     /// The rail that has or paid the order.
     rail: Option<String>,
-    /// The most recent failure, which a later attempt may have overcome.
+    /// The most recent failure, such as `our_bank_account_lacks_funds`. Null once it is paid.
     last_failure: Option<String>,
     /// The payouts that a divided one became.
     part_ids: Vec<String>,

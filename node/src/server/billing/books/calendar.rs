@@ -63,10 +63,10 @@ impl Calendar {
         let start = calendar
             .parse("range.since", &range.since)?
             .map(|it| it.start);
-        let end = calendar
+        let (last, end) = calendar
             .parse("range.until", &range.until)?
-            .map_or(TIMESTAMP_MAX, |it| it.end);
-        if start.is_some_and(|start| start > end) {
+            .map_or((TIMESTAMP_MAX, TIMESTAMP_MAX), |it| (it.start, it.end));
+        if start.is_some_and(|start| start >= end && start > last) {
             return Err(invalid("range.until", "the range ends before it starts"));
         }
         Ok((calendar, start, end))

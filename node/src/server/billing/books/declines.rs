@@ -1,7 +1,7 @@
 //! Declined transactions, and why they were declined.
 
 use farthing_ledger::billing::{DeclinedPayment, Row};
-use farthing_ledger::{AMOUNT_MAX, Account, AccountId, Record};
+use farthing_ledger::{AMOUNT_MAX, AccountId, Record};
 use farthing_proto::access::SUPPORT;
 use farthing_proto::convert::id::{format_id, format_optional_id};
 use farthing_proto::v1;
@@ -58,7 +58,7 @@ pub(super) fn list(
     });
     let declines = rows
         .iter()
-        .map(|row| describe(views, &decode(row)?, row.timestamp, &account));
+        .map(|row| describe(views, &decode(row)?, row.timestamp));
     Ok(v1::DeclinePage {
         declines: declines.collect::<Result<_, _>>()?,
         next_page_token: asked.token(next),
@@ -70,7 +70,7 @@ fn decode(row: &Record) -> Result<DeclinedPayment<'_>, Error> {
         .ok_or_else(|| Error::damaged("record", "malformed decline"))
 }
 
-/// The decline of the transaction with this id, if the caller sent it or may support its debit account.
+/// The decline of the transaction with this id, if the caller sent it or may support an account that lists it.
 pub(super) fn find(
     views: &mut Views<'_>,
     id: u128,
@@ -79,29 +79,30 @@ pub(super) fn find(
     let Some((outcome, decline, timestamp)) = views.reader.decline(id)? else {
         return Ok(None);
     };
-    let account = views
-        .reader
-        .account(AccountId(decline.account))?
-        .unwrap_or_default();
-    if !is_own && !views.call.rights.may_support(account.ledger, account.id) {
-        return Ok(None);
-    }
-    let row = views
-        .reader
-        .record(&Row::DeclineOf(AccountId(decline.account), timestamp).key())?;
+    let (call, reader) = (views.call, views.reader);
+    let listing = |id| reader.record(&Row::DeclineOf(AccountId(id), timestamp).key());
+    let supports = |id| {
+        let account = reader.account(AccountId(id))?.unwrap_or_default();
+        Ok::<_, Error>(call.rights.may_support(account.ledger, account.id))
+    };
+    let row = listing(decline.account)?;
     let mut payment = row.as_ref().map(decode).transpose()?.unwrap_or_default();
     if row.is_none() {
         (payment.id, payment.status, payment.amount) = (id, outcome.status, AMOUNT_MAX);
         (payment.debit, payment.sequence) = (decline.account, decline.sequence);
     }
-    describe(views, &payment, timestamp, &account).map(Some)
+    let may_see = is_own
+        || supports(decline.account)?
+        || (supports(payment.credit)? && listing(payment.credit)?.is_some());
+    may_see
+        .then(|| describe(views, &payment, timestamp))
+        .transpose()
 }
 
 fn describe(
     views: &mut Views<'_>,
     payment: &DeclinedPayment<'_>,
     timestamp: u64,
-    account: &Account,
 ) -> Result<v1::DeclineView, Error> {
     let status = status_name(payment.status);
     let mut shown = v1::DeclineView {
@@ -111,16 +112,16 @@ fn describe(
         key: payment.key.to_owned(),
         client: payment.principal.to_owned(),
         description: payment.description.to_owned(),
-        spender: payment.spender.to_owned(),
         ..Default::default()
     };
-    if account.id != AccountId::ZERO && views.sees(account.ledger, account.id) {
-        let last = views.reader.last_change(account.id, payment.sequence)?;
-        let balances = last.map(|change| change.balances).unwrap_or_default();
-        shown.balance = Some(balance(views, account.ledger, account.id, &balances)?);
-    }
     let [debit, credit] = [payment.debit, payment.credit].map(AccountId);
     let sides = views.reader.accounts(&[debit, credit])?;
+    if let Some(payer) = sides[0].filter(|payer| views.sees(payer.ledger, payer.id)) {
+        let last = views.reader.last_change(payer.id, payment.sequence)?;
+        let balances = last.map(|change| change.balances).unwrap_or_default();
+        shown.balance = Some(balance(views, payer.ledger, payer.id, &balances)?);
+        shown.spender = payment.spender.to_owned();
+    }
     let visible = sides
         .iter()
         .flatten()

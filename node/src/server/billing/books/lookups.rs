@@ -102,6 +102,14 @@ fn by_key(
                 None => {}
             }
         }
+        // A stream command's payment has its id, and its deposit or refund the next.
+        let stream = secret.map(|secret| secret.stream_change_id(&principal, key));
+        for id in stream.into_iter().flat_map(|id| [id, id + 1]) {
+            let row = reader.transfer(TransferId(id))?.and_then(|lead| lead.row());
+            if let Some(row) = row.filter(|row| may_see(&row.transfer)) {
+                found.extend(applied(views, &row, is_own)?);
+            }
+        }
         for row in rows {
             // Without its key, the caller may read the transaction but not learn who sent it.
             let is_payout = views.labels.payout(&row.transfer)?.is_some() && may_see(&row.transfer);
@@ -123,7 +131,9 @@ fn by_key(
     }
     Ok(v1::FoundTransactions {
         transactions,
-        searched: format!("Searched {searched}."),
+        searched: format!(
+            "Searched {searched}. Account updates, and stream commands that moved no money, are not searched."
+        ),
     })
 }
 

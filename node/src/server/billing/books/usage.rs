@@ -261,12 +261,14 @@ impl Usage<'_> {
             true => WalletDetails::of(views, transfer, refund_of)?.spender,
             false => None,
         };
+        let labelled = original.as_ref().map_or(transfer, |row| &row.transfer);
+        let label = match views.labels.transfer(labelled)? {
+            "" if self.request.by_transaction && refund_of.is_some() => "Refund",
+            label => label,
+        };
         Ok(Key {
             group: Group::default(),
-            label: views
-                .labels
-                .transfer(original.as_ref().map_or(transfer, |row| &row.transfer))?
-                .to_owned(),
+            label: label.to_owned(),
             spender: spender.unwrap_or_default(),
             metadata: self.request.metadata_keys.iter().map(value).collect(),
         })

@@ -5,8 +5,9 @@ use farthing_ledger::{AccountId, Transfer};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::amount::format_amount;
 use farthing_proto::convert::id::format_id;
-use farthing_proto::services::payout::{PHASES, Record};
+use farthing_proto::services::payout::{PHASES, PhaseSummary, Record};
 use farthing_proto::{services, v1};
+use serde::Deserialize;
 
 use super::super::input::invalid;
 use super::super::lists::page_of;
@@ -113,6 +114,26 @@ pub(super) fn list(
     })
 }
 
+/// The part of a failure that a view shows.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Note {
+    rail: String,
+    class: String,
+    code: String,
+}
+
+impl Note {
+    /// Two classes would mislead someone who answers the payer.
+    fn kind(&self) -> &str {
+        match (self.class.as_str(), self.code.as_str()) {
+            (_, "told") => "recorded_by_operator",
+            ("insufficient_funds", _) => "our_bank_account_lacks_funds",
+            (class, _) => class,
+        }
+    }
+}
+
 /// `None` if the hold only looks like that of a payout.
 fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>, Failure> {
     let row = payout_key(hold.id.0)
@@ -123,7 +144,15 @@ fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>
         return Ok(None);
     };
     // A malformed record must not hide the funds that its payout holds.
-    let mut record = Record::parse(&row.value).unwrap_or_default();
+    let mut record: Record<PhaseSummary, Note> =
+        serde_json::from_slice(&row.value).unwrap_or_default();
+    let failure = record.history.pop().filter(|_| record.phase.is != "paid");
+    let failure = failure.unwrap_or_default();
+    let rail = match record.phase.attempt {
+        Some(attempt) => attempt.rail,
+        None if record.phase.is == "returned" => failure.rail.clone(),
+        None => String::new(),
+    };
     let scale = views.scale(hold.ledger)?;
     Ok(Some(v1::PayoutView {
         id: format_id(hold.id.0),
@@ -138,9 +167,9 @@ fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>
         remittance: record.payment.remittance,
         timestamp: hold.timestamp,
         debit_account_name: views.name(hold.ledger, hold.debit_account_id)?,
-        rail: record.phase.attempt.map(|it| it.rail).unwrap_or_default(),
+        rail,
         attempts: record.attempts,
-        last_failure: record.history.pop().unwrap_or_default().class,
+        last_failure: failure.kind().to_owned(),
         part_ids: record.phase.parts,
     }))
 }

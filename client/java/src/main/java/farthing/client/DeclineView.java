@@ -109,7 +109,7 @@ public final class DeclineView extends Value {
     return creditAccountName;
   }
 
-  /** Returns the balance at that time of the listed account, or else of the debit account. */
+  /** Returns the balance of the debit account at that time. */
   public Optional<AccountBalance> balance() {
     return Optional.ofNullable(balance);
   }
