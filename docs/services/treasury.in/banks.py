@@ -61,6 +61,8 @@ def report(account: str, entries: list[tuple[Decimal, str]]) -> None:
     wait_for("the statement to be read", lambda: proof(account).get("bank_balance") == str(closing))
     if entries:
         wait_for("its entries to be booked", lambda: proof(account).get("our_balance") == str(closing))
+        # Our balance includes a move before its arrival is booked.
+        wait_for("moves to arrive", lambda: proof(account).get("moves") == [])
     print(f"{account}: the bank reports {closing}")
 
 
