@@ -61,7 +61,7 @@ def test_declines_are_listed_with_their_reasons(cluster, api, books, staff):
 
     path = f"accounts/{books.wallet}/declines"
     assert [(it["key"], it["amount"], it["balance"], it["reason"]) for it in staff[0].rows(path)] == [
-        (keys[2], "1.00", "60.00", "The paying account was frozen or closed"),
+        (keys[2], "1.00", "60.00", "The paying account was frozen"),
         (keys[1], "4.00", "100.00", "Spender bot's limit is 3.00 in total, and 0.00 was already spent or held"),
         (keys[0], "101.00", "100.00", "The paying account did not have enough funds"),
     ]
@@ -79,6 +79,20 @@ def test_declines_are_listed_with_their_reasons(cluster, api, books, staff):
         other.get(path, status)
         other.get(f"lookup/transactions/{declined}", 404)
     cluster.run("verify")
+
+
+def test_a_decline_tells_frozen_from_closed_as_of_its_time(api, books, staff):
+    hold = api.post("holds", books.charge("4"))
+    api.post(f"accounts/{books.wallet}/freeze", {}, 200)
+    api.post(f"holds/{hold['id']}/void", {})
+    api.post("transfers", books.charge("1"), 409)
+    api.post(f"accounts/{books.wallet}/unfreeze", {}, 200)
+    api.post(f"accounts/{books.wallet}/close", {"sweep_to": books.shop}, 200)
+    api.post("transfers", {"debit_account": books.shop, "credit_account": books.wallet, "amount": "1"}, 409)
+    api.post(f"accounts/{books.wallet}/reopen", {}, 200)
+
+    reasons = [it["reason"] for it in staff[0].rows(f"accounts/{books.wallet}/declines")]
+    assert reasons == ["The receiving account was closed", "The paying account was frozen"]
 
 
 def test_payouts_grants_and_freezes_appear_in_words(cluster, api, books, staff):

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Instant;
 
+use farthing_ledger::billing::closed_accounts;
 use farthing_ledger::{AccountId, Balances as Amounts, EventBody, Order, Transfer, TransferFilter};
 
 use super::walk::{Step, Walk};
@@ -161,11 +162,28 @@ impl Reader {
         self.last_change_where(account, high, |_| true)
     }
 
+    /// The hold that had closed the account at sequence `high`. `None` if it was created closed, or the hold lies far back.
+    pub(crate) fn closing_hold_at(
+        &self,
+        account: AccountId,
+        high: u64,
+    ) -> Result<Option<Transfer>, Error> {
+        /// A closed account changes little: mostly its older holds end.
+        const CHANGES_MAX: usize = 64;
+        let mut left = CHANGES_MAX;
+        let closes = |hold: &Transfer| closed_accounts(hold).any(|id| id == account);
+        let last = self.last_change_where(account, high, |row| {
+            left -= 1;
+            left == 0 || closes(&row.transfer)
+        })?;
+        Ok(last.map(|row| row.transfer).filter(closes))
+    }
+
     fn last_change_where(
         &self,
         account: AccountId,
         high: u64,
-        matches: impl Fn(&BalanceRow) -> bool,
+        mut matches: impl FnMut(&BalanceRow) -> bool,
     ) -> Result<Option<BalanceRow>, Error> {
         let span = Span { low: 1, high };
         let keys = [ListKey::History(account.0)];

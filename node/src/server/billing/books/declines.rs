@@ -1,6 +1,6 @@
 //! Declined transactions, and why they were declined.
 
-use farthing_ledger::billing::{DeclinedPayment, Row};
+use farthing_ledger::billing::{CLOSE_CODE, DeclinedPayment, FREEZE_CODE, Row};
 use farthing_ledger::{AMOUNT_MAX, AccountId, Record};
 use farthing_proto::access::SUPPORT;
 use farthing_proto::convert::id::{format_id, format_optional_id};
@@ -150,11 +150,26 @@ fn describe(
     if let Some(payer) = sides[0] {
         shown.exceeded_limit = view::exceeded(views, payer.ledger, payer.id, exceeded.as_ref())?;
     }
-    shown.reason = reason(status, shown.exceeded_limit.as_ref());
+    let closed = match status {
+        "debit_account_already_closed" => sides[0],
+        "credit_account_already_closed" => sides[1],
+        _ => None,
+    };
+    let hold = match closed.filter(|side| views.sees(side.ledger, side.id)) {
+        Some(side) => views.reader.closing_hold_at(side.id, payment.sequence)?,
+        None => None,
+    };
+    let state = match hold.map(|hold| hold.code) {
+        Some(FREEZE_CODE) => "frozen",
+        Some(CLOSE_CODE) => "closed",
+        _ => "frozen or closed",
+    };
+    shown.reason = reason(status, shown.exceeded_limit.as_ref(), state);
     Ok(shown)
 }
 
-fn reason(status: &str, limit: Option<&v1::SpendingLimit>) -> String {
+/// `state` describes an account that was not open.
+fn reason(status: &str, limit: Option<&v1::SpendingLimit>, state: &str) -> String {
     if let Some(v1::SpendingLimit {
         spender,
         period,
@@ -180,8 +195,8 @@ fn reason(status: &str, limit: Option<&v1::SpendingLimit>) -> String {
     let text = match status {
         "exceeds_credits" => "The paying account did not have enough funds",
         "exceeds_debits" => "The receiving account was at its limit",
-        "debit_account_already_closed" => "The paying account was frozen or closed",
-        "credit_account_already_closed" => "The receiving account was frozen or closed",
+        "debit_account_already_closed" => return format!("The paying account was {state}"),
+        "credit_account_already_closed" => return format!("The receiving account was {state}"),
         "debit_account_not_found" => "The paying account did not exist",
         "credit_account_not_found" => "The receiving account did not exist",
         "risk_denied" => "Risk scoring denied the payment",
