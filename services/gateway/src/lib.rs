@@ -4,6 +4,7 @@
 //! the operations. `api` derives both the router and the OpenAPI document from their signatures.
 
 mod api;
+mod cache;
 mod input;
 mod json;
 mod keys;

@@ -2,9 +2,8 @@
 //!
 //! The cache grants nothing. Nodes check the key on every call, so revocation does not depend on it.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode, header};
 use farthing_client::Client;
@@ -14,6 +13,7 @@ use farthing_rails::workflow::Desk;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
 
+use crate::cache::Cache;
 use crate::keys::{KeyError, Keys};
 use crate::observe::Observer;
 use crate::problem::Problem;
@@ -26,8 +26,6 @@ const BULK_MAX: usize = 8;
 const BULK_PER_CLIENT_MAX: usize = 2;
 const STREAMS_PER_KEY_MAX: usize = 32;
 
-type Sessions = HashMap<String, (Arc<Session>, Instant)>;
-
 pub(crate) struct Gateway {
     pub(crate) client_timeout: Duration,
     pub(crate) observer: Observer,
@@ -35,7 +33,10 @@ pub(crate) struct Gateway {
     keys: Keys,
     /// How long a request may wait for a slot.
     deadline: Duration,
-    sessions: Mutex<Sessions>,
+    /// By API key. Sessions in use stay, to keep their stream count. The connection limit bounds their number.
+    sessions: Cache<Session>,
+    /// By principal. An entry stays while a session has it.
+    bulk_by_client: Cache<Semaphore>,
     bulk: Semaphore,
     streams: Arc<Semaphore>,
     stop: CancellationToken,
@@ -62,15 +63,12 @@ impl Gateway {
             scorer: Arc::default(),
             deadline: client.deadline(),
             keys: Keys::new(client),
-            sessions: Mutex::default(),
+            sessions: Cache::new(SESSIONS_MAX),
+            bulk_by_client: Cache::new(2 * SESSIONS_MAX),
             bulk: Semaphore::new(BULK_MAX),
             streams: Arc::new(Semaphore::new(config.connections_max.div_ceil(2))),
             stop,
         }
-    }
-
-    fn sessions(&self) -> MutexGuard<'_, Sessions> {
-        self.sessions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) async fn authenticate(&self, headers: &HeaderMap) -> Result<Arc<Session>, Problem> {
@@ -79,7 +77,7 @@ impl Gateway {
                 "send `Authorization: Bearer KEY` with a key from `farthing api-key create`";
             Problem::new(StatusCode::UNAUTHORIZED, "unauthenticated", detail)
         })?;
-        if let Some(session) = touch(&mut self.sessions(), key) {
+        if let Some(session) = self.sessions.get(key) {
             return Ok(session);
         }
         let principal = self.keys.identify(key).await.map_err(|error| match error {
@@ -111,25 +109,10 @@ impl Gateway {
     }
 
     fn open(&self, key: &str, principal: String) -> Result<Arc<Session>, Problem> {
-        let mut sessions = self.sessions();
-        if let Some(session) = touch(&mut sessions, key) {
-            return Ok(session);
-        }
-        if sessions.len() >= SESSIONS_MAX {
-            // Sessions in use stay, to keep their stream count. The connection limit bounds their number.
-            let mut times: Vec<Instant> = sessions.values().map(|(_, used)| *used).collect();
-            let cutoff = *times.select_nth_unstable(SESSIONS_MAX / 8).1;
-            sessions.retain(|_, (session, used)| *used > cutoff || Arc::strong_count(session) > 1);
-        }
         let client = self.keys.client(key)?;
-        let sibling = sessions
-            .values()
-            .find(|(session, _)| session.principal == principal);
-        let bulk = sibling.map_or_else(
-            || Arc::new(Semaphore::new(BULK_PER_CLIENT_MAX)),
-            |(session, _)| Arc::clone(&session.bulk),
-        );
-        let session = Arc::new(Session {
+        let bulk = Semaphore::new(BULK_PER_CLIENT_MAX);
+        let bulk = self.bulk_by_client.insert(&principal, bulk);
+        let session = Session {
             principal,
             billing: client.billing(),
             desk: Desk::new(&client),
@@ -139,9 +122,8 @@ impl Gateway {
             bulk,
             own_streams: Arc::new(Semaphore::new(STREAMS_PER_KEY_MAX)),
             all_streams: Arc::clone(&self.streams),
-        });
-        sessions.insert(key.to_owned(), (Arc::clone(&session), Instant::now()));
-        Ok(session)
+        };
+        Ok(self.sessions.insert(key, session))
     }
 }
 
@@ -167,12 +149,6 @@ fn busy() -> Problem {
         "overloaded",
         "the gateway is busy; retry",
     )
-}
-
-fn touch(sessions: &mut Sessions, key: &str) -> Option<Arc<Session>> {
-    let (session, used) = sessions.get_mut(key)?;
-    *used = Instant::now();
-    Some(Arc::clone(session))
 }
 
 fn bearer(headers: &HeaderMap) -> Option<&str> {
@@ -233,7 +209,7 @@ mod tests {
         for number in 1..2 * SESSIONS_MAX {
             open(number);
         }
-        assert!(gateway.sessions().len() <= SESSIONS_MAX);
+        assert!(gateway.sessions.count() <= SESSIONS_MAX);
         assert!(Arc::ptr_eq(&in_use, &open(0)));
     }
 }
