@@ -31,6 +31,8 @@ pub(crate) struct Node {
 pub(super) struct Link {
     first: Connection,
     more: Vec<Connection>,
+    /// Counts the calls of [`Node::channel`].
+    turn: AtomicUsize,
     /// Set while this node forwards writes to a leader that the client cannot reach.
     pub(super) detour: Option<super::detour::Detour>,
 }
@@ -112,6 +114,7 @@ impl Node {
             link: Arc::new(Link {
                 first,
                 more,
+                turn: AtomicUsize::new(0),
                 detour,
             }),
         })
@@ -199,9 +202,11 @@ impl Node {
         }
     }
 
-    /// A channel for unary calls.
+    /// A channel for unary calls. The connections take turns.
     pub(crate) fn channel(&self) -> Channel {
-        self.link.first.channel.clone()
+        let link = &self.link;
+        let turn = link.turn.fetch_add(1, Ordering::Relaxed) % (link.more.len() + 1);
+        link.more.get(turn).unwrap_or(&link.first).channel.clone()
     }
 }
 
