@@ -75,8 +75,8 @@ impl Client {
     }
 }
 
-/// Makes clients for many API keys. They share two connections to the leader, and their transactions share requests. Nodes still
-/// authenticate, authorise and rate-limit each key.
+/// Makes clients for many API keys. They share two sets of [`Builder::connections`] to the leader, and their transactions share
+/// requests. Nodes still authenticate, authorise and rate-limit each key.
 pub struct KeyPool {
     client: Client,
     relay: Arc<Relay>,
@@ -88,7 +88,7 @@ impl KeyPool {
     pub fn new(client: &Client) -> Self {
         let mut config = client.router().config.clone();
         (config.cluster_id, config.deadline) = (client.cluster_id(), client.deadline());
-        // Transactions have their own connection, so that large or cancelled reads cannot disturb them.
+        // Transactions have their own connections, so that large or cancelled reads cannot disturb them.
         let relay = Arc::new(Relay::new(client.router().derived(config.clone())));
         Self {
             client: Client::start(client.router().derived(config), None),

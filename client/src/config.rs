@@ -162,6 +162,13 @@ impl Builder {
         self
     }
 
+    /// A value for [`Builder::connections`] that suits a server with this many CPUs: one for every four, and at most 8. Each
+    /// connection carries its own requests, so further ones only make the batches smaller.
+    #[must_use]
+    pub fn connections_for_cpus(cpus: usize) -> usize {
+        cpus.div_ceil(4).clamp(1, 8)
+    }
+
     /// Most requests in flight on each connection. Default: 16.
     pub fn requests_in_flight_max(mut self, requests: usize) -> Self {
         self.requests_in_flight_max = requests.clamp(1, 1_024);

@@ -55,6 +55,8 @@ pub(super) struct ConsoleArgs {
     /// How long a session lasts after its sign-in.
     #[arg(long, default_value = "8h", value_parser = duration, requires = "team", value_name = "TIME")]
     session_lifetime: Duration,
+    #[command(flatten)]
+    pub(super) resources: super::resources::Resources,
 }
 
 impl ConsoleArgs {
@@ -119,7 +121,8 @@ impl ConsoleArgs {
 
     async fn connect(&self, globals: &Globals) -> Result<(Client, Beside), Failure> {
         let rails = self.rails.as_deref().map(registry).transpose()?;
-        let client = globals.connect().await?;
+        super::service::start_logs(Default::default());
+        let client = self.resources.connect(globals).await?;
         let backups = self.backups.as_deref().map(Place::open).transpose();
         let edges = self.edges.iter().map(|address| client.edge(address));
         let beside = Beside {

@@ -9,11 +9,13 @@ use clap::Args;
 use farthing_client::access::{Grant, Member, Role, Verb};
 use farthing_client::{Client, format_id};
 use farthing_gateway::{Config, Error, Service, TlsFiles, WhenDown};
+use farthing_support::machine;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use super::api_key;
 use super::globals::Globals;
+use super::resources::{Resources, http_connections_max};
 use super::values::duration;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -38,9 +40,10 @@ pub(super) struct GatewayArgs {
     /// Allow plain HTTP beyond loopback, for use behind a proxy that terminates TLS.
     #[arg(long)]
     allow_plaintext: bool,
-    /// Maximum open connections; further ones wait. Event streams may use half.
-    #[arg(long, default_value_t = 1024, value_parser = clap::value_parser!(u32).range(1..), value_name = "COUNT")]
-    connections_max: u32,
+    /// Maximum open connections; further ones wait. Event streams may use half [default: 512 per CPU as memory allows, from
+    /// 1024 to 16384].
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..), value_name = "COUNT")]
+    connections_max: Option<u32>,
     /// How long a client may idle, stop reading, or take to send its headers or body.
     #[arg(long, default_value = "30s", value_parser = duration, value_name = "TIME")]
     client_timeout: Duration,
@@ -75,6 +78,8 @@ pub(super) struct GatewayArgs {
         value_name = "PRINCIPAL"
     )]
     reviewers: Vec<String>,
+    #[command(flatten)]
+    pub(super) resources: Resources,
     #[command(flatten)]
     service: crate::cli::service::Flags,
 }
@@ -114,11 +119,15 @@ impl GatewayArgs {
             .zip(self.tls_key)
             .map(|(certificate, key)| TlsFiles { certificate, key });
         config.allow_plaintext = self.allow_plaintext;
-        config.connections_max = self.connections_max as usize;
+        config.connections_max = self.connections_max.map_or_else(
+            || http_connections_max(machine::cpus(), machine::memory_bytes()),
+            |count| count as usize,
+        );
         config.client_timeout = self.client_timeout;
         config.access_log = self.access_log;
         let mut service = Service::bind(config).await.map_err(cannot_start)?;
-        let client = globals.connect().await?;
+        let client = self.resources.connect(globals).await?;
+        tracing::info!(target: "resources", connections_max = service.connections_max(), "listening");
         if let Some(address) = &self.scorer {
             let edge = client
                 .with_deadline(self.scorer_timeout)

@@ -47,6 +47,7 @@ mod reconcile;
 pub mod reference;
 mod refund;
 mod report;
+mod resources;
 mod risk;
 mod role;
 mod rows;
@@ -77,6 +78,7 @@ use crate::failure::{Code, Failure};
 use crate::output::{self, Format};
 
 use globals::{Globals, OutputFlag};
+use resources::Resources;
 
 /// Command line for Farthing, a replicated double-entry ledger.
 #[derive(Debug, Parser)]
@@ -113,6 +115,21 @@ enum Subcommands {
         #[arg(value_name = "DIR")]
         pages: PathBuf,
     },
+}
+
+impl Subcommands {
+    fn worker_threads(&self) -> usize {
+        /// Enough for a command that mostly waits for the cluster.
+        const ONE_SHOT: usize = 2;
+        match self {
+            // A load on two CPUs shares them with the nodes, and a second thread would mostly be woken in vain.
+            Self::Everyday(Everyday::Bench(_)) if farthing_support::machine::cpus() <= 2 => 1,
+            Self::Everyday(command) => command
+                .resources()
+                .map_or(ONE_SHOT, Resources::worker_threads),
+            _ => ONE_SHOT,
+        }
+    }
 }
 
 /// Commands that work from a shell and at a prompt alike.
@@ -217,6 +234,21 @@ enum Everyday {
 }
 
 impl Everyday {
+    /// Present for the commands that run as a service.
+    fn resources(&self) -> Option<Resources> {
+        match self {
+            Self::Console(args) => Some(args.resources),
+            Self::Gateway(args) => Some(args.resources),
+            Self::Backup(backup::BackupCommand::Follow(args)) => Some(args.resources),
+            Self::Sink(sink::SinkCommand::Run(kind)) => Some(kind.flags().state.resources),
+            Self::Workflow(workflow::WorkflowCommand::Run(args)) => Some(args.state.resources),
+            Self::Treasury(treasury::TreasuryCommand::Run(args)) if !args.once => {
+                Some(args.state.resources)
+            }
+            _ => None,
+        }
+    }
+
     async fn run(self, globals: &Globals) -> Result<ExitCode, Failure> {
         let printer = globals.output.printer();
         match self {
@@ -324,12 +356,10 @@ fn run(matches: &ArgMatches) -> Result<ExitCode, Failure> {
     let internal =
         |error: &dyn std::fmt::Display| Failure::new(Code::Internal, "cannot start").because(error);
     let cli = Cli::from_arg_matches(matches).map_err(|error| internal(&error))?;
-    // A load on two processors shares them with the nodes, and a second thread would mostly be woken in vain.
-    let is_load = matches!(cli.command, Subcommands::Everyday(Everyday::Bench(_)));
-    let is_small = std::thread::available_parallelism().is_ok_and(|count| count.get() <= 2);
+    let worker_threads = cli.command.worker_threads();
     let runtime = || {
         tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(if is_load && is_small { 1 } else { 2 })
+            .worker_threads(worker_threads)
             .enable_all()
             .build()
             .map_err(|error| internal(&error))

@@ -10,10 +10,11 @@ pub(super) use farthing_support::service::Flags;
 use farthing_support::service::{Error, Runtime};
 
 use super::globals::Globals;
+use super::resources::Resources;
 use crate::failure::{Code, Failure};
 
 pub(super) fn start_logs(format: logs::Format) {
-    logs::start(format, "warn,progress=info,access=info");
+    logs::start(format, "warn,progress=info,access=info,resources=info");
 }
 
 /// Runs before the command, so that a failure to connect is logged in the same format.
@@ -47,6 +48,8 @@ pub(super) struct StateFlags {
     /// state directory, else the local cluster's directory, else the identity folder].
     #[arg(long, env = "FARTHING_STATE_DIR", value_name = "DIR")]
     state_dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) resources: Resources,
 }
 
 impl StateFlags {
@@ -55,7 +58,16 @@ impl StateFlags {
         &self,
         globals: &Globals,
     ) -> Result<(Client, Option<HistoryFile>), Failure> {
-        let client = globals.connect().await?;
+        self.bind(self.resources.connect(globals).await?, globals)
+            .await
+    }
+
+    /// Like [`StateFlags::connect`], for a client that is connected already.
+    pub(super) async fn bind(
+        &self,
+        client: Client,
+        globals: &Globals,
+    ) -> Result<(Client, Option<HistoryFile>), Failure> {
         let dir = self
             .state_dir
             .clone()

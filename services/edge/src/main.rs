@@ -81,6 +81,9 @@ struct Flags {
     /// Threads that serve payers [default: one per CPU, at least 2].
     #[arg(long, env = "FARTHING_EDGE_WORKER_THREADS", value_parser = clap::value_parser!(u16).range(1..=1024))]
     worker_threads: Option<u16>,
+    /// Connections to the leader, 1 to 64 [default: one per four CPUs, at most 8].
+    #[arg(long, env = "FARTHING_EDGE_NODE_CONNECTIONS", value_parser = clap::value_parser!(u8).range(1..=64))]
+    node_connections: Option<u8>,
     /// Exit when standard input closes, such as when the parent process exits.
     #[arg(long, hide = true)]
     end_with_stdin: bool,
@@ -270,7 +273,13 @@ async fn stdin_ended(is_asked: bool) {
 }
 
 async fn run(flags: Flags) -> Result<(), Failure> {
-    let mut client = Client::builder().endpoint(&flags.endpoints);
+    let node_connections = flags.node_connections.map_or_else(
+        || farthing_client::Builder::connections_for_cpus(machine::cpus()),
+        usize::from,
+    );
+    let mut client = Client::builder()
+        .endpoint(&flags.endpoints)
+        .connections(node_connections);
     let name = match (&flags.certificates, flags.name) {
         (Some(folder), _) => {
             client = client.identity(folder);
@@ -336,7 +345,7 @@ async fn run(flags: Flags) -> Result<(), Failure> {
     }
     let memory_bytes = flags.memory_bytes.unwrap_or(machine::memory_bytes() / 2);
     let worker_threads = tokio::runtime::Handle::current().metrics().num_workers();
-    tracing::info!(memory_bytes, worker_threads, "resources");
+    tracing::info!(memory_bytes, worker_threads, node_connections, "resources");
     let config = Config {
         dir: flags.dir,
         client,

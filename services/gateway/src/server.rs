@@ -28,6 +28,7 @@ use crate::tls::TlsFiles;
 
 const HEAD_BYTES_MAX: usize = 16 << 10;
 const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
+/// Three pools of up to 64 connections to the leader, and status connections to the other nodes.
 const NODE_CONNECTIONS_MAX: usize = 256;
 const LINGER: Duration = Duration::from_secs(1);
 
@@ -141,6 +142,12 @@ impl Service {
             "http"
         };
         format!("{scheme}://{}", self.config.listen)
+    }
+
+    /// The limit of open connections. It is below [`Config::connections_max`] if the limit of open files requires that.
+    #[must_use]
+    pub fn connections_max(&self) -> usize {
+        self.config.connections_max
     }
 
     /// Serves until `stop` is cancelled, then finishes the requests in flight. `client` needs no permissions.

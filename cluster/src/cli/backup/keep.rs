@@ -63,13 +63,15 @@ pub(in crate::cli) struct FollowArgs {
     #[arg(long, value_name = "TIME", value_parser = duration)]
     keep_for: Option<Duration>,
     #[command(flatten)]
+    pub(in crate::cli) resources: crate::cli::resources::Resources,
+    #[command(flatten)]
     service: crate::cli::service::Flags,
 }
 
 impl FollowArgs {
     pub(super) async fn run(self, globals: &Globals, _: Printer) -> Result<(), Failure> {
         let place = Place::open(&self.place).map_err(failure)?;
-        let client = globals.connect().await?;
+        let client = self.resources.connect(globals).await?;
         let options = FollowOptions {
             every: self.every,
             base_every: self.base_every,

@@ -9,7 +9,7 @@ use super::super::values::duration;
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Running")]
-pub(super) struct RunFlags {
+pub(in crate::cli) struct RunFlags {
     /// Deliver readable events: one per transaction, with names, metadata and balances.
     #[arg(long)]
     decoded: bool,
@@ -44,7 +44,7 @@ pub(super) struct RunFlags {
     #[arg(long, default_value = "10s", value_parser = duration, value_name = "TIME")]
     progress: Duration,
     #[command(flatten)]
-    pub(super) state: crate::cli::service::StateFlags,
+    pub(in crate::cli) state: crate::cli::service::StateFlags,
     #[command(flatten)]
     pub(super) service: crate::cli::service::Flags,
 }

@@ -42,6 +42,17 @@ pub(super) enum Kind {
     Kafka(kafka::KafkaFlags),
 }
 
+impl Kind {
+    pub(super) fn flags(&self) -> &RunFlags {
+        match self {
+            Self::File(flags) => &flags.run,
+            Self::Webhook(flags) => &flags.run,
+            Self::Nats(flags) => &flags.run,
+            Self::Kafka(flags) => &flags.run,
+        }
+    }
+}
+
 /// Adds `--timeout` as an alias of `--patience`. Not for webhooks, where `--timeout` limits one request.
 fn timeout_alias(arg: clap::Arg) -> clap::Arg {
     match arg.get_long() {
@@ -64,12 +75,7 @@ impl SinkCommand {
             Self::Run(kind) => *kind,
             Self::Replay(flags) => return flags.run(printer).await,
         };
-        let flags = match &kind {
-            Kind::File(flags) => &flags.run,
-            Kind::Webhook(flags) => &flags.run,
-            Kind::Nats(flags) => &flags.run,
-            Kind::Kafka(flags) => &flags.run,
-        };
+        let flags = kind.flags();
         let (client, _position) = flags.state.connect(globals).await?;
         let (origin, decoded) = match flags.selection() {
             Some(selection) => {

@@ -115,9 +115,9 @@ pub(super) struct RunArgs {
     settle: Vec<u32>,
     /// Run one cycle and exit.
     #[arg(long, conflicts_with = "metrics")]
-    once: bool,
+    pub(super) once: bool,
     #[command(flatten)]
-    state: super::service::StateFlags,
+    pub(super) state: super::service::StateFlags,
     #[command(flatten)]
     service: super::service::Flags,
 }
@@ -140,6 +140,9 @@ impl TreasuryCommand {
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
         let (client, _position) = match &self {
+            Self::Run(args) if args.once => {
+                args.state.bind(globals.connect().await?, globals).await?
+            }
             Self::Run(args) => args.state.connect(globals).await?,
             _ => (globals.connect().await?, None),
         };

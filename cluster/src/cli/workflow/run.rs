@@ -35,7 +35,7 @@ pub(in crate::cli) struct RunArgs {
     #[arg(long, default_value_t = Worth::default().minute_cost, value_name = "AMOUNT")]
     minute_cost: u64,
     #[command(flatten)]
-    pub(super) state: crate::cli::service::StateFlags,
+    pub(in crate::cli) state: crate::cli::service::StateFlags,
     #[command(flatten)]
     service: crate::cli::service::Flags,
 }
