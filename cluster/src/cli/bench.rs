@@ -49,10 +49,12 @@ pub(super) struct BenchArgs {
     /// Warm-up transfers, not measured.
     #[arg(long, default_value_t = 0, value_name = "COUNT")]
     warmup: u64,
-    /// Transfers per request, 1 to 8189. With --mix keyed or prepaid, the default and maximum is 4094.
+    /// Transfers per request, 1 to 8189. With --mix keyed or prepaid, the default and maximum is 4094. With --mix metered, the
+    /// default is 1000 and the maximum 2047.
     #[arg(
         default_value_if("mix", "keyed", "4094"),
-        default_value_if("mix", "prepaid", "4094")
+        default_value_if("mix", "prepaid", "4094"),
+        default_value_if("mix", "metered", "1000")
     )]
     #[arg(long, default_value_t = BenchOptions::default().transfer_batch_size, value_name = "COUNT")]
     transfer_batch_size: u64,
@@ -65,8 +67,11 @@ pub(super) struct BenchArgs {
     /// Measure linearizable account lookups instead. The transfer count and size flags then apply to lookups.
     #[arg(long)]
     lookups: bool,
-    /// Order of transfer ids. With --mix wallet, the default is random.
-    #[arg(default_value_if("mix", "wallet", "random"))]
+    /// Order of transfer ids. With --mix wallet, the default is random. The keys of --mix metered are always random.
+    #[arg(
+        default_value_if("mix", "wallet", "random"),
+        default_value_if("mix", "metered", "random")
+    )]
     #[arg(long, value_enum, default_value_t, value_name = "ORDER")]
     id_order: IdOrder,
     /// Share of ids that are random regardless of --id-order.

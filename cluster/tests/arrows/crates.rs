@@ -271,6 +271,7 @@ const ROWS: &[Row] = &[
     Row {
         folder: "cluster/bench",
         ours: &[
+            "farthing-proto",
             "farthing-common",
             "farthing-manage",
             "farthing-ledger",

@@ -23,6 +23,8 @@ pub(super) struct Accounts {
     pub(super) are_wallets: bool,
     /// Whether their transfers are sent as keyed transactions.
     pub(super) use_keys: bool,
+    /// The metered mix names and opens its own accounts, and only chooses their indexes here.
+    pub(super) are_metered: bool,
     zipf: Option<Zipf<f64>>,
 }
 
@@ -35,6 +37,7 @@ impl Accounts {
             count,
             are_wallets: matches!(traffic.mix, Mix::Wallet | Mix::Prepaid),
             use_keys: matches!(traffic.mix, Mix::Keyed | Mix::Prepaid),
+            are_metered: traffic.mix == Mix::Metered,
             zipf: is_zipfian
                 .then(|| Zipf::new(count as f64, ZIPF_EXPONENT).expect("the count is positive")),
         }

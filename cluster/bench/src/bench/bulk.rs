@@ -78,7 +78,22 @@ pub(super) async fn read(
     .await
 }
 
-async fn in_batches<T, F>(
+pub(super) async fn in_batches<T, F>(
+    client: &Client,
+    count: u64,
+    send: impl Fn(Client, Range<u64>) -> F,
+    receive: impl FnMut(T),
+) -> Result<(), Failure>
+where
+    T: Send + 'static,
+    F: Future<Output = Result<T, Failure>> + Send + 'static,
+{
+    in_batches_of(BATCH_ITEMS_MAX, client, count, send, receive).await
+}
+
+/// Sends the indexes below `count` in ranges of `size`. Results arrive in any order.
+pub(super) async fn in_batches_of<T, F>(
+    size: u64,
     client: &Client,
     count: u64,
     send: impl Fn(Client, Range<u64>) -> F,
@@ -88,14 +103,11 @@ where
     T: Send + 'static,
     F: Future<Output = Result<T, Failure>> + Send + 'static,
 {
-    let mut starts = (0..count).step_by(BATCH_ITEMS_MAX as usize);
+    let mut starts = (0..count).step_by(size as usize);
     let mut calls = JoinSet::new();
     loop {
         for start in starts.by_ref().take(IN_FLIGHT - calls.len()) {
-            calls.spawn(send(
-                client.clone(),
-                start..count.min(start + BATCH_ITEMS_MAX),
-            ));
+            calls.spawn(send(client.clone(), start..count.min(start + size)));
         }
         let Some(ended) = calls.join_next().await else {
             return Ok(());
@@ -106,7 +118,10 @@ where
     }
 }
 
-fn require_success<S: Status>(item: &str, outcomes: &[Outcome<S>]) -> Result<(), Failure> {
+pub(super) fn require_success<S: Status>(
+    item: &str,
+    outcomes: &[Outcome<S>],
+) -> Result<(), Failure> {
     match outcomes
         .iter()
         .find(|outcome| !outcome.is_success_or_exists())

@@ -8,6 +8,7 @@ use farthing_client::Client;
 use farthing_ledger::{AccountId, CreateTransferStatus, Transfer};
 
 use super::keyed;
+use super::metered::{Charge, Meter};
 use super::tally::Answer;
 use super::wallet::{Batch, Wallets};
 use crate::connect::patiently;
@@ -27,6 +28,8 @@ pub(super) enum Call {
     Lookup(Vec<AccountId>),
     /// Transfers and lookups of the wallet mix, sent concurrently.
     Wallet(Arc<Wallets>, Batch),
+    /// Holds of the metered mix, then their settlements.
+    Metered(Arc<Meter>, Vec<Charge>),
 }
 
 impl Call {
@@ -37,6 +40,7 @@ impl Call {
             Self::Keyed(transfers) => {
                 patiently(PATIENCE, |_| {}, || keyed::send(client, &transfers, due)).await
             }
+            Self::Metered(meter, charges) => meter.send(client, &charges, due).await,
             Self::Lookup(accounts) => look_up(client, accounts, due).await,
             Self::Wallet(wallets, batch) => {
                 let write = || client.create_transfers(batch.transfers.clone());

@@ -17,6 +17,10 @@ const TRANSFER_BYTES: u64 = 160;
 const USER_DATA_BYTES: u64 = 120;
 /// An estimate of how many times larger a transfer is with a key, metadata and their indexes.
 const KEYED_FACTOR: u64 = 4;
+/// The same for a metered call, which stores a hold, its settlement and a share.
+const METERED_FACTOR: u64 = 8;
+/// An estimate for a metered wallet's name, deposit, grant and limit, including the copy made by compaction.
+const METERED_WALLET_BYTES: u64 = 1_600;
 /// An estimate for an account and its indexes, including the copy made by compaction.
 const ACCOUNT_BYTES: u64 = 200;
 /// A node's log with the settings it is shipped with, spare segments included.
@@ -25,6 +29,8 @@ const LOG_BYTES: u64 = 1_280 << 20;
 const LEFT_BYTES: u64 = 1 << 30;
 /// Transfers a second of a run that ends by time.
 const RATE_GUESSED: u64 = 200_000;
+/// The same in metered calls.
+const METERED_RATE_GUESSED: u64 = 50_000;
 
 /// Bytes that the nodes of one machine need, and have.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -47,14 +53,22 @@ pub(super) fn check(
 ) -> Result<u64, Failure> {
     let opening_bytes = if accounts.are_wallets {
         TRANSFER_BYTES
+    } else if accounts.are_metered {
+        METERED_WALLET_BYTES
     } else {
         0
     };
     let setup_bytes =
         accounts.total() * (ACCOUNT_BYTES + opening_bytes) + open_streams * STREAM_BYTES;
-    let factor = if accounts.use_keys { KEYED_FACTOR } else { 1 };
+    let (factor, rate) = if accounts.are_metered {
+        (METERED_FACTOR, METERED_RATE_GUESSED)
+    } else if accounts.use_keys {
+        (KEYED_FACTOR, RATE_GUESSED)
+    } else {
+        (1, RATE_GUESSED)
+    };
     let rooms = rooms(
-        bytes_per_node(options, phases)
+        bytes_per_node(options, phases, rate)
             .saturating_mul(factor)
             .saturating_add(setup_bytes),
         health,
@@ -82,9 +96,9 @@ pub(super) fn check(
 }
 
 /// What the transfers of a run take on one node, without its log.
-fn bytes_per_node(options: &BenchOptions, phases: &[Phase]) -> u64 {
+fn bytes_per_node(options: &BenchOptions, phases: &[Phase], rate: u64) -> u64 {
     let measured = phases.iter().map(|phase| match phase.time {
-        Some(time) => phase.count.min(time.as_secs().max(1) * RATE_GUESSED),
+        Some(time) => phase.count.min(time.as_secs().max(1) * rate),
         None => phase.count,
     });
     let measured = if options.lookups { 0 } else { measured.sum() };
@@ -132,7 +146,7 @@ mod tests {
     }
 
     fn needed(options: &BenchOptions) -> u64 {
-        bytes_per_node(options, &shape::phases(options))
+        bytes_per_node(options, &shape::phases(options), RATE_GUESSED)
     }
 
     #[test]

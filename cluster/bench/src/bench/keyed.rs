@@ -142,17 +142,21 @@ pub(super) async fn send(
         match result {
             Ok(_) => answer.amount += transfer.amount,
             Err(Error::Declined { status, .. }) => {
-                let mut names = CreateTransferStatus::all()
-                    .iter()
-                    .map(|it| it.name())
-                    .chain(["key_conflict"]);
-                let name = names.find(|name| *name == status).unwrap_or("declined");
-                *answer.refused.entry(name).or_default() += 1;
+                *answer.refused.entry(decline_name(&status)).or_default() += 1;
             }
             Err(error) => return Err(error),
         }
     }
     Ok(answer)
+}
+
+/// The name under which the report counts a decline.
+pub(super) fn decline_name(status: &str) -> &'static str {
+    let mut names = CreateTransferStatus::all()
+        .iter()
+        .map(|it| it.name())
+        .chain(["key_conflict"]);
+    names.find(|name| *name == status).unwrap_or("declined")
 }
 
 #[cfg(test)]

@@ -17,6 +17,8 @@ mod finding;
 mod ids;
 mod keyed;
 mod load;
+mod metered;
+mod mixer;
 mod nodes;
 mod options;
 mod queries;
@@ -34,6 +36,7 @@ mod watch;
 mod workload;
 
 pub use finding::Finding;
+pub use metered::MeteredReport;
 pub use nodes::NodeCost;
 pub use options::{BenchOptions, IdOrder, TRANSFERS_MAX};
 pub use report::{

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::finding::Finding;
+use super::metered::MeteredReport;
 use super::nodes::{NodeCost, tenths};
 use super::options::BenchOptions;
 use super::timeline::Timeline;
@@ -102,19 +103,16 @@ pub struct BenchReport {
     pub settings: BenchOptions,
 }
 
-impl Report for BenchReport {
-    fn table(&self) -> Table {
+impl BenchReport {
+    /// The rows of the table. `one` and `many` name what was counted, and `batches` is the row that counts its batches.
+    fn pairs(
+        &self,
+        one: &str,
+        many: &'static str,
+        batches: (&'static str, String),
+    ) -> Vec<(&'static str, String)> {
         let us = |us: u64| output::duration(Duration::from_micros(us));
         let latency = &self.latency_us;
-        let (one, many) = match self.settings.lookups {
-            true => ("lookup", "lookups"),
-            false => ("transfer", "transfers"),
-        };
-        let unit = if self.settings.callers > 0 {
-            one
-        } else {
-            "batch"
-        };
         let most = |of: fn(&NodeCost) -> u64| self.nodes.iter().map(of).max().unwrap_or(0);
         let per_transfer = self.nodes.iter().map(|node| node.disk_bytes_per_transfer);
         let mut pairs = vec![
@@ -124,10 +122,7 @@ impl Report for BenchReport {
                 "rate",
                 format!("{} {many}/s", output::count(self.transfers_per_second)),
             ),
-            (
-                "calls",
-                format!("{}, one {unit} each", output::count(self.calls)),
-            ),
+            batches,
             ("latency p50", us(latency.p50)),
             ("latency p90", us(latency.p90)),
             ("latency p99", us(latency.p99)),
@@ -204,7 +199,23 @@ impl Report for BenchReport {
                 ),
             ]);
         }
-        Table::pairs(pairs)
+        pairs
+    }
+}
+
+impl Report for BenchReport {
+    fn table(&self) -> Table {
+        let (one, many) = match self.settings.lookups {
+            true => ("lookup", "lookups"),
+            false => ("transfer", "transfers"),
+        };
+        let unit = if self.settings.callers > 0 {
+            one
+        } else {
+            "batch"
+        };
+        let calls = format!("{}, one {unit} each", output::count(self.calls));
+        Table::pairs(self.pairs(one, many, ("calls", calls)))
     }
 
     fn notes(&self) -> Vec<String> {
@@ -264,10 +275,17 @@ pub struct TrafficReport {
     pub traffic: Traffic,
     /// Present for the wallet mix.
     pub wallet: Option<WalletReport>,
+    /// Present for the metered mix.
+    pub metered: Option<MeteredReport>,
 }
 
 impl Report for TrafficReport {
     fn table(&self) -> Table {
+        if let Some(metered) = &self.metered {
+            let batches = ("batches", output::count(self.bench.calls));
+            let pairs = self.bench.pairs("call", "calls", batches);
+            return Table::pairs(pairs.into_iter().chain(metered.pairs()));
+        }
         let mut table = self.bench.table();
         if let Some(wallet) = &self.wallet {
             for (name, count) in [

@@ -9,6 +9,8 @@ use tokio_util::task::AbortOnDropHandle;
 use super::accounts::Accounts;
 use super::finding::Finding;
 use super::load::Load;
+use super::metered::{Caller, Flushed};
+use super::mixer::Mixer;
 use super::nodes::Look;
 use super::options::BenchOptions;
 use super::report::{BenchReport, FollowReport, PhaseReport, QueryReport, TrafficReport};
@@ -16,10 +18,9 @@ use super::shape::{self, Phase};
 use super::subscribers::Subscribers;
 use super::tally::{Counted, Done};
 use super::traffic::Traffic;
-use super::wallet::{Checksum, Wallets};
 use super::watch::Watch;
 use super::workload::Workload;
-use super::{bulk, disk, queries, streams};
+use super::{disk, queries, streams};
 use crate::failure::{Code, Failure};
 use crate::local::ClusterHealth;
 use crate::output;
@@ -64,12 +65,71 @@ pub async fn run_traffic(
         clients.push(connect(options.connections as usize).await?);
     }
     let clients: Arc<[Client]> = clients.into();
-    let funded = bulk::create(&clients[0], accounts).await?;
-    streams::open(&clients[0], open_streams).await?;
-    let wallets =
-        (accounts.are_wallets && !accounts.use_keys).then(|| Arc::new(Wallets::new(accounts)));
+    let operator = clients[0].clone();
+    let (mixer, funded) = Mixer::open(&operator, accounts).await?;
+    streams::open(&operator, open_streams).await?;
+    let caller = match &mixer {
+        Mixer::Metered(meter) => Some(Caller::create(meter.books, &clients).await?),
+        _ => None,
+    };
+    let setup = Setup {
+        traffic,
+        accounts,
+        phases,
+        mixer,
+        funded,
+        disk_needed_bytes,
+        clients: caller
+            .as_ref()
+            .map_or(clients, |it| Arc::clone(&it.clients)),
+        operator: &operator,
+        caller: caller.as_ref(),
+    };
+    let report = measure(options, setup, connect, health, stop).await;
+    if let Some(caller) = caller {
+        caller.remove(&operator).await;
+    }
+    report
+}
 
-    let warm = warm_up(options, &clients, accounts, wallets.as_ref()).await?;
+/// What exists before the first call of a run.
+struct Setup<'a> {
+    traffic: Traffic,
+    accounts: Accounts,
+    phases: Vec<Phase>,
+    mixer: Mixer,
+    /// The amount that the setup transferred.
+    funded: u128,
+    disk_needed_bytes: u64,
+    /// They send the load.
+    clients: Arc<[Client]>,
+    /// It opened the accounts, and reads them afterwards.
+    operator: &'a Client,
+    /// Present for the metered mix.
+    caller: Option<&'a Caller>,
+}
+
+async fn measure(
+    options: &BenchOptions,
+    setup: Setup<'_>,
+    connect: impl AsyncFn(usize) -> Result<Client, Failure>,
+    health: impl AsyncFn() -> ClusterHealth,
+    stop: impl Future<Output = ()> + Send + 'static,
+) -> Result<TrafficReport, Failure> {
+    let Setup {
+        accounts,
+        phases,
+        mixer,
+        clients,
+        operator,
+        ..
+    } = setup;
+    let warm = warm_up(options, &clients, accounts, &mixer).await?;
+    let flush = async || match mixer {
+        Mixer::Metered(_) => Flushed::take(operator, &health).await,
+        _ => Flushed::default(),
+    };
+    let stored_before = flush().await;
     let subscribers = match options.subscribers + options.stuck_subscribers {
         0 => None,
         _ => {
@@ -81,12 +141,16 @@ pub async fn run_traffic(
     let workload = Arc::new(Workload::new(
         options,
         accounts,
-        wallets.clone(),
+        mixer.clone(),
         options.lookups,
     ));
     let mut looks = vec![Look::new(health().await)];
     let load = Load::new(options, Arc::clone(&clients), workload, phases.len());
-    let watch = Watch::new(Arc::clone(load.tally.answered()), total(&phases));
+    let watch = Watch::new(
+        Arc::clone(load.tally.answered()),
+        total(&phases),
+        mixer.items(),
+    );
     let tally = Arc::clone(&load.tally);
     let stopping = AbortOnDropHandle::new(tokio::spawn(async move {
         stop.await;
@@ -122,18 +186,11 @@ pub async fn run_traffic(
         Some(subscribers) => Some(subscribers.finish(&health).await?),
     };
 
+    let stored_bytes = flush().await.growth_since(&stored_before);
     let last = Look::new(health().await);
-    let expected = funded + warm.amount + counted.amount;
-    let (mut debited, mut credited) = (0, 0);
-    let (mut checksum, mut is_overdrawn) = (Checksum::default(), false);
-    bulk::read(&clients[0], accounts, |account| {
-        debited += account.debits_posted + account.debits_pending;
-        credited += account.credits_posted + account.credits_pending;
-        checksum.add_account(account);
-        is_overdrawn |= accounts.is_overdrawn(account);
-    })
-    .await?;
-    let wallets_ok = !is_overdrawn && wallets.as_ref().is_none_or(|it| it.checksum() == checksum);
+    let expected = setup.funded + warm.amount + counted.amount;
+    let found = mixer.check(operator, accounts).await?;
+    let (debited, credited) = (found.debited, found.credited);
     let whole = whole(&counted);
     let phases = phase_reports(&phases, &counted, &looks);
     let finding = Finding::of(options.shape, &phases, &counted.timeline);
@@ -159,22 +216,31 @@ pub async fn run_traffic(
             behind: followed.behind.percentiles(),
         }),
         refused: counted.refused,
-        balances_ok: debited == expected && credited == expected && wallets_ok,
+        balances_ok: debited == expected && credited == expected && found.accounts_ok,
         amount_expected: expected.to_string(),
         amount_debited: debited.to_string(),
         amount_credited: credited.to_string(),
         nodes: last.costs_since(&looks[0]),
         load_cpu_us: last.own_cpu_us_since(&looks[0]),
-        disk_needed_bytes,
+        disk_needed_bytes: setup.disk_needed_bytes,
         settings: BenchOptions {
             in_flight: Some(options.in_flight()),
             ..options.clone()
         },
     };
+    let (wallet, metered) = match (&mixer, setup.caller.zip(found.audit)) {
+        (Mixer::Wallet(wallets), _) => (Some(wallets.take_report()), None),
+        (Mixer::Metered(meter), Some((caller, audit))) => (
+            None,
+            Some(meter.report(&bench, caller, &audit, stored_bytes)),
+        ),
+        _ => (None, None),
+    };
     Ok(TrafficReport {
         bench,
-        traffic,
-        wallet: wallets.map(|wallets| wallets.take_report()),
+        traffic: setup.traffic,
+        wallet,
+        metered,
     })
 }
 
@@ -183,7 +249,7 @@ async fn warm_up(
     options: &BenchOptions,
     clients: &Arc<[Client]>,
     accounts: Accounts,
-    wallets: Option<&Arc<Wallets>>,
+    mixer: &Mixer,
 ) -> Result<Counted, Failure> {
     let phase = Phase {
         name: "warmup".to_owned(),
@@ -192,12 +258,10 @@ async fn warm_up(
         rate: options.rate,
         hot: false,
     };
-    let workload = Arc::new(Workload::new(options, accounts, wallets.cloned(), false));
+    let workload = Arc::new(Workload::new(options, accounts, mixer.clone(), false));
     let load = Load::new(options, Arc::clone(clients), workload, 1);
     load.run(&[phase], async || ()).await?;
-    if let Some(wallets) = wallets {
-        wallets.take_report();
-    }
+    mixer.end_warm_up();
     load.tally.take()
 }
 

@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use super::keyed;
 use super::options::BenchOptions;
+use super::{keyed, metered};
 use crate::failure::{Code, Failure};
 
 /// How accounts are chosen.
@@ -32,6 +32,9 @@ pub enum Mix {
     Keyed,
     /// Like keyed, between wallets that each have two credit grants and two spending limits.
     Prepaid,
+    /// Metered calls: a keyed hold on a prepaid wallet, then a keyed settlement with a provider's share. The transfer flags
+    /// count calls.
+    Metered,
 }
 
 /// The settings that [`run_traffic`](super::run_traffic) takes in addition to [`BenchOptions`].
@@ -66,11 +69,18 @@ impl Traffic {
 
     pub(super) fn check(self, options: &BenchOptions) -> Result<(), Failure> {
         let conflict = match self.mix {
-            Mix::Wallet | Mix::Keyed | Mix::Prepaid if options.lookups => "--lookups",
+            Mix::Wallet | Mix::Keyed | Mix::Prepaid | Mix::Metered if options.lookups => {
+                "--lookups"
+            }
             Mix::Keyed | Mix::Prepaid if options.call_size() > keyed::BATCH_MAX => {
                 "a --transfer-batch-size above 4094"
             }
-            Mix::Wallet if options.transfer_pending => "--transfer-pending",
+            Mix::Metered if options.call_size() > metered::BATCH_MAX => {
+                "a --transfer-batch-size above 2047"
+            }
+            Mix::Metered if options.user_data => "--user-data",
+            Mix::Metered if options.queries > 0 => "--queries",
+            Mix::Wallet | Mix::Metered if options.transfer_pending => "--transfer-pending",
             Mix::Wallet if options.call_size() < 2 => {
                 "--callers or --transfer-batch-size 1: a payment and its fee share a request"
             }

@@ -23,8 +23,8 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// Watches a counter of transfers answered, of which there will be `total`; 0 when nobody knows.
-    pub(super) fn new(answered: Arc<AtomicU64>, total: u64) -> Self {
+    /// Watches a counter of `items`, such as transfers, of which there will be `total`; 0 when nobody knows.
+    pub(super) fn new(answered: Arc<AtomicU64>, total: u64, items: &'static str) -> Self {
         let bar = std::io::stderr()
             .is_terminal()
             .then(ProgressBar::new_spinner);
@@ -43,7 +43,7 @@ impl Watch {
             loop {
                 ticks.tick().await;
                 let now = answered.load(Ordering::Relaxed);
-                let text = line(begun.elapsed(), now, now - last, period, total);
+                let text = line(begun.elapsed(), now, now - last, period, total, items);
                 last = now;
                 match &shown {
                     Some(bar) => bar.set_message(text),
@@ -64,14 +64,21 @@ impl Drop for Watch {
     }
 }
 
-fn line(elapsed: Duration, answered: u64, lately: u64, period: Duration, total: u64) -> String {
+fn line(
+    elapsed: Duration,
+    answered: u64,
+    lately: u64,
+    period: Duration,
+    total: u64,
+    items: &str,
+) -> String {
     let of = if total > 0 {
         format!(" of {}", output::count(total))
     } else {
         String::new()
     };
     format!(
-        "bench: {}, {}{of} transfers, now {}/s",
+        "bench: {}, {}{of} {items}, now {}/s",
         output::duration(elapsed),
         output::count(answered),
         output::count(output::rate(lately, period)),
@@ -86,9 +93,16 @@ mod tests {
     fn a_line_says_how_far_and_how_fast() {
         let second = Duration::from_secs(1);
         assert_eq!(
-            line(second * 20, 3_000_000, 1_500_000, second * 10, 4_000_000),
+            line(
+                second * 20,
+                3_000_000,
+                1_500_000,
+                second * 10,
+                4_000_000,
+                "transfers"
+            ),
             "bench: 20.0 s, 3,000,000 of 4,000,000 transfers, now 150,000/s"
         );
-        assert!(line(second, 5, 5, second, 0).contains(" 5 transfers"));
+        assert!(line(second, 5, 5, second, 0, "calls").contains(" 5 calls"));
     }
 }

@@ -4,15 +4,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use farthing_ledger::{AccountId, Transfer, TransferFlags, TransferId};
+use farthing_ledger::{Transfer, TransferFlags, TransferId};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
 use super::accounts::Accounts;
 use super::call::Call;
 use super::ids::TransferIds;
+use super::metered::Charge;
+use super::mixer::Mixer;
 use super::options::BenchOptions;
-use super::wallet::Wallets;
 
 /// Ledger number of a run's accounts; nobody registers it, so its amounts are whole numbers.
 pub(super) const LEDGER: u32 = 4_000_000_000;
@@ -24,7 +25,7 @@ const AMOUNT_UNITS_MAX: u64 = 9_999;
 #[derive(Debug)]
 pub(super) struct Workload {
     accounts: Accounts,
-    wallets: Option<Arc<Wallets>>,
+    mixer: Mixer,
     hot: u64,
     hot_percent: u8,
     flags: TransferFlags,
@@ -65,12 +66,12 @@ impl Workload {
     pub(super) fn new(
         options: &BenchOptions,
         accounts: Accounts,
-        wallets: Option<Arc<Wallets>>,
+        mixer: Mixer,
         lookups: bool,
     ) -> Self {
         Self {
             accounts,
-            wallets,
+            mixer,
             hot: options.hot_count(),
             hot_percent: options.transfer_hot_percent,
             flags: if options.transfer_pending {
@@ -123,11 +124,17 @@ impl Workload {
             let ids = (0..stretch.count).map(|_| self.accounts.choose(rng));
             return Call::Lookup(ids.collect());
         }
-        let transfers = self.transfers(stretch, part, rng);
-        match &self.wallets {
-            None if self.accounts.use_keys => Call::Keyed(transfers),
-            None => Call::Transfers(transfers),
-            Some(wallets) => Call::Wallet(Arc::clone(wallets), wallets.batch(transfers, rng)),
+        match &self.mixer {
+            Mixer::Plain => Call::Transfers(self.transfers(stretch, part, rng)),
+            Mixer::Keyed => Call::Keyed(self.transfers(stretch, part, rng)),
+            Mixer::Wallet(wallets) => {
+                let transfers = self.transfers(stretch, part, rng);
+                Call::Wallet(Arc::clone(wallets), wallets.batch(transfers, rng))
+            }
+            Mixer::Metered(meter) => {
+                let charge = |_| Charge::new(self.indexes(part.hot, rng).0, rng);
+                Call::Metered(Arc::clone(meter), (0..stretch.count).map(charge).collect())
+            }
         }
     }
 
@@ -135,7 +142,7 @@ impl Workload {
     fn transfers(&self, stretch: Stretch, part: &Part, rng: &mut StdRng) -> Vec<Transfer> {
         (stretch.first..stretch.first + stretch.count)
             .map(|number| {
-                let (debit, credit) = self.accounts(part.hot, rng);
+                let (debit, credit) = self.indexes(part.hot, rng);
                 let amount = u128::from(rng.random_range(1..=AMOUNT_UNITS_MAX));
                 let data: (u128, u64, u32) = if self.user_data {
                     (rng.random(), rng.random(), rng.random())
@@ -147,8 +154,8 @@ impl Workload {
                     user_data_64: data.1,
                     user_data_32: data.2,
                     id: TransferId(self.ids.id(number, rng)),
-                    debit_account_id: debit,
-                    credit_account_id: credit,
+                    debit_account_id: self.accounts.id(debit),
+                    credit_account_id: self.accounts.id(credit),
                     amount,
                     ledger: LEDGER,
                     code: CODE,
@@ -160,7 +167,7 @@ impl Workload {
     }
 
     /// Two different accounts; the first is a hot one with the wanted chance.
-    fn accounts(&self, hot: bool, rng: &mut StdRng) -> (AccountId, AccountId) {
+    fn indexes(&self, hot: bool, rng: &mut StdRng) -> (u64, u64) {
         let count = self.accounts.count;
         let is_hot = hot && self.hot > 0 && rng.random_range(0..100) < self.hot_percent;
         let (debit, others) = if is_hot {
@@ -173,7 +180,7 @@ impl Workload {
             // Only when all accounts are drawn from: the next one, round the end.
             credit = (credit + 1) % count;
         }
-        (self.accounts.id(debit), self.accounts.id(credit))
+        (debit, credit)
     }
 }
 
@@ -184,7 +191,7 @@ mod tests {
 
     fn workload(options: &BenchOptions, lookups: bool) -> Workload {
         let accounts = Accounts::new(options.account_count, Traffic::default());
-        Workload::new(options, accounts, None, lookups)
+        Workload::new(options, accounts, Mixer::Plain, lookups)
     }
 
     #[test]
