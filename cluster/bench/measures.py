@@ -52,11 +52,39 @@ class Measure:
 RATE, P50, P99 = "transfers_per_second", "latency_us.p50", "latency_us.p99"
 # What a history costs; `restart`, `batches` and `growth` have them at 4, 10 and 30 million.
 SIZES = ("restart.restart_s", "sizes.rss_mib", "sizes.disk_bytes_per_transfer")
+METERED = (
+    "metered.hold_latency_us.p50",
+    "metered.hold_latency_us.p99",
+    "metered.settlement_latency_us.p50",
+    "metered.settlement_latency_us.p99",
+    "metered.node_cpu_us_per_call",
+    "metered.stored_bytes_per_call",
+)
 
 # What runs when no measure is named.
-DEFAULT = ["compare", "wallet", "keyed", "http", "single-100", "lookups-1000"]
+DEFAULT = ["metered", "compare", "wallet", "keyed", "http", "single-100", "lookups-1000"]
 
 MEASURES = [
+    Measure(
+        "metered-batches",
+        "metered calls (a hold, then a settlement with a share) in batches of 1,000",
+        "--mix metered --transfer-count 300000 --warmup 10000",
+        shown=METERED,
+    ),
+    Measure(
+        "metered-1m",
+        "the same among 1 million wallets",
+        "--mix metered --account-count 1000000 --transfer-count 300000 --warmup 10000",
+        shown=METERED,
+    ),
+    Measure(
+        "metered-single",
+        "single metered calls, 1,000/s offered",
+        "--mix metered --rate 1000 --transfer-batch-size 1 --transfer-count 20000 --warmup 1000",
+        is_settled=True,
+        shown=METERED,
+        main=P50,
+    ),
     Measure(
         "compare-10k",
         "batches of 8,189, 10,000 accounts",

@@ -25,6 +25,8 @@ def text(path: str, value: float | None) -> str:
     """A figure as people read it; the path says its unit."""
     if value is None:
         return "-"
+    if path.endswith("_us_per_call"):
+        return f"{value:,.1f} us"
     if "_us" in path:
         return f"{value / 1000:,.2f} ms"
     return f"{value:,.0f}" if value >= 100 else f"{value:g}"
