@@ -76,6 +76,9 @@ impl Resources {
         options.set_arena_block_size(8 << 10);
         options.set_target_file_size_base(64 << 20);
         options.set_level_zero_file_num_compaction_trigger(4);
+        // Otherwise RocksDB rewrites every file after 30 days. The scrub finds corruption without writing.
+        options.set_ttl(0);
+        options.set_periodic_compaction_seconds(0);
         // Sequences and hashes shrink by a tenth or not at all, and would be packed again at every merge.
         options.set_compression_type(match name {
             family::HISTORY | family::MERKLE => DBCompressionType::None,
