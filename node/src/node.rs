@@ -176,7 +176,7 @@ pub async fn run_with_log_dir(
         config.connections.keepalive_timeout,
     );
     let security = security(&config)?;
-    let (client_listener, peer_listener) = listen(&config, &limits, security.as_ref())?;
+    let (client_listener, peer_listener) = listen(&config, &resources, &limits, security.as_ref())?;
     let operators = listen_to_operators(
         &config,
         &limits,
@@ -392,6 +392,7 @@ fn sized_storage(config: &Config, resources: &Resources) -> (storage::Config, st
         run_bytes_max: resources.window_bytes(),
         accounts_in_memory_max: resources.account_cache_bytes(configured)
             / storage::CACHED_ACCOUNT_BYTES,
+        open_files_max: state_files_max(config, resources),
         background_jobs: resources.background_threads as i32,
         background_write_bytes_per_s: resources.background_bytes_per_s as u64,
         ..storage_config(config)
@@ -401,6 +402,18 @@ fn sized_storage(config: &Config, resources: &Resources) -> (storage::Config, st
         read_threads: resources.worker_threads,
     };
     (sized, limits)
+}
+
+/// A new id is looked up in a random file, so an old node needs most of its files open. Each pins about 60 KiB of index.
+fn state_files_max(config: &Config, resources: &Resources) -> i32 {
+    let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
+    let spare = limit
+        .maximum
+        .unwrap_or(u64::MAX)
+        .saturating_sub(config.connections.max as u64);
+    let files = (spare / 2).min(resources.memory_bytes as u64 >> 21);
+    let least = storage::Config::new(&config.dir).open_files_max;
+    i32::try_from(files).unwrap_or(i32::MAX).max(least)
 }
 
 fn log_config(config: &Config, resources: &Resources, fatal: mpsc::Sender<String>) -> log::Config {
@@ -498,11 +511,12 @@ fn security(config: &Config) -> Result<Option<Security>, Error> {
 /// Binds both addresses. Peers have places of their own: however many clients come, the nodes reach each other.
 fn listen(
     config: &Config,
+    resources: &Resources,
     limits: &listener::Limits,
     security: Option<&Security>,
 ) -> Result<(Listener, Listener), Error> {
     let wanted = config.connections.max;
-    let files = u64::try_from(storage::Config::new(&config.dir).open_files_max).unwrap_or(0);
+    let files = u64::try_from(state_files_max(config, resources)).unwrap_or(0);
     let connections_max = listener::room_for_connections(wanted, files, PEER_CONNECTIONS_MAX)?;
     if connections_max < wanted {
         tracing::warn!(
