@@ -71,7 +71,7 @@ impl Config {
 pub(crate) struct Limits {
     /// The id filter grows up to this size.
     pub(crate) id_filter_bytes: usize,
-    /// Threads that read the uncached accounts of one entry.
+    /// Threads that read the uncached rows of one entry, unless they wait for the disk.
     pub(crate) read_threads: usize,
 }
 

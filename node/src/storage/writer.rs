@@ -44,6 +44,7 @@ pub struct Writer {
     began_at: Instant,
     recents: Vec<Recent>,
     queue_floor: Place,
+    lookups: prefetch::Lookups,
     transfers_max: usize,
     bytes_max: usize,
     /// Whether the applied entries have raised the feature level to [`DENSE_LEVEL`].
@@ -62,6 +63,7 @@ impl Writer {
             began_at: Instant::now(),
             recents: vec![Recent::new(active.number)],
             queue_floor: (0, 0),
+            lookups: prefetch::Lookups::default(),
             transfers_max: 0,
             bytes_max: 0,
             is_dense: is_dense(&shared)?,
@@ -99,6 +101,7 @@ impl Writer {
             clock: self.applied.clock,
             queue_floor: &mut self.queue_floor,
             read_threads: self.shared.limits.read_threads,
+            lookups: &mut self.lookups,
         };
         prefetch::prefetch(sources, &mut self.accounts, entry)
     }

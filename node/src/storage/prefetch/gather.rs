@@ -12,7 +12,7 @@ use super::{Sources, due};
 use crate::storage::accounts::AccountCache;
 use crate::storage::error::Error;
 use crate::storage::lookup::Lead;
-use crate::storage::rows::{current, u64_at};
+use crate::storage::rows::{current, family, u64_at};
 use crate::storage::window::KnownRow;
 
 /// The answers of all rounds. `None` is a row that was announced and does not exist.
@@ -57,7 +57,7 @@ impl Gathered {
 
     fn add_accounts(
         &mut self,
-        sources: &Sources<'_>,
+        sources: &mut Sources<'_>,
         cache: &mut AccountCache,
         ids: &[AccountId],
     ) -> Result<(), Error> {
@@ -66,7 +66,12 @@ impl Gathered {
             return Ok(());
         }
         tidy(&mut missing);
-        let found = super::accounts::read(sources, &missing)?;
+        let (lookup, database) = (sources.lookup, sources.database);
+        let read = |ids: &[u128]| lookup.accounts(database, &ReadOptions::default(), ids);
+        let found = sources
+            .lookups
+            .accounts
+            .run(&missing, sources.read_threads, read)?;
         for (id, account) in missing.into_iter().zip(found) {
             match account {
                 Some(account) => cache.put(&account, KnownRow::default()),
@@ -76,7 +81,11 @@ impl Gathered {
         Ok(())
     }
 
-    fn add_transfers(&mut self, sources: &Sources<'_>, ids: &[TransferId]) -> Result<(), Error> {
+    fn add_transfers(
+        &mut self,
+        sources: &mut Sources<'_>,
+        ids: &[TransferId],
+    ) -> Result<(), Error> {
         for (id, lead) in super::ids::used(sources, ids)? {
             self.transfers.insert(TransferId(id), seen(lead));
         }
@@ -94,7 +103,7 @@ impl Gathered {
         Ok(())
     }
 
-    fn add_small(&mut self, sources: &Sources<'_>, keys: &Keys) -> Result<(), Error> {
+    fn add_small(&mut self, sources: &mut Sources<'_>, keys: &Keys) -> Result<(), Error> {
         gather(
             sources,
             "ledger",
@@ -199,12 +208,12 @@ fn number(tag: u8) -> impl Fn(&u32) -> Vec<u8> {
 }
 
 /// Reads the rows of a kind with few of them.
-fn gather<K: Clone + Eq + std::hash::Hash, V>(
-    sources: &Sources<'_>,
+fn gather<K: Clone + Eq + std::hash::Hash, V: Send>(
+    sources: &mut Sources<'_>,
     what: &'static str,
     keys: &[K],
     encode: impl Fn(&K) -> Vec<u8>,
-    decode: impl Fn(&[u8]) -> Option<V>,
+    decode: impl Fn(&[u8]) -> Option<V> + Sync,
     into: &mut HashMap<K, Option<V>>,
 ) -> Result<(), Error> {
     if keys.is_empty() {
@@ -213,16 +222,30 @@ fn gather<K: Clone + Eq + std::hash::Hash, V>(
     let mut keys: Vec<(Vec<u8>, &K)> = keys.iter().map(|key| (encode(key), key)).collect();
     keys.sort_unstable_by(|one, two| one.0.cmp(&two.0));
     keys.dedup_by(|one, two| one.0 == two.0);
-    let encoded: Vec<&[u8]> = keys.iter().map(|(encoded, _)| encoded.as_slice()).collect();
-    let rows = sources
-        .lookup
-        .rows(sources.database, &ReadOptions::default(), &encoded)?;
-    into.reserve(rows.len());
-    for ((_, key), row) in keys.iter().zip(rows) {
-        let value =
-            row.map(|row| decode(&row).ok_or_else(|| Error::damaged(what, "malformed row")));
-        into.insert((*key).clone(), value.transpose()?);
+    let (lookup, database) = (sources.lookup, sources.database);
+    let decode = |row: &[u8]| decode(row).ok_or_else(|| Error::damaged(what, "malformed row"));
+    into.reserve(keys.len());
+    let (mut on_disk, mut encoded) = (vec![], vec![]);
+    for (bytes, key) in keys {
+        match lookup.window_row(&bytes) {
+            Some(row) => drop(into.insert(key.clone(), Some(decode(row)?))),
+            None => {
+                on_disk.push(key.clone());
+                encoded.push(bytes);
+            }
+        }
     }
+    let read = |keys: &[Vec<u8>]| {
+        let rows = database.multi_get(family::CURRENT, keys, &ReadOptions::default())?;
+        let rows = rows.into_iter();
+        rows.map(|row| row.map(|row| decode(&row)).transpose())
+            .collect()
+    };
+    let rows = sources
+        .lookups
+        .records
+        .run(&encoded, sources.read_threads, read)?;
+    into.extend(on_disk.into_iter().zip(rows));
     Ok(())
 }
 

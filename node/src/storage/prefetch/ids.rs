@@ -18,7 +18,10 @@ use crate::storage::rows::ids::{NEAR, sort_by_id};
 const STRETCH_IDS_MIN: usize = 32;
 
 /// Those of the ids that were used, and what they lead to.
-pub(super) fn used(sources: &Sources<'_>, ids: &[TransferId]) -> Result<Vec<(u128, Lead)>, Error> {
+pub(super) fn used(
+    sources: &mut Sources<'_>,
+    ids: &[TransferId],
+) -> Result<Vec<(u128, Lead)>, Error> {
     let lookup = sources.lookup;
     let mut used = lookup.window_ids(ids);
     used.sort_unstable_by_key(|&(id, _)| id);
@@ -32,8 +35,17 @@ pub(super) fn used(sources: &Sources<'_>, ids: &[TransferId]) -> Result<Vec<(u12
         filter.keep_possible(&mut doubtful);
     }
     let may_have_row = |id| doubtful.binary_search(&id).is_ok();
-    let options = ReadOptions::default();
-    used.extend(lookup.disk_ids(sources.database, &options, &open, may_have_row)?);
+    let database = sources.database;
+    let (doubtful, listed): (Vec<u128>, Vec<u128>) = open.iter().partition(|&&id| may_have_row(id));
+    used.extend(lookup.disk_ids(database, &ReadOptions::default(), &listed, |_| false)?);
+    // Each of these reads the filter of every sorted run, from the disk if the node is old.
+    let read = |ids: &[u128]| lookup.disk_ids(database, &ReadOptions::default(), ids, |_| true);
+    used.extend(
+        sources
+            .lookups
+            .ids
+            .run(&doubtful, sources.read_threads, read)?,
+    );
     Ok(used)
 }
 

@@ -2,11 +2,11 @@
 //!
 //! `gather` looks up what the rounds name; `ids` searches for duplicates; `due` reads the expiry queue. Here is what the entry sees of it.
 
-mod accounts;
 mod announced;
 mod due;
 mod gather;
 mod ids;
+mod parallel;
 
 use std::cell::Cell;
 
@@ -41,6 +41,15 @@ pub(crate) struct Sources<'a> {
     /// A lower bound of the places in the expiry queue; set to the first one when the queue is read.
     pub(crate) queue_floor: &'a mut Place,
     pub(crate) read_threads: usize,
+    pub(crate) lookups: &'a mut Lookups,
+}
+
+/// The lookups whose cost grows with the state.
+#[derive(Default)]
+pub(crate) struct Lookups {
+    accounts: parallel::Reads,
+    ids: parallel::Reads,
+    records: parallel::Reads,
 }
 
 /// Runs every round.
