@@ -253,4 +253,9 @@ impl Handle {
             .await
             .map_err(|fatal| Error::Stopped(fatal.to_string()))
     }
+
+    /// Starts a flush of everything that is applied.
+    pub(crate) async fn seal(&self) -> Result<crate::storage::SealTicket, state::Error> {
+        self.state.seal().await
+    }
 }

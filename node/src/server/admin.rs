@@ -155,7 +155,15 @@ impl Admin for Service {
         _request: Request<v1::CompactRequest>,
     ) -> Result<Response<v1::CompactReply>, Status> {
         let storage = self.0.storage().clone();
+        let mut ticket = None;
+        if storage.applied().log_id.is_some() {
+            let sealed = self.0.consensus().seal().await;
+            ticket = Some(
+                sealed.map_err(|error| Refused::new(Reason::ShuttingDown, error.to_string()))?,
+            );
+        }
         let work = tokio::task::spawn_blocking(move || {
+            ticket.map_or(Ok(()), |ticket| storage.wait_flushed(ticket))?;
             let bytes_before = storage.disk_bytes()?;
             storage.compact()?;
             Ok::<_, crate::storage::Error>(v1::CompactReply {

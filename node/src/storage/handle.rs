@@ -152,6 +152,11 @@ impl Handle {
         snapshot::build(&self.shared, ticket)
     }
 
+    /// Waits until the ticket's window is in the files.
+    pub(crate) fn wait_flushed(&self, ticket: SealTicket) -> Result<(), Error> {
+        ticket.wait(&self.shared).map(drop)
+    }
+
     /// The newest snapshot on disk. Its files stay as long as it is held.
     pub fn current_checkpoint(&self) -> Option<Arc<Checkpoint>> {
         let newest = lock(&self.shared.checkpoint).clone();

@@ -9,7 +9,7 @@ use crate::storage::shared::Shared;
 use crate::storage::types::ticket::{SealTicket, TicketState};
 
 impl SealTicket {
-    pub(super) fn wait(&self, shared: &Shared) -> Result<PathBuf, Error> {
+    pub(crate) fn wait(&self, shared: &Shared) -> Result<PathBuf, Error> {
         let mut state = lock(&self.inner.state);
         loop {
             match &*state {
