@@ -157,10 +157,36 @@ impl Client {
         &self,
         endpoint: &str,
     ) -> Result<impl Stream<Item = Result<VerifyStep, Error>> + Send + use<>, Error> {
+        self.start_verify(endpoint, false).await
+    }
+
+    /// Like [`Client::verify`], but the node skips the history that it has verified before. The report then has a check named
+    /// `replayed_by_earlier_runs`, which counts the skipped changes. A node without a verified point checks everything.
+    ///
+    /// # Errors
+    /// See [`Error`]; the stream gives errors too.
+    pub async fn continue_verify(
+        &self,
+        endpoint: &str,
+    ) -> Result<impl Stream<Item = Result<VerifyStep, Error>> + Send + use<>, Error> {
+        self.start_verify(endpoint, true).await
+    }
+
+    async fn start_verify(
+        &self,
+        endpoint: &str,
+        continues: bool,
+    ) -> Result<impl Stream<Item = Result<VerifyStep, Error>> + Send + use<>, Error> {
         let endpoint = address(endpoint);
         let router = self.router();
         let channel = router.channel(&endpoint).map_err(Failure::into_error)?;
         let mut request = tonic::Request::new(VerifyRequest {});
+        if continues {
+            let value = tonic::metadata::MetadataValue::from_static("1");
+            request
+                .metadata_mut()
+                .insert(farthing_proto::metadata::CONTINUE_VERIFY, value);
+        }
         router.identity.stamp(request.metadata_mut());
         let mut client = AdminClient::new(channel);
         let response = tokio::time::timeout_at(self.ends_at(), client.verify(request))

@@ -14,6 +14,9 @@ pub const CLUSTER_ID: &str = "farthing-cluster-id";
 /// With this metadata key, whatever its value, a follower answers a write with `NOT_LEADER` instead of forwarding it.
 pub const NO_FORWARD: &str = "farthing-no-forward";
 
+/// With this metadata key, whatever its value, `Admin.Verify` continues from the node's last verified point.
+pub const CONTINUE_VERIFY: &str = "farthing-continue-verify";
+
 /// Writes the cluster id into a call's or a reply's metadata.
 pub fn set_cluster_id(metadata: &mut MetadataMap, cluster_id: u128) {
     // A UUID is always a valid ASCII value; the else branch cannot be reached.

@@ -1,18 +1,22 @@
 //! `farthing verify`: the books of every node, and files that prove what happened.
 
+use std::collections::BTreeMap;
+use std::io::{IsTerminal as _, Write as _};
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 use clap::Args;
+use farthing_client::VerifyProgress;
 use farthing_proofs::Verifier;
 use farthing_proofs::check::command::read_keys;
 
 use super::globals::Globals;
 use super::values::duration;
 use crate::failure::{Code, Failure};
-use crate::output::Printer;
-use crate::verify::{self, check_files, keys_in_the_log};
+use crate::output::{self, Printer};
+use crate::verify::{self, Start, check_files, keys_in_the_log};
 
 /// Checks the books on every node of the cluster: each node reads its whole state and checks the invariants, debits
 /// must equal credits on every ledger, and all nodes must have the same digest at the same applied index.
@@ -25,6 +29,9 @@ pub(super) struct VerifyArgs {
     /// Timeout for the nodes to reach a common applied index.
     #[arg(long, default_value = "30s", value_parser = duration, value_name = "TIME")]
     wait: Duration,
+    /// Continue from each node's last verified point, instead of reading the whole history again.
+    #[arg(long = "continue", conflicts_with = "proof")]
+    continues: bool,
     /// Export or proof to verify. Multiple exports must form one history, in order. `-` is standard input.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     proof: Vec<PathBuf>,
@@ -50,8 +57,15 @@ impl VerifyArgs {
         }
         let client = globals.connect().await?;
         let members = verify::members(&client).await?;
-        let report = verify::verify(&client, &members, self.wait).await?;
-        printer.print(&report)?;
+        let start = match self.continues {
+            true => Start::VerifiedPoint,
+            false => Start::Beginning,
+        };
+        let meter = Meter::default();
+        let show = |node, progress: &VerifyProgress| meter.show(node, progress);
+        let verified = verify::verify_from(&client, &members, self.wait, start, &show).await?;
+        printer.print(&verified)?;
+        let report = verified.report;
         if report.ok {
             return Ok(ExitCode::SUCCESS);
         }
@@ -85,5 +99,51 @@ impl VerifyArgs {
             .advise(
                 "keep the file, export the same range again from another node, and compare the two",
             ))
+    }
+}
+
+/// Prints each node's progress to standard error: every 2 s on a terminal, and otherwise every 30 s. A short check prints nothing.
+#[derive(Default)]
+struct Meter {
+    shown: Mutex<BTreeMap<u64, Instant>>,
+}
+
+impl Meter {
+    fn show(&self, node: u64, progress: &VerifyProgress) {
+        let mut stderr = std::io::stderr();
+        let interval = Duration::from_secs(if stderr.is_terminal() { 2 } else { 30 });
+        let mut shown = self.shown.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = shown.entry(node).or_insert_with(Instant::now);
+        if last.elapsed() >= interval {
+            *last = Instant::now();
+            let _ = writeln!(stderr, "node {node}: {}", describe(progress));
+        }
+    }
+}
+
+fn describe(progress: &VerifyProgress) -> String {
+    let (phase, done) = (&progress.phase, output::count(progress.rows_checked));
+    match (progress.rows_checked.saturating_mul(100)).checked_div(progress.rows_total) {
+        Some(percent) => {
+            let total = output::count(progress.rows_total);
+            format!("{phase}: {done} of {total} rows ({percent}%)")
+        }
+        None => format!("{phase}: {done} rows"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_has_a_percentage_if_the_total_is_known() {
+        let step = |rows_total| VerifyProgress {
+            phase: "history".into(),
+            rows_checked: 1_500,
+            rows_total,
+        };
+        assert_eq!(describe(&step(6_000)), "history: 1,500 of 6,000 rows (25%)");
+        assert_eq!(describe(&step(0)), "history: 1,500 rows");
     }
 }

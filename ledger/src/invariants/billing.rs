@@ -55,6 +55,37 @@ impl BillingAudit {
         }
     }
 
+    /// Continues an audit from its [`BillingAudit::sums`].
+    pub fn from_sums([refunds, credit, credit_refunds]: [u128; 3]) -> Self {
+        let mut audit = Self {
+            refunds,
+            ..Self::default()
+        };
+        audit.wallets.credit = credit;
+        audit.wallets.refunds = credit_refunds;
+        audit
+    }
+
+    /// The state of an audit that has seen only events and draws.
+    ///
+    /// # Errors
+    /// A violation since the last call.
+    pub fn sums(&mut self) -> Result<[u128; 3], Violation> {
+        let sums = [self.refunds, self.wallets.credit, self.wallets.refunds];
+        let violation = self.first.take().or_else(|| self.wallets.first.take());
+        violation.map_or(Ok(sums), Err)
+    }
+
+    /// Sums can be continued only by a build for which this is the same.
+    pub fn hash_version() -> u128 {
+        hash((1_u128, 2_u64, "version"))
+    }
+
+    /// Takes a transfer's draw in place of its record.
+    pub fn draw(&mut self, draw: &Draw, transfer: &Transfer) {
+        self.wallets.draw(draw, transfer);
+    }
+
     /// Counts the refunds of a transaction.
     ///
     /// # Errors

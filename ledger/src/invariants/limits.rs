@@ -33,6 +33,11 @@ impl LimitAudit {
         }
     }
 
+    /// Whether a later transfer could still explain a debt.
+    pub fn needs_history(&self) -> bool {
+        !self.unexplained.is_empty() && self.level < POLICY_FEATURE_LEVEL.into()
+    }
+
     /// Follows the feature level.
     pub fn event(&mut self, event: &Event) {
         if let EventBody::SettingChanged(change) = event.body

@@ -13,12 +13,12 @@ use crate::{AccountFlags, AccountId, Transfer, TransferFlags, TransferId};
 #[derive(Debug, Default)]
 pub(super) struct WalletAudit {
     /// By grant: granted and refunded, less spent, held, left, queued and returned.
-    credit: u128,
+    pub(super) credit: u128,
     /// By wallet: lapsed less queued, and spenders counted less stored.
     rows: u128,
     /// By grant: what the refund totals imply, less what refunds gave back.
-    refunds: u128,
-    first: Option<Violation>,
+    pub(super) refunds: u128,
+    pub(super) first: Option<Violation>,
 }
 
 fn weight(part: &Part) -> u128 {
@@ -145,7 +145,7 @@ impl WalletAudit {
         Ok(())
     }
 
-    fn draw(&mut self, draw: &Draw, transfer: &Transfer) {
+    pub(super) fn draw(&mut self, draw: &Draw, transfer: &Transfer) {
         let fits = match draw.kind {
             DrawKind::Granted => draw.credit() == transfer.amount,
             DrawKind::Returned if draw.settlement.is_none() => {

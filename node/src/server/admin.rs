@@ -118,9 +118,14 @@ impl Admin for Service {
 
     async fn verify(
         &self,
-        _request: Request<v1::VerifyRequest>,
+        request: Request<v1::VerifyRequest>,
     ) -> Result<Response<Self::VerifyStream>, Status> {
-        Ok(self.0.reply(verify::run(self.0.storage().clone())))
+        let continues = request
+            .metadata()
+            .contains_key(farthing_proto::metadata::CONTINUE_VERIFY);
+        Ok(self
+            .0
+            .reply(verify::run(self.0.storage().clone(), continues)))
     }
 
     async fn snapshot(

@@ -1,6 +1,7 @@
-//! The node's part of `farthing verify`: a full scan of its own state at one cut.
+//! The node's part of `farthing verify`: a check of its own state at one cut.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use farthing_proto::v1;
@@ -13,19 +14,34 @@ use tonic::Status;
 
 use super::context::storage_failed;
 use crate::storage;
+use crate::storage::verify::{PointFile, Progress, Verification, Verified, Watch};
 use crate::storage::{Error, Reader};
 
-/// Accounts between two reports of progress.
-const PROGRESS_ROWS: u64 = 65_536;
+/// Time between two reports of progress.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+/// Rows between two readings of the clock.
+const CLOCK_ROWS: u64 = 1_024;
 
 type Replies = mpsc::Sender<Result<v1::VerifyReply, Status>>;
 
 /// Scans on a thread of its own and reports as it goes; ends early when the caller is gone.
-pub(super) fn run(storage: storage::Handle) -> BoxStream<'static, Result<v1::VerifyReply, Status>> {
+pub(super) fn run(
+    storage: storage::Handle,
+    continues: bool,
+) -> BoxStream<'static, Result<v1::VerifyReply, Status>> {
     let (replies, receiver) = mpsc::channel(4);
     tokio::task::spawn_blocking(move || {
-        let result = storage.reader().and_then(|reader| scan(&reader, &replies));
-        let last = match result {
+        let verification = Verification {
+            file: Some(PointFile::of(&storage)),
+            continues,
+            ..Verification::default()
+        };
+        let mut reporter = Reporter {
+            replies: &replies,
+            reported: None,
+        };
+        let reader = storage.reader();
+        let last = match reader.and_then(|reader| scan(&reader, &verification, &mut reporter)) {
             Ok(report) => Ok(v1::VerifyReply {
                 step: Some(Step::Report(report)),
             }),
@@ -36,25 +52,46 @@ pub(super) fn run(storage: storage::Handle) -> BoxStream<'static, Result<v1::Ver
     ReceiverStream::new(receiver).boxed()
 }
 
-fn progress(
-    replies: &Replies,
-    phase: &str,
-    rows_checked: u64,
-    rows_total: u64,
-) -> Result<(), Error> {
-    let step = Step::Progress(v1::VerifyProgress {
-        phase: phase.into(),
-        rows_checked,
-        rows_total,
-    });
-    replies
-        .blocking_send(Ok(v1::VerifyReply { step: Some(step) }))
-        .map_err(|_| Error::Cancelled("the verify client disconnected"))
+struct Reporter<'a> {
+    replies: &'a Replies,
+    reported: Option<Instant>,
 }
 
-fn scan(reader: &Reader, replies: &Replies) -> Result<v1::VerifyReport, Error> {
+impl Reporter<'_> {
+    /// Takes the progress after each row.
+    fn note(&mut self, progress: &Progress) -> Result<(), Error> {
+        if self.reported.is_some() && !progress.rows_checked.is_multiple_of(CLOCK_ROWS) {
+            return Ok(());
+        }
+        if self.replies.is_closed() {
+            return Err(Error::Cancelled("the verify client disconnected"));
+        }
+        if self
+            .reported
+            .is_none_or(|at| at.elapsed() >= PROGRESS_INTERVAL)
+        {
+            self.reported = Some(Instant::now());
+            let step = Step::Progress(v1::VerifyProgress {
+                phase: progress.phase.into(),
+                rows_checked: progress.rows_checked,
+                rows_total: progress.rows_total,
+            });
+            // A slow client misses a report, and does not delay the check.
+            let _ = self
+                .replies
+                .try_send(Ok(v1::VerifyReply { step: Some(step) }));
+        }
+        Ok(())
+    }
+}
+
+fn scan(
+    reader: &Reader,
+    verification: &Verification,
+    reporter: &mut Reporter<'_>,
+) -> Result<v1::VerifyReport, Error> {
     let applied = reader.applied().clone();
-    let ledgers = totals(reader, replies, applied.clock.account_count)?;
+    let ledgers = totals(reader, reporter, applied.clock.account_count)?;
     let unbalanced: Vec<String> = ledgers
         .iter()
         .filter(|sums| sums.debits_posted != sums.credits_posted || sums.debits_pending != sums.credits_pending)
@@ -65,15 +102,14 @@ fn scan(reader: &Reader, replies: &Replies) -> Result<v1::VerifyReport, Error> {
             )
         })
         .collect();
-    progress(replies, "rows", 0, applied.clock.transfer_count)?;
-    // By far the longest part: nobody may be waiting for it any more.
-    let report = storage::verify::verify(reader, &mut |_| match replies.is_closed() {
-        false => Ok(()),
-        true => Err(Error::Cancelled("the verify client disconnected")),
-    })?;
+    let mut observe = |progress: &Progress, _| reporter.note(progress);
+    let Verified {
+        report,
+        continued_after,
+    } = verification.run(reader, &mut Watch::new(&mut observe))?;
     let rows =
         report.accounts + report.transfers + report.refused + report.pendings + report.events;
-    let checks = vec![
+    let mut checks = vec![
         v1::VerifyCheck {
             name: "debits_equal_credits".into(),
             ok: unbalanced.is_empty(),
@@ -88,6 +124,12 @@ fn scan(reader: &Reader, replies: &Replies) -> Result<v1::VerifyReport, Error> {
         },
         super::payouts::verify(reader)?,
     ];
+    checks.extend((continued_after > 0).then(|| v1::VerifyCheck {
+        name: "replayed_by_earlier_runs".into(),
+        ok: true,
+        rows_checked: continued_after,
+        findings: vec![],
+    }));
     Ok(v1::VerifyReport {
         ok: checks.iter().all(|check| check.ok),
         index: report.applied_index,
@@ -150,12 +192,11 @@ struct Sums {
 
 fn totals(
     reader: &Reader,
-    replies: &Replies,
+    reporter: &mut Reporter<'_>,
     accounts_total: u64,
 ) -> Result<Vec<v1::LedgerTotals>, Error> {
     let mut by_ledger: BTreeMap<u32, Sums> = BTreeMap::new();
-    let mut seen = 0;
-    for account in reader.all_accounts()? {
+    for (seen, account) in (1..).zip(reader.all_accounts()?) {
         let account = account?;
         let sums = by_ledger.entry(account.ledger).or_default();
         sums.accounts += 1;
@@ -163,10 +204,11 @@ fn totals(
         sums.credits_posted.add(account.credits_posted);
         sums.debits_pending.add(account.debits_pending);
         sums.credits_pending.add(account.credits_pending);
-        seen += 1;
-        if seen % PROGRESS_ROWS == 0 {
-            progress(replies, "accounts", seen, accounts_total)?;
-        }
+        reporter.note(&Progress {
+            phase: "totals",
+            rows_checked: seen,
+            rows_total: accounts_total,
+        })?;
     }
     let mut totals = Vec::with_capacity(by_ledger.len());
     for (number, sums) in by_ledger {

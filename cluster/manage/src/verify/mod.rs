@@ -11,14 +11,14 @@ mod report;
 
 use std::time::Duration;
 
-use farthing_client::{Client, Error, VerifyReport as NodeReport, VerifyStep};
+use farthing_client::{Client, Error, VerifyProgress, VerifyReport as NodeReport, VerifyStep};
 use futures::StreamExt;
 use futures::future::join_all;
-use futures::pin_mut;
 
 use digests::{digest_finding, equal_index_digests, hex};
 pub use proofs::{ProofsReport, check_files, keys_in_the_log};
-pub use report::{LedgerSums, NodeVerified, VerifyReport};
+use report::Continued;
+pub use report::{LedgerSums, NodeVerified, Verified, VerifyReport};
 
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -41,9 +41,37 @@ pub async fn verify(
     members: &[Member],
     wait: Duration,
 ) -> Result<VerifyReport, Failure> {
+    let verified = verify_from(client, members, wait, Start::Beginning, &|_, _| ()).await?;
+    Ok(verified.report)
+}
+
+/// Where each node starts its check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Start {
+    /// At the first change.
+    Beginning,
+    /// After the last change that it has verified.
+    VerifiedPoint,
+}
+
+/// Like [`verify`], from `start`. `progress` gets each node's id and progress about once a second.
+///
+/// # Errors
+/// As [`verify`].
+pub async fn verify_from(
+    client: &Client,
+    members: &[Member],
+    wait: Duration,
+    start: Start,
+    progress: &(dyn Fn(u64, &VerifyProgress) + Sync),
+) -> Result<Verified, Failure> {
     // First, so that a node which has just been started checks what it gets, and not nothing.
     let (index, digests) = equal_index_digests(client, members, wait).await?;
-    let reports = each(members, async |address| own_check(client, address).await).await?;
+    let checks = members
+        .iter()
+        .map(|member| own_check(client, member, start, progress));
+    let reports = all_answered(members, join_all(checks).await)?;
     let mut findings = Vec::new();
     for (member, report) in members.iter().zip(&reports) {
         findings.extend(node_findings(member.id, report));
@@ -52,7 +80,7 @@ pub async fn verify(
         findings.push(finding);
     }
     let furthest = reports.iter().max_by_key(|report| report.index);
-    Ok(VerifyReport {
+    let report = VerifyReport {
         ok: findings.is_empty(),
         findings,
         index,
@@ -71,7 +99,17 @@ pub async fn verify(
                 digest: hex(*digest),
             })
             .collect(),
-    })
+    };
+    let continued = |(report, member): (&NodeReport, &Member)| {
+        let mut checks = report.checks.iter();
+        let skipped = checks.find(|check| check.name == "replayed_by_earlier_runs")?;
+        Some(Continued {
+            node: member.id,
+            after_sequence: skipped.rows_checked,
+        })
+    };
+    let continued = reports.iter().zip(members).filter_map(continued).collect();
+    Ok(Verified { report, continued })
 }
 
 /// All members of the cluster, as the node that is furthest says, by id.
@@ -83,8 +121,10 @@ pub async fn members(client: &Client) -> Result<Vec<Member>, Failure> {
     let status = statuses
         .into_iter()
         .filter_map(|(_, status)| status.ok())
+        // A learner knows the commit index before its snapshot tells it the members.
+        .filter(|status| !status.members.is_empty())
         .max_by_key(|status| status.committed_index)
-        .ok_or_else(|| Failure::new(Code::NotReachable, "no node responded"))?;
+        .ok_or_else(|| Failure::new(Code::NotReachable, "no member responded"))?;
     let mut members: Vec<Member> = status
         .members
         .into_iter()
@@ -98,12 +138,22 @@ pub async fn members(client: &Client) -> Result<Vec<Member>, Failure> {
 }
 
 /// A node's check of its own state, to its end.
-async fn own_check(client: &Client, address: &str) -> Result<NodeReport, Error> {
-    let steps = client.verify(address).await?;
-    pin_mut!(steps);
+async fn own_check(
+    client: &Client,
+    member: &Member,
+    start: Start,
+    progress: &(dyn Fn(u64, &VerifyProgress) + Sync),
+) -> Result<NodeReport, Error> {
+    let address = &member.address;
+    let mut steps = match start {
+        Start::Beginning => client.verify(address).await?.boxed(),
+        Start::VerifiedPoint => client.continue_verify(address).await?.boxed(),
+    };
     while let Some(step) = steps.next().await {
-        if let VerifyStep::Report(report) = step? {
-            return Ok(report);
+        match step? {
+            VerifyStep::Progress(step) => progress(member.id, &step),
+            VerifyStep::Report(report) => return Ok(report),
+            _ => {}
         }
     }
     Err(Error::NotReachable {
@@ -117,6 +167,10 @@ async fn each<T>(
     ask: impl AsyncFn(&str) -> Result<T, Error>,
 ) -> Result<Vec<T>, Failure> {
     let answers = join_all(members.iter().map(|member| ask(&member.address))).await;
+    all_answered(members, answers)
+}
+
+fn all_answered<T>(members: &[Member], answers: Vec<Result<T, Error>>) -> Result<Vec<T>, Failure> {
     members
         .iter()
         .zip(answers)

@@ -113,3 +113,37 @@ impl Report for VerifyReport {
         notes
     }
 }
+
+/// The outcome of a check that may have continued earlier ones.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Verified {
+    /// What the check found.
+    #[serde(flatten)]
+    pub report: VerifyReport,
+    pub(super) continued: Vec<Continued>,
+}
+
+/// A node that skipped the history that it had verified before.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Continued {
+    pub(super) node: u64,
+    pub(super) after_sequence: u64,
+}
+
+impl Report for Verified {
+    fn table(&self) -> Table {
+        self.report.table()
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let continued = self.continued.iter().map(|continued| {
+            let sequence = output::count(continued.after_sequence);
+            format!(
+                "Node {} continued after sequence {sequence}.",
+                continued.node
+            )
+        });
+        continued.chain(self.report.notes()).collect()
+    }
+}

@@ -14,6 +14,7 @@ mod prefetch;
 mod queries;
 mod readers;
 mod tree;
+mod verification;
 mod workload;
 
 use std::path::Path;

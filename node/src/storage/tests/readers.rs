@@ -163,24 +163,6 @@ fn a_cut_that_the_disk_has_overtaken_is_not_used() {
 }
 
 #[test]
-fn a_state_that_memory_does_not_hold_is_checked_all_the_same() {
-    let dir = tempfile::tempdir().unwrap();
-    let log = log(33, 120, 30, Ids::Random);
-    let (mut writer, handle) = open(config(dir.path(), 400));
-    replay(&mut writer, &log).unwrap();
-    let reader = handle.reader().unwrap();
-    let clock = reader.applied().clock;
-    // With the accounts there are more rows than that.
-    let most = clock.transfer_count;
-    let report = verify::verify_holding(&reader, most, &mut |_| Ok(())).unwrap();
-    assert!(report.is_sound() && !report.complete, "{report:?}");
-    assert_eq!(report.accounts, clock.account_count);
-    assert_eq!(report.refused, clock.refused_count);
-    let gone = verify::verify(&reader, &mut |_| Err(Error::Cancelled("a test")));
-    assert!(matches!(gone, Err(Error::Cancelled(_))));
-}
-
-#[test]
 fn no_thread_keeps_the_database_open_after_its_last_owner() {
     let dir = tempfile::tempdir().unwrap();
     let (mut writer, handle) = open(config(dir.path(), 400));

@@ -1,14 +1,15 @@
 //! The rows by time: the expiry queue and the accounts in the order in which they were created. What is in windows is
 //! found by other means, so both are compared as they are on disk.
 
-use farthing_ledger::{EventBody, PendingStatus};
+use farthing_ledger::{EventBody, PendingStatus, TransferFlags};
 use rocksdb::DBRawIterator;
 
 use super::Report;
 use super::sets::SetSum;
 use crate::storage::error::Error;
-use crate::storage::reader::{Change, Reader};
+use crate::storage::reader::{Change, Reader, chunk_changes};
 use crate::storage::rows::{account_times, billing, current, family, u64_key};
+use crate::storage::scrub::Pace;
 
 /// Where transfers stand in their blocks, which is what ids and lists lead to. In windows there are no blocks: 0.
 pub(super) struct Offsets<'a> {
@@ -53,8 +54,45 @@ impl<'a> Offsets<'a> {
     }
 }
 
+/// The timestamps of all accounts, for a caller that asks about ascending ones.
+pub(super) struct AccountTimes<'a> {
+    disk: DBRawIterator<'a>,
+    /// Of the accounts in the windows, ascending.
+    recent: Vec<u64>,
+}
+
+impl<'a> AccountTimes<'a> {
+    pub(super) fn new(reader: &'a Reader) -> Result<Self, Error> {
+        let mut disk = reader.iterator(family::ACCOUNT_TIMES, false)?;
+        disk.seek_to_first();
+        let mut recent = vec![];
+        for change in reader.changes(reader.committed_sequence() + 1)? {
+            if let Change::Event(event) = change?
+                && let EventBody::AccountCreated(account) = event.body
+            {
+                recent.push(account.timestamp);
+            }
+        }
+        Ok(Self { disk, recent })
+    }
+
+    pub(super) fn contain(&mut self, timestamp: u64) -> Result<bool, Error> {
+        let key = timestamp.to_be_bytes();
+        while self.disk.key().is_some_and(|found| found < &key[..]) {
+            self.disk.next();
+        }
+        let status = self.disk.status();
+        status.map_err(Error::database("scan the accounts by time"))?;
+        Ok(self.disk.key() == Some(&key[..]) || self.recent.binary_search(&timestamp).is_ok())
+    }
+}
+
 /// The expiry queue is exactly the pending transfers that can expire.
-pub(super) fn check_queue(reader: &Reader, report: &mut Report) -> Result<(), Error> {
+pub(super) fn check_queue(
+    reader: &Reader,
+    pace: Pace<'_>,
+    report: &mut Report,
+) -> Result<(), Error> {
     let malformed = || Error::damaged("expiry queue", "malformed row");
     let (mut expected, mut found) = (SetSum::default(), SetSum::default());
     let mut rows = reader.iterator(family::CURRENT, false)?;
@@ -77,6 +115,7 @@ pub(super) fn check_queue(reader: &Reader, report: &mut Report) -> Result<(), Er
             }
             _ => break,
         }
+        pace(value.len() as u64)?;
         rows.next();
     }
     rows.status()
@@ -91,12 +130,21 @@ pub(super) fn check_queue(reader: &Reader, report: &mut Report) -> Result<(), Er
     Ok(())
 }
 
-/// The index of open holds lists exactly those since feature level 2.
-pub(super) fn check_open_holds(reader: &Reader, report: &mut Report) -> Result<(), Error> {
+/// Each hold has one row, and the index of open holds lists exactly those since feature level 2.
+pub(super) fn check_holds(
+    reader: &Reader,
+    pace: Pace<'_>,
+    report: &mut Report,
+) -> Result<(), Error> {
     let malformed = || Error::damaged("open holds", "malformed row");
     let place = |key: &[u8]| (xxhash_rust::xxh3::xxh3_64(key), 0);
     let (mut expected, mut found) = (SetSum::default(), SetSum::default());
     let after = reader.holds_indexed_after()?;
+    let mut hold_rows = 0;
+    for chunk in reader.recent_chunks() {
+        let is_hold = |change: &&Change| matches!(change, Change::Transfer(row) if row.transfer.flags.contains(TransferFlags::PENDING));
+        hold_rows += chunk_changes(chunk)?.iter().filter(is_hold).count() as u64;
+    }
     let mut rows = reader.iterator(family::CURRENT, false)?;
     for tag in [current::TAG_PENDING, current::TAG_OPEN_HOLD] {
         rows.seek([tag]);
@@ -108,16 +156,22 @@ pub(super) fn check_open_holds(reader: &Reader, report: &mut Report) -> Result<(
                 );
             } else {
                 let hold = current::read_pending(value).ok_or_else(malformed)?;
+                hold_rows += 1;
                 if hold.status == PendingStatus::Pending && hold.sequence > after {
                     for key in billing::open_hold_keys(&hold) {
                         expected.add_place(place(&key), hold.transfer.id.0);
                     }
                 }
             }
+            pace(value.len() as u64)?;
             rows.next();
         }
         rows.status().map_err(Error::database("scan open holds"))?;
     }
+    let holds = report.pendings;
+    report.require(hold_rows == holds, 5, || {
+        format!("{hold_rows} rows of pending transfers, expected {holds}")
+    });
     report.expect(found == expected, || {
         format!(
             "the index of open holds has {} rows, expected {}",

@@ -1,12 +1,14 @@
 //! The families that repeat what others say: ids, history and lists by user data, compared as sets.
 
-use farthing_ledger::{Event, EventBody, TransferRow};
+use farthing_ledger::{Event, EventBody, TransferId, TransferRow};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::Report;
 use crate::storage::error::Error;
+use crate::storage::id_lists::IdLists;
 use crate::storage::reader::{Change, Reader, chunk_changes};
 use crate::storage::rows::history::EXPIRY;
+use crate::storage::rows::ids::Place;
 use crate::storage::rows::postings::Posting;
 use crate::storage::rows::transfers::packed_id;
 use crate::storage::rows::user_data::{Field, Of};
@@ -21,8 +23,8 @@ pub(super) struct SetSum {
 
 impl SetSum {
     fn add(&mut self, parts: [u128; 4]) {
-        let bytes: Vec<u8> = parts.iter().flat_map(|part| part.to_le_bytes()).collect();
-        self.sum = self.sum.wrapping_add(xxh3_128(&bytes));
+        let bytes = parts.map(u128::to_le_bytes);
+        self.sum = self.sum.wrapping_add(xxh3_128(bytes.as_flattened()));
         self.count += 1;
     }
 
@@ -131,21 +133,46 @@ pub(super) fn check_ids(
     let mut indexed = SetSum::default();
     let mut refused_count = 0_u64;
     let mut outside = 0_u64;
+    let mut recent = vec![];
+    for chunk in reader.recent_chunks() {
+        refused_count += chunk.refused().len() as u64;
+        recent.extend_from_slice(chunk.refused());
+        for (sequence, _, row) in chunk.packed_rows() {
+            indexed.add_id(packed_id(row), sequence, 0);
+            recent.push(packed_id(row));
+        }
+    }
+    recent.sort_unstable();
+    // Keys are unique within a family, so a repeat is in two of the windows, the lists and the rows.
+    let twice = recent.windows(2).find(|pair| pair[0] == pair[1]);
+    let mut repeated = twice.map(|pair| pair[0]);
     let lookup = reader.lookup();
-    reader.each_id_on_disk(pace, |id, place| {
+    let mut add = |id, place: Place, is_also_listed: bool| {
         // A run that was committed a moment ago is still among the cut's windows, and not yet in its ranges.
         let is_found = lookup.id_ranges.may_contain(id) || lookup.window_id(id).is_some();
         outside += u64::from(!is_found);
+        if is_also_listed || recent.binary_search(&id).is_ok() {
+            repeated.get_or_insert(id);
+        }
         match place.refused() {
             true => refused_count += 1,
             false => indexed.add_id(id, place.sequence, place.offset),
         }
+    };
+    reader.each_listed_id(pace, |id, place| add(id, place, false))?;
+    let mut lists = IdLists::new(reader.database())?;
+    reader.each_unlisted_id(0..=u128::MAX, pace, |id, place| {
+        let listed = lists.reaching(id)?.and_then(|list| list.find(id));
+        let committed = reader.committed_sequence();
+        add(
+            id,
+            place,
+            listed.is_some_and(|listed| listed.sequence <= committed),
+        );
+        Ok(())
     })?;
-    for chunk in reader.recent_chunks() {
-        refused_count += chunk.refused().len() as u64;
-        for (sequence, _, row) in chunk.packed_rows() {
-            indexed.add_id(packed_id(row), sequence, 0);
-        }
+    if let Some(id) = repeated.map(TransferId) {
+        report.require(false, 4, || format!("transfer id {id} occurs twice"));
     }
     report.expect(outside == 0, || {
         format!("{outside} ids lie outside of the known ranges")
@@ -163,12 +190,13 @@ pub(super) fn check_ids(
 /// The lists by user data are exactly what transfers and accounts carry.
 pub(super) fn check_values(
     reader: &Reader,
+    pace: Pace<'_>,
     report: &mut Report,
     expected: &SetSum,
 ) -> Result<(), Error> {
     let mut found = SetSum::default();
     for field in Field::ALL {
-        reader.each_value_on_disk(field, |of, value, postings| {
+        reader.each_value_on_disk(field, pace, |of, value, postings| {
             for posting in postings {
                 found.add_value(field, of, value, posting);
             }
@@ -192,11 +220,12 @@ pub(super) fn check_values(
 /// The history is exactly what the transfers and expiries touched.
 pub(super) fn check_history(
     reader: &Reader,
+    pace: Pace<'_>,
     report: &mut Report,
     expected: SetSum,
 ) -> Result<(), Error> {
     let mut found = SetSum::default();
-    reader.each_history_on_disk(|account, _, touches| {
+    reader.each_history_on_disk(pace, |account, _, touches| {
         for touch in touches {
             found.add_touch(account, touch);
         }

@@ -1,6 +1,6 @@
 //! The rows of the tree against the changes that they were hashed from.
 
-use farthing_proofs::{Change, Frontier, Leaves, change};
+use farthing_proofs::{Change, Frontier, Hash, Leaves, change};
 
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
@@ -16,13 +16,27 @@ pub(super) struct Regrown<'a> {
 }
 
 impl<'a> Regrown<'a> {
-    pub(super) fn new(reader: &'a Reader) -> Self {
-        Self {
+    /// Continues after the change `sequence`, from the stored subtrees before it.
+    pub(super) fn after(reader: &'a Reader, sequence: u64) -> Result<Self, Error> {
+        let lowest = merkle::LEVELS_APART;
+        let size = sequence.min(reader.committed_sequence()) >> lowest << lowest;
+        let levels = (0..u64::BITS).rev().filter(|level| size >> level & 1 == 1);
+        let peaks = levels.map(|level| subtree(reader, level, (size >> level) - 1));
+        let frontier = Frontier::from_peaks(size, peaks.collect::<Result<_, _>>()?);
+        let mut tree = Self {
             reader,
-            frontier: Frontier::new(),
+            frontier: frontier.ok_or_else(|| Error::Broken(format!("no tree of {size} leaves")))?,
             leaves: Leaves::default(),
             wrong: None,
-        }
+        };
+        let mut added = Ok(());
+        reader.each_body(size + 1, &mut |at, kind, body| {
+            if at <= sequence {
+                added = tree.add_stored(at, kind, body);
+            }
+            at < sequence && added.is_ok()
+        })?;
+        added.map(|()| tree)
     }
 
     /// Takes the next change.
@@ -54,23 +68,37 @@ impl<'a> Regrown<'a> {
                 }
             });
         for (level, index, hash) in complete {
-            let rows = self
-                .reader
-                .multi_get(family::MERKLE, &[merkle::key(level, index)])?;
-            let row = rows.first().and_then(|row| row.as_ref());
-            if row.and_then(|row| merkle::read_value(row)) != Some(hash) {
+            if stored(self.reader, level, index)? != Some(hash) {
                 self.wrong.get_or_insert((level, index));
             }
         }
         Ok(())
     }
 
-    /// What is wrong, in words, after the last change.
-    pub(super) fn finding(mut self) -> Result<Option<String>, Error> {
+    /// What is wrong, in words, with the changes so far.
+    pub(super) fn finding(&mut self) -> Result<Option<String>, Error> {
         self.compare()?;
-        Ok(self.wrong.map(|(level, index)| {
+        Ok(self.wrong.take().map(|(level, index)| {
             let (first, last) = ((index << level) + 1, (index + 1) << level);
             format!("Merkle tree hash mismatch for changes {first} to {last}")
         }))
     }
+}
+
+fn stored(reader: &Reader, level: u32, index: u64) -> Result<Option<Hash>, Error> {
+    let rows = reader.multi_get(family::MERKLE, &[merkle::key(level, index)])?;
+    let row = rows.first().and_then(|row| row.as_ref());
+    Ok(row.and_then(|row| merkle::read_value(row)))
+}
+
+/// The root of a subtree at or above the lowest stored level.
+fn subtree(reader: &Reader, level: u32, index: u64) -> Result<Hash, Error> {
+    let above = level % merkle::LEVELS_APART;
+    let mut tree = Frontier::new();
+    for child in index << above..(index + 1) << above {
+        let missing = || Error::damaged("state", "a row of the Merkle tree is missing");
+        let hash = stored(reader, level - above, child)?.ok_or_else(missing)?;
+        tree.push(hash, |_, _, _| ());
+    }
+    Ok(tree.root())
 }

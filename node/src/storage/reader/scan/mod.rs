@@ -11,6 +11,8 @@ pub(crate) use changes::chunk_changes;
 pub use changes::{Change, Changes};
 pub use current::CurrentRows;
 
+use std::ops::RangeInclusive;
+
 use super::Reader;
 use crate::storage::error::Error;
 use crate::storage::rows::history;
@@ -28,10 +30,11 @@ impl Reader {
     /// # Errors
     /// As [`Reader::all_accounts`].
     pub fn each_refused(&self, pace: Pace<'_>, mut each: impl FnMut(u128)) -> Result<(), Error> {
-        self.each_unlisted_id(pace, |id, place| {
+        self.each_unlisted_id(0..=u128::MAX, pace, |id, place| {
             if place.refused() {
                 each(id);
             }
+            Ok(())
         })?;
         for chunk in self.recent_chunks() {
             chunk.refused().iter().for_each(|&id| each(id));
@@ -49,8 +52,8 @@ impl Reader {
         chunks.filter(|chunk| chunk.log_index > self.committed())
     }
 
-    /// Calls `each` with every id on disk: those in lists, then the others.
-    pub(crate) fn each_id_on_disk(
+    /// Calls `each` with every id in the lists on disk.
+    pub(crate) fn each_listed_id(
         &self,
         pace: Pace<'_>,
         mut each: impl FnMut(u128, Place),
@@ -72,23 +75,27 @@ impl Reader {
             pace((key.len() + value.len()) as u64)?;
             lists.next();
         }
-        lists.status().map_err(Error::database("scan ids"))?;
-        self.each_unlisted_id(pace, each)
+        lists.status().map_err(Error::database("scan ids"))
     }
 
-    fn each_unlisted_id(
+    /// Calls `each` with every id in `range` that has a row of its own, ascending.
+    pub(crate) fn each_unlisted_id(
         &self,
+        range: RangeInclusive<u128>,
         pace: Pace<'_>,
-        mut each: impl FnMut(u128, Place),
+        mut each: impl FnMut(u128, Place) -> Result<(), Error>,
     ) -> Result<(), Error> {
         let malformed = || Error::damaged("ids", "malformed row");
         let mut ids = self.iterator(family::IDS, false)?;
-        ids.seek_to_first();
+        ids.seek(range.start().to_be_bytes());
         while let Some((key, value)) = ids.item() {
             let id = u128_key(key).ok_or_else(malformed)?;
+            if id > *range.end() {
+                break;
+            }
             let (index, place) = ids::read_value(value).ok_or_else(malformed)?;
             if index <= self.committed() && place.sequence <= self.committed_sequence() {
-                each(id, place);
+                each(id, place)?;
             }
             pace((key.len() + value.len()) as u64)?;
             ids.next();
@@ -99,6 +106,7 @@ impl Reader {
     /// Calls `each` with account, log index and changes of every history row on disk.
     pub(crate) fn each_history_on_disk(
         &self,
+        pace: Pace<'_>,
         mut each: impl FnMut(u128, u64, Vec<Posting>),
     ) -> Result<(), Error> {
         let malformed = || Error::damaged("history", "malformed row");
@@ -114,6 +122,7 @@ impl Reader {
                     postings::read_value(first, value).ok_or_else(malformed)?,
                 );
             }
+            pace((key.len() + value.len()) as u64)?;
             rows.next();
         }
         rows.status().map_err(Error::database("scan history"))
@@ -123,6 +132,7 @@ impl Reader {
     pub(crate) fn each_value_on_disk(
         &self,
         field: Field,
+        pace: Pace<'_>,
         mut each: impl FnMut(Of, u128, Vec<Posting>),
     ) -> Result<(), Error> {
         let malformed = || Error::damaged(field.family(), "malformed row");
@@ -134,6 +144,7 @@ impl Reader {
                 let postings = postings::read_value(first, value).ok_or_else(malformed)?;
                 each(of, carried, postings);
             }
+            pace((key.len() + value.len()) as u64)?;
             rows.next();
         }
         rows.status().map_err(Error::database("scan user data"))
