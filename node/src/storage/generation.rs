@@ -22,7 +22,7 @@ impl Layout {
             root: root.to_owned(),
         };
         files::remove_dir(&layout.runs())?;
-        files::remove_dir(&layout.incoming())?;
+        super::snapshot::held::recover(&layout.incoming())?;
         for dir in [
             layout.state(),
             layout.runs(),

@@ -174,7 +174,33 @@ impl Handle {
     /// # Errors
     /// When it is of another cluster, there is no room for it, or the disk refuses.
     pub fn receive(&self, manifest: Manifest) -> Result<Incoming, Error> {
-        let (needed, free) = (manifest.length(), self.shared.free_bytes()?);
+        self.check_room(manifest.length())?;
+        Incoming::create(
+            &self.shared.layout.incoming(),
+            self.shared.config.cluster_id,
+            manifest,
+        )
+    }
+
+    /// See [`super::Store::resume`].
+    pub(crate) fn resume(&self, manifest: Manifest, skipped: &[u64]) -> Result<Incoming, Error> {
+        let root = self.shared.layout.incoming();
+        let needed = skipped
+            .iter()
+            .fold(manifest.length(), |rest, bytes| rest.saturating_sub(*bytes));
+        // First, because it frees the space of files that this snapshot does not have.
+        let incoming = Incoming::resume(&root, self.shared.config.cluster_id, manifest, skipped)?;
+        match self.check_room(needed) {
+            Ok(()) => Ok(incoming),
+            Err(error) => {
+                incoming.discard();
+                Err(error)
+            }
+        }
+    }
+
+    fn check_room(&self, needed: u64) -> Result<(), Error> {
+        let free = self.shared.free_bytes()?;
         if needed > free {
             // Said here, because the leader only tries again.
             tracing::warn!(needed, free, "no disk space for a snapshot");
@@ -182,11 +208,7 @@ impl Handle {
                 "it needs {needed} bytes, but {free} are free"
             )));
         }
-        Incoming::create(
-            &self.shared.layout.incoming(),
-            self.shared.config.cluster_id,
-            manifest,
-        )
+        Ok(())
     }
 
     /// Reads everything and checks it: see [`verify`].

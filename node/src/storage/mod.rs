@@ -72,7 +72,9 @@ pub use prefetch::Prefetched;
 pub use reader::Reader;
 pub use scrub::Pace;
 pub use shared::DurableLog;
-pub use snapshot::{Checkpoint, Incoming, MANIFEST_NAME, Manifest, ManifestFile, SealTicket};
+pub use snapshot::{
+    Checkpoint, HeldFile, Incoming, MANIFEST_NAME, Manifest, ManifestFile, SealTicket,
+};
 pub use store::{Room, SnapshotSink, SnapshotSource, Store};
 pub use tree::Keeper;
 pub use writer::Writer;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::scrub::Pace;
-use super::snapshot::{Checkpoint, Incoming, Manifest, SealTicket};
+use super::snapshot::{Checkpoint, HeldFile, Incoming, Manifest, SealTicket, held};
 use super::uncached::Passing;
 use super::{AppliedState, Error, Handle, LogId};
 
@@ -78,6 +78,26 @@ pub trait Store: Send + Sync + 'static {
     /// # Errors
     /// When it is of another cluster or there is no room for it.
     fn receive(&self, manifest: Manifest) -> Result<Box<dyn SnapshotSink>, Error>;
+
+    /// What interrupted transfers have left.
+    fn held_files(&self) -> Vec<HeldFile> {
+        vec![]
+    }
+
+    /// Begins to receive a snapshot whose files survive an interruption. The first `skipped[n]` bytes of file n come from
+    /// [`Store::held_files`] and are not written. An empty `skipped` skips nothing.
+    ///
+    /// # Errors
+    /// As [`Store::receive`], and when a skipped byte is not held.
+    fn resume(&self, manifest: Manifest, skipped: &[u64]) -> Result<Box<dyn SnapshotSink>, Error> {
+        match skipped.is_empty() {
+            true => self.receive(manifest),
+            false => Err(Error::Snapshot("this node holds no files".into())),
+        }
+    }
+
+    /// Frees the space of [`Store::held_files`].
+    fn discard_held_files(&self) {}
 }
 
 /// A snapshot that can be sent.
@@ -168,6 +188,18 @@ impl Store for Handle {
 
     fn receive(&self, manifest: Manifest) -> Result<Box<dyn SnapshotSink>, Error> {
         Ok(Box::new(Self::receive(self, manifest)?))
+    }
+
+    fn held_files(&self) -> Vec<HeldFile> {
+        held::list(&self.shared().layout.incoming())
+    }
+
+    fn resume(&self, manifest: Manifest, skipped: &[u64]) -> Result<Box<dyn SnapshotSink>, Error> {
+        Ok(Box::new(Self::resume(self, manifest, skipped)?))
+    }
+
+    fn discard_held_files(&self) {
+        held::discard(&self.shared().layout.incoming(), u64::MAX);
     }
 }
 

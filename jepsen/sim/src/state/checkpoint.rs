@@ -8,8 +8,9 @@ use std::sync::{Arc, Mutex};
 use bytes::Bytes;
 use farthing_node::storage::{Error, Manifest, ManifestFile, SnapshotSink, SnapshotSource};
 
-use super::lock;
 use super::machine::Machine;
+use super::{Durable, lock};
+use crate::trace;
 
 /// Bytes in one file of a snapshot.
 const PART_BYTES: usize = 8 << 10;
@@ -57,59 +58,80 @@ impl SnapshotSource for Checkpoint {
     }
 }
 
+/// The files of earlier transfers and the bytes that have arrived of each. They survive the node.
+pub(super) type Held = Vec<(ManifestFile, Vec<u8>)>;
+
 /// A snapshot as it arrives.
 pub(super) struct Incoming {
     manifest: Manifest,
-    file: usize,
-    bytes: Vec<u8>,
-    /// Where the current file begins.
-    begin: usize,
+    files: Vec<Vec<u8>>,
+    durable: Durable,
     /// Where it is put when it is complete.
     incoming: Arc<Mutex<BTreeMap<PathBuf, Vec<u8>>>>,
 }
 
 impl Incoming {
-    /// Nothing of it yet.
+    /// Takes the skipped bytes from what earlier transfers left.
     pub(super) fn new(
         manifest: Manifest,
+        skipped: &[u64],
+        durable: Durable,
         incoming: Arc<Mutex<BTreeMap<PathBuf, Vec<u8>>>>,
-    ) -> Self {
-        Self {
-            manifest,
-            file: 0,
-            bytes: Vec::new(),
-            begin: 0,
-            incoming,
+    ) -> Result<Self, Error> {
+        let mut files = vec![vec![]; manifest.files.len()];
+        let saved = lock(&durable.0);
+        for ((file, bytes), &count) in manifest.files.iter().zip(&mut files).zip(skipped) {
+            let held = saved.held.iter().find(|(held, _)| held == file);
+            let held = held
+                .map_or(&[][..], |(_, bytes)| bytes)
+                .get(..count as usize);
+            *bytes = held
+                .ok_or_else(|| Error::Snapshot("it is not held".into()))?
+                .to_vec();
         }
+        drop(saved);
+        if !skipped.is_empty() {
+            trace::reached("snapshot resumed");
+        }
+        Ok(Self {
+            manifest,
+            files,
+            durable,
+            incoming,
+        })
+    }
+
+    fn next(&self) -> Option<usize> {
+        let mut files = self.manifest.files.iter().zip(&self.files);
+        files.position(|(file, bytes)| (bytes.len() as u64) < file.length)
     }
 }
 
 impl SnapshotSink for Incoming {
     fn write(&mut self, position: usize, offset: u64, bytes: &[u8]) -> Result<(), Error> {
-        let wrong = || Error::Snapshot("these bytes do not come next".into());
-        let file = self.manifest.files.get(position).ok_or_else(wrong)?;
-        if position != self.file || offset != (self.bytes.len() - self.begin) as u64 {
-            return Err(wrong());
+        if self.next() != Some(position) || offset != self.files[position].len() as u64 {
+            return Err(Error::Snapshot("these bytes do not come next".into()));
         }
-        self.bytes.extend_from_slice(bytes);
-        let received = &self.bytes[self.begin..];
-        if received.len() as u64 == file.length {
-            if crc32c::crc32c(received) != file.crc32c {
-                return Err(Error::Snapshot("damaged on the way".into()));
-            }
-            self.file += 1;
-            self.begin = self.bytes.len();
+        let (file, received) = (&self.manifest.files[position], &mut self.files[position]);
+        received.extend_from_slice(bytes);
+        if received.len() as u64 >= file.length && crc32c::crc32c(received) != file.crc32c {
+            return Err(Error::Snapshot("damaged on the way".into()));
         }
+        let mut saved = lock(&self.durable.0);
+        saved.held.retain(|(held, _)| held.name != file.name);
+        // As if it ended in the middle of every other file.
+        let kept = received.len() >> (position % 2);
+        saved.held.push((file.clone(), received[..kept].to_vec()));
         Ok(())
     }
 
     fn finish(self: Box<Self>) -> Result<(PathBuf, Manifest), Error> {
-        if self.file != self.manifest.files.len() {
+        if self.next().is_some() {
             return Err(Error::Snapshot("it is not complete".into()));
         }
         let id = self.manifest.log_id;
         let dir = PathBuf::from(format!("{}-{}", id.term, id.index));
-        lock(&self.incoming).insert(dir.clone(), self.bytes);
+        lock(&self.incoming).insert(dir.clone(), self.files.concat());
         Ok((dir, self.manifest))
     }
 }

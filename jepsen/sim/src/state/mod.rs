@@ -31,6 +31,7 @@ pub struct Durable(Arc<Mutex<Saved>>);
 struct Saved {
     machine: Option<Machine>,
     checkpoint: Option<Arc<Checkpoint>>,
+    held: checkpoint::Held,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use farthing_node::storage::{
-    AppliedState, Error, LogId, Manifest, Pace, Room, SealTicket, SnapshotSink, SnapshotSource,
-    Store,
+    AppliedState, Error, HeldFile, LogId, Manifest, Pace, Room, SealTicket, SnapshotSink,
+    SnapshotSource, Store,
 };
 
 use super::checkpoint::{Checkpoint, Incoming};
@@ -88,10 +88,26 @@ impl Store for Memory {
     }
 
     fn receive(&self, manifest: Manifest) -> Result<Box<dyn SnapshotSink>, Error> {
+        self.resume(manifest, &[])
+    }
+
+    fn held_files(&self) -> Vec<HeldFile> {
+        let saved = lock(&self.durable.0);
+        let held = saved.held.iter();
+        held.map(|(file, bytes)| HeldFile::new(file.clone(), bytes.len() as u64))
+            .collect()
+    }
+
+    fn resume(&self, manifest: Manifest, skipped: &[u64]) -> Result<Box<dyn SnapshotSink>, Error> {
         if manifest.cluster_id != self.cluster_id {
             return Err(Error::Snapshot("it is of another cluster".into()));
         }
         let incoming = Arc::clone(&self.incoming);
-        Ok(Box::new(Incoming::new(manifest, incoming)))
+        Ok(Box::new(Incoming::new(
+            manifest,
+            skipped,
+            self.durable.clone(),
+            incoming,
+        )?))
     }
 }

@@ -17,6 +17,7 @@ use crate::consensus::adapter::blocking;
 use crate::consensus::adapter::types::Member;
 use crate::consensus::start::Parts;
 use crate::consensus::transport::network::Network;
+use crate::consensus::transport::resume;
 use crate::consensus::transport::snapshot::{self, Receiver, SnapshotFiles};
 use crate::log::{self, Log};
 use crate::state;
@@ -86,7 +87,8 @@ async fn receive(
     let mut client = network
         .snapshots(&member.peer_address)
         .map_err(Status::unavailable)?;
-    let request = network.request(id, wire::FetchCheckpointRequest { index_min });
+    let held = resume::held_files(parts.storage.clone()).await?;
+    let request = network.request(id, wire::FetchCheckpointRequest { index_min, held });
     let chunks = tokio::time::timeout(BEGIN_MAX, client.fetch_checkpoint(request))
         .await
         .map_err(|_| Status::deadline_exceeded("the first response timed out"))??
@@ -147,11 +149,11 @@ impl Giver {
     pub(crate) async fn give(
         &self,
         to: u64,
-        index_min: u64,
+        wire::FetchCheckpointRequest { index_min, held }: wire::FetchCheckpointRequest,
     ) -> Result<BoxStream<'static, Result<wire::SnapshotChunk, Status>>, Status> {
         let checkpoint = self.checkpoint(index_min).await?;
         tracing::info!(to, log_id = ?checkpoint.manifest().log_id, "sending a checkpoint to a node that lost its state");
-        let (chunks, failed) = snapshot::send(None, SnapshotFiles::Own(checkpoint));
+        let (chunks, failed) = snapshot::send(None, SnapshotFiles::Own(checkpoint), held);
         let failed = failed.map(|why| Err(Status::internal(why))).into_stream();
         // The failure never comes when all was read: the end of the chunks ends the answer.
         let ends = chunks.map(Some).chain(futures::stream::iter([None]));

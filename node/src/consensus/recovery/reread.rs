@@ -114,6 +114,7 @@ pub(crate) fn snapshot_chunk(message: wire::SnapshotChunk) -> Reread {
             Part::Header(wire::SnapshotHeader {
                 vote: Some(convert::vote_to_wire(&vote)),
                 manifest: Bytes::from(manifest.to_bytes().map_err(words)?),
+                skipped: header.skipped,
             })
         }
         chunk @ Part::Chunk(_) => chunk,

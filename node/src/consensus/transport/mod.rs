@@ -10,4 +10,5 @@ pub(crate) mod forwarding;
 pub(super) mod identity;
 pub(super) mod network;
 pub(super) mod peer;
+pub(crate) mod resume;
 pub(super) mod snapshot;

@@ -15,8 +15,8 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
 use super::aside;
-use super::convert;
 use super::identity::speaks_for_itself;
+use super::{convert, resume};
 use crate::consensus::adapter::blocking;
 use crate::consensus::adapter::types::{
     RaftVote, StoredMembership, TypeConfig, decode_membership, from_log_id,
@@ -87,10 +87,11 @@ fn raft_log_id(id: &storage::LogId) -> crate::consensus::adapter::types::RaftLog
 }
 
 /// The messages of a snapshot, read off the Raft thread. The second value resolves
-/// with a reason if reading fails.
+/// with a reason if reading fails. What the receiver has `held` is left out.
 pub(crate) fn send(
     vote: Option<RaftVote>,
     files: SnapshotFiles,
+    held: Vec<wire::HeldFile>,
 ) -> (
     ReceiverStream<wire::SnapshotChunk>,
     impl Future<Output = String> + Send,
@@ -98,7 +99,7 @@ pub(crate) fn send(
     let (chunks, receiver) = mpsc::channel(CHUNKS_AHEAD);
     let (failed, failure) = oneshot::channel();
     aside::spawn(async move {
-        if let Err(error) = read_files(vote.as_ref(), &files, &chunks).await {
+        if let Err(error) = read_files(vote.as_ref(), &files, &held, &chunks).await {
             let _ = failed.send(format!("reading a snapshot: {error}"));
         }
     });
@@ -114,12 +115,15 @@ pub(crate) fn send(
 async fn read_files(
     vote: Option<&RaftVote>,
     files: &SnapshotFiles,
+    held: &[wire::HeldFile],
     chunks: &mpsc::Sender<wire::SnapshotChunk>,
 ) -> std::io::Result<()> {
     let SnapshotFiles::Own(checkpoint) = files else {
         return Err(other("only a local checkpoint can be sent"));
     };
+    let skipped = resume::skipped(checkpoint.manifest(), held);
     let header = wire::SnapshotHeader {
+        skipped: skipped.clone(),
         vote: vote.map(convert::vote_to_wire),
         manifest: Bytes::from(checkpoint.manifest().to_bytes().map_err(other)?),
     };
@@ -129,6 +133,10 @@ async fn read_files(
     };
     send(Part::Header(header)).await?;
     for (position, file) in checkpoint.manifest().files.iter().enumerate() {
+        let start = skipped.get(position).copied().unwrap_or(0);
+        if start == file.length && start > 0 {
+            continue;
+        }
         let of = Arc::clone(checkpoint);
         let opened = blocking::run(move || of.open(position)).await?;
         let mut source = opened.map_err(|error| {
@@ -138,7 +146,9 @@ async fn read_files(
         let number = u32::try_from(position).map_err(other)?;
         let (mut offset, mut crc) = (0, 0);
         while offset < file.length {
-            let wanted = usize::try_from(file.length - offset)
+            // Skipped bytes are read too, for the file's checksum.
+            let end = if offset < start { start } else { file.length };
+            let wanted = usize::try_from(end - offset)
                 .unwrap_or(usize::MAX)
                 .min(CHUNK_BYTES);
             let (back, data) = blocking::run(move || {
@@ -150,12 +160,14 @@ async fn read_files(
             source = back;
             let data = data.inspect_err(|_| checkpoint.condemn(position))?;
             crc = crc32c::crc32c_append(crc, &data);
-            send(Part::Chunk(wire::FileChunk {
-                file: number,
-                offset,
-                data: Bytes::from(data),
-            }))
-            .await?;
+            if offset >= start {
+                send(Part::Chunk(wire::FileChunk {
+                    file: number,
+                    offset,
+                    data: Bytes::from(data),
+                }))
+                .await?;
+            }
             offset += wanted as u64;
         }
         if crc != file.crc32c {
@@ -195,7 +207,7 @@ impl Receiver {
         Self { storage, from }
     }
 
-    /// Receives everything and checks it; an error leaves nothing behind that a restart does not clear.
+    /// Receives everything and checks it; after an error, the next transfer takes over what has arrived.
     pub(crate) async fn receive(
         self,
         mut chunks: Streaming<wire::SnapshotChunk>,
@@ -210,7 +222,7 @@ impl Receiver {
             .map_err(|error| Status::invalid_argument(error.to_string()))?;
         // Before its files are taken: a stranger must not fill the disk.
         speaks_for_itself(self.from, &vote)?;
-        let files = self.take(&header.manifest, chunks, 0).await?;
+        let files = self.take(header, chunks, 0).await?;
         let snapshot = describe(files).map_err(|error| Status::internal(error.to_string()))?;
         Ok((vote, snapshot))
     }
@@ -222,24 +234,32 @@ impl Receiver {
         index_min: u64,
     ) -> Result<SnapshotFiles, Status> {
         match next(&mut chunks).await?.and_then(|chunk| chunk.part) {
-            Some(Part::Header(header)) => self.take(&header.manifest, chunks, index_min).await,
+            Some(Part::Header(header)) => self.take(header, chunks, index_min).await,
             _ => Err(Status::invalid_argument("the checkpoint header is missing")),
         }
     }
 
     async fn take(
         self,
-        manifest: &[u8],
+        header: wire::SnapshotHeader,
         mut chunks: Streaming<wire::SnapshotChunk>,
         index_min: u64,
     ) -> Result<SnapshotFiles, Status> {
-        let manifest = Manifest::from_bytes(manifest)
+        let manifest = Manifest::from_bytes(&header.manifest)
             .map_err(|error| Status::invalid_argument(format!("manifest: {error}")))?;
         if manifest.log_id.index < index_min {
             return Err(Status::invalid_argument("the checkpoint is too old"));
         }
-        tracing::info!(from = self.from, log_id = ?manifest.log_id, files = manifest.files.len(), "receiving a snapshot");
-        let mut incoming = blocking(move || self.storage.receive(manifest)).await?;
+        let skipped = header.skipped;
+        tracing::info!(
+            from = self.from,
+            log_id = ?manifest.log_id,
+            files = manifest.files.len(),
+            bytes = manifest.length(),
+            held_bytes = skipped.iter().fold(0_u64, |sum, bytes| sum.saturating_add(*bytes)),
+            "receiving a snapshot"
+        );
+        let mut incoming = blocking(move || self.storage.resume(manifest, &skipped)).await?;
         while let Some(chunk) = next(&mut chunks).await? {
             let Some(Part::Chunk(chunk)) = chunk.part else {
                 return Err(Status::invalid_argument("duplicate snapshot header"));

@@ -152,6 +152,7 @@ pub(super) fn finish(
     if let Some(old) = old.filter(|old| old.dir != checkpoint.dir) {
         old.doomed.store(true, Ordering::Release);
     }
+    super::held::discard(&shared.layout.incoming(), log_id.index);
     Ok(checkpoint)
 }
 

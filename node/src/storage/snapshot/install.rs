@@ -6,9 +6,10 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::checkpoint;
 use super::incoming::Incoming;
+use super::{checkpoint, held};
 use crate::storage::config::Config;
 use crate::storage::database::Database;
 use crate::storage::digest::Digest;
@@ -32,7 +33,18 @@ pub(crate) fn install(
     incoming: &Path,
     manifest: &Manifest,
 ) -> Result<AppliedState, Error> {
-    check(&shared.config, &shared.resources, incoming, manifest)?;
+    // Clients are served by half of the CPUs, and this node serves none until it has caught up.
+    let threads = 2 * shared.limits.read_threads;
+    let checked = check(
+        &shared.config,
+        &shared.resources,
+        incoming,
+        manifest,
+        threads,
+    );
+    // Its files are now either the state's own or corrupt.
+    held::unmark(incoming)?;
+    checked?;
     step("storage.install.checked")?;
     // From here on the windows are given up: without the new state there is none to go on with.
     let replaced = replace(shared, incoming, manifest);
@@ -71,6 +83,7 @@ fn check(
     resources: &Resources,
     incoming: &Path,
     manifest: &Manifest,
+    threads: usize,
 ) -> Result<(), Error> {
     if manifest.cluster_id != config.cluster_id {
         return Err(Error::Snapshot("it belongs to another cluster".into()));
@@ -83,7 +96,7 @@ fn check(
             "its commit record does not match its manifest".into(),
         ));
     }
-    if config.verify_snapshots && recomputed(published, incoming)? != manifest.digest {
+    if config.verify_snapshots && recomputed(published, incoming, threads)? != manifest.digest {
         return Err(Error::Snapshot(
             "its rows do not match the digest of its manifest".into(),
         ));
@@ -92,18 +105,16 @@ fn check(
 }
 
 /// The digest of all rows.
-fn recomputed(published: Published, dir: &Path) -> Result<Digest, Error> {
+fn recomputed(published: Published, dir: &Path, threads: usize) -> Result<Digest, Error> {
     // Each eviction opens every file.
     let cached_max = CACHED_BYTES_MAX.max(published.database.file_count()? << 20);
     let reader = Reader::of(Arc::new(published), KeyHash::random())?;
-    let mut cached = 0;
-    verify::digest(&reader, &mut |bytes| {
-        cached += bytes;
-        if cached >= cached_max {
+    let read = AtomicU64::new(0);
+    verify::digest_in_parallel(&reader, threads, &|bytes| {
+        let before = read.fetch_add(bytes, Ordering::Relaxed);
+        if before / cached_max != (before + bytes) / cached_max {
             uncached::forget_all(dir);
-            cached = 0;
         }
-        Ok(())
     })
 }
 
@@ -183,7 +194,8 @@ impl Repair {
     /// When it is not what its manifest says, or the disk refuses. The old state is untouched then.
     pub fn install(self, incoming: PathBuf, manifest: &Manifest) -> Result<(), Error> {
         let resources = Resources::new(&self.config)?;
-        check(&self.config, &resources, &incoming, manifest)?;
+        let threads = farthing_support::machine::cpus();
+        check(&self.config, &resources, &incoming, manifest, threads)?;
         adopt(&self.layout, self.generation, &incoming)?;
         files::remove_dir(&self.layout.generation(self.generation))
     }

@@ -5,6 +5,7 @@
 //! file by file, then as a state, and becomes a new generation by one synced rename.
 
 mod checkpoint;
+pub(crate) mod held;
 mod incoming;
 mod install;
 mod ticket;
@@ -12,6 +13,7 @@ mod ticket;
 pub use super::types::checkpoint::Checkpoint;
 pub use super::types::manifest::{MANIFEST_NAME, Manifest, ManifestFile};
 pub use super::types::ticket::SealTicket;
+pub use held::HeldFile;
 pub use incoming::Incoming;
 pub use install::Repair;
 

@@ -13,6 +13,7 @@ mod model;
 mod prefetch;
 mod queries;
 mod readers;
+mod resume;
 mod tree;
 mod verification;
 mod workload;

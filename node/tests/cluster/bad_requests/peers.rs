@@ -47,6 +47,7 @@ impl Claim {
         let header = SnapshotHeader {
             vote: Some(FORGED),
             manifest: b"no manifest".as_slice().into(),
+            skipped: vec![],
         };
         let chunk = SnapshotChunk {
             part: Some(Part::Header(header)),

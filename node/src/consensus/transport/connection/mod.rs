@@ -24,9 +24,9 @@ use tonic::{Request, Response, Status};
 
 use self::answers::{append_replies, hear};
 use super::channel::Channel;
-use super::convert;
 use super::network::{Network, Purpose};
 use super::snapshot::{self, SnapshotFiles};
+use super::{convert, resume};
 use crate::consensus::adapter::clocks::Reading;
 use crate::consensus::adapter::planted;
 use crate::consensus::adapter::types::{RaftVote, TypeConfig, to_vote};
@@ -272,7 +272,14 @@ impl RaftNetworkV2<TypeConfig> for Connection {
             // Raft tries again at once, with the snapshot that is the newest then.
             return Err(NetworkError::from_string("there is a newer snapshot").into());
         }
-        let (chunks, failed) = snapshot::send(Some(vote), snapshot.snapshot);
+        let mut cancel = std::pin::pin!(cancel);
+        let probe = self.network.request(self.target, wire::ProbeRequest {});
+        let held_files = tokio::select! {
+            biased;
+            closed = &mut cancel => return Err(StreamingError::Closed(closed)),
+            held = resume::ask(&mut client, probe) => held.map_err(|status| StreamingError::from(rpc_error(&status)))?,
+        };
+        let (chunks, failed) = snapshot::send(Some(vote), snapshot.snapshot, held_files);
         // From its first piece on: a node that is away must not make the log grow.
         let held = Arc::new(OnceLock::new());
         let (holds, hold) = (self.network.holds.clone(), Arc::clone(&held));

@@ -16,7 +16,7 @@ use crate::consensus::adapter::types::TypeConfig;
 use crate::consensus::transport::appends::{Heard, Requests, check_room, leader_of, lock};
 use crate::consensus::transport::identity::speaks_for_itself;
 use crate::consensus::transport::snapshot::{Receiver, SnapshotFiles};
-use crate::consensus::transport::{convert, exchange};
+use crate::consensus::transport::{convert, exchange, resume};
 use crate::log::Vote;
 use crate::vitals::Level;
 
@@ -98,6 +98,8 @@ impl Peer for PeerService {
         let from = self.identity.check(request.metadata())?;
         self.check_joined()?;
         if self.vitals.level() >= Level::Reserve {
+            let storage = Arc::clone(&self.storage);
+            let _ = blocking::run(move || storage.discard_held_files()).await;
             return Err(Status::unavailable("no disk space for a snapshot"));
         }
         let raft = self.raft()?.clone();
@@ -216,8 +218,13 @@ impl Peer for PeerService {
     ) -> Result<Response<wire::ProbeReply>, Status> {
         self.identity.check(request.metadata())?;
         let feature_level_max = farthing_ledger::FEATURE_LEVEL_MAX.into();
+        let held = match resume::is_asked(request.metadata()) {
+            true => resume::held_files(Arc::clone(&self.storage)).await?,
+            false => vec![],
+        };
         let reply = match self.started.get() {
             None => wire::ProbeReply {
+                held,
                 initialized: self.initialized,
                 last_log_index: 0,
                 cannot_lead: true,
@@ -227,6 +234,7 @@ impl Peer for PeerService {
                 let status = handle.status();
                 let initialized = status.last_log_index.is_some() || status.term > 0;
                 wire::ProbeReply {
+                    held,
                     initialized,
                     last_log_index: status.last_log_index.unwrap_or(0),
                     cannot_lead: !handle.may_take_over(),
@@ -271,10 +279,7 @@ impl Peer for PeerService {
         if !self.may_give_state() {
             return Err(Status::failed_precondition("this node's state is suspect"));
         }
-        let answer = self
-            .giver
-            .give(from, request.into_inner().index_min)
-            .await?;
+        let answer = self.giver.give(from, request.into_inner()).await?;
         Ok(Response::new(answer))
     }
 
