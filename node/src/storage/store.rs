@@ -1,7 +1,7 @@
 //! What the layers above need of a state, whatever keeps it: a node has RocksDB, a simulator its memory.
 
 use std::fmt::Debug;
-use std::io::Read;
+use std::io::{Read, Seek as _, SeekFrom};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -113,6 +113,17 @@ pub trait SnapshotSource: Debug + Send + Sync {
     /// # Errors
     /// When there is no such position or the disk refuses.
     fn open(&self, position: usize) -> Result<Box<dyn Read + Send>, Error>;
+
+    /// The same from the byte `offset` on.
+    ///
+    /// # Errors
+    /// As [`SnapshotSource::open`].
+    fn open_at(&self, position: usize, offset: u64) -> Result<Box<dyn Read + Send>, Error> {
+        let mut file = self.open(position)?;
+        std::io::copy(&mut file.by_ref().take(offset), &mut std::io::sink())
+            .map_err(|error| Error::Snapshot(error.to_string()))?;
+        Ok(file)
+    }
 }
 
 /// A snapshot on its way in.
@@ -213,10 +224,15 @@ impl SnapshotSource for Checkpoint {
     }
 
     fn open(&self, position: usize) -> Result<Box<dyn Read + Send>, Error> {
-        Ok(Box::new(Passing::new(
-            Self::open(self, position)?,
-            self.bytes_per_s,
-        )))
+        self.open_at(position, 0)
+    }
+
+    /// Seeks, because reading up to `offset` at a low rate limit would outlast the receiver's timeout.
+    fn open_at(&self, position: usize, offset: u64) -> Result<Box<dyn Read + Send>, Error> {
+        let mut file = Self::open(self, position)?;
+        file.seek(SeekFrom::Start(offset))
+            .map_err(|error| Error::io("seek in", self.dir(), error))?;
+        Ok(Box::new(Passing::new(file, self.bytes_per_s)))
     }
 }
 

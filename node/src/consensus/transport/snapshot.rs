@@ -138,17 +138,15 @@ async fn read_files(
             continue;
         }
         let of = Arc::clone(checkpoint);
-        let opened = blocking::run(move || of.open(position)).await?;
+        let opened = blocking::run(move || of.open_at(position, start)).await?;
         let mut source = opened.map_err(|error| {
             checkpoint.condemn(position);
             other(error)
         })?;
         let number = u32::try_from(position).map_err(other)?;
-        let (mut offset, mut crc) = (0, 0);
+        let (mut offset, mut crc) = (start, 0);
         while offset < file.length {
-            // Skipped bytes are read too, for the file's checksum.
-            let end = if offset < start { start } else { file.length };
-            let wanted = usize::try_from(end - offset)
+            let wanted = usize::try_from(file.length - offset)
                 .unwrap_or(usize::MAX)
                 .min(CHUNK_BYTES);
             let (back, data) = blocking::run(move || {
@@ -160,17 +158,16 @@ async fn read_files(
             source = back;
             let data = data.inspect_err(|_| checkpoint.condemn(position))?;
             crc = crc32c::crc32c_append(crc, &data);
-            if offset >= start {
-                send(Part::Chunk(wire::FileChunk {
-                    file: number,
-                    offset,
-                    data: Bytes::from(data),
-                }))
-                .await?;
-            }
+            send(Part::Chunk(wire::FileChunk {
+                file: number,
+                offset,
+                data: Bytes::from(data),
+            }))
+            .await?;
             offset += wanted as u64;
         }
-        if crc != file.crc32c {
+        // Only the receiver can check a resumed file. If that fails, the next transfer sends all of it.
+        if start == 0 && crc != file.crc32c {
             tracing::error!(
                 file = file.name,
                 "a snapshot file is corrupt: replacing the snapshot"
