@@ -34,11 +34,15 @@ impl Resources {
         self.node_connections.map_or_else(default, usize::from)
     }
 
+    /// Connects without a log line, for a command whose first line on standard error tells scripts that it is ready.
+    pub(super) async fn connect_quietly(self, globals: &Globals) -> Result<Client, Failure> {
+        connect::connect_with(&globals.way()?, globals.deadline, self.node_connections()).await
+    }
+
     /// Connects the service's client, and logs the sizes in effect.
     pub(super) async fn connect(self, globals: &Globals) -> Result<Client, Failure> {
         let node_connections = self.node_connections();
-        let client =
-            connect::connect_with(&globals.way()?, globals.deadline, node_connections).await?;
+        let client = self.connect_quietly(globals).await?;
         // Inside `farthing repl`, the runtime already exists and --worker-threads has no effect.
         let worker_threads = tokio::runtime::Handle::current().metrics().num_workers();
         let cpus = machine::cpus();

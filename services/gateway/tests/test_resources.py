@@ -84,11 +84,21 @@ def test_the_gateway_opens_its_pools_and_books_each_charge_once(
         assert len(sockets_to(process.pid, endpoint(cluster))) == 3 * (connections + 1)
 
 
-@pytest.mark.parametrize("words", SERVICES[1:])
+@pytest.mark.parametrize("words", [words for words in SERVICES[1:] if "backup" not in words])
 def test_the_other_services_have_the_same_settings(cluster: Cluster, tmp_path: pathlib.Path, words: str) -> None:
     words = words.replace(" x", f" {tmp_path}/x")
     with service(cluster.command(*words.split(), "--worker-threads", 7, "--node-connections", 3)) as (_, sizes):
         assert (sizes["worker_threads"], sizes["node_connections"]) == (7, 3)
+
+
+def test_a_backup_has_them_too_and_first_reports_its_base(cluster: Cluster, tmp_path: pathlib.Path) -> None:
+    command = cluster.command("backup", "follow", tmp_path / "x", "--worker-threads", 40)
+    with subprocess.Popen(command, env=ENVIRONMENT, stderr=subprocess.PIPE, text=True) as process:
+        try:
+            assert process.stderr.readline().startswith("base:")
+            assert thread_count(process.pid) > 40
+        finally:
+            process.kill()
 
 
 def test_an_edge_opens_its_connections(cluster: Cluster) -> None:

@@ -71,7 +71,7 @@ pub(in crate::cli) struct FollowArgs {
 impl FollowArgs {
     pub(super) async fn run(self, globals: &Globals, _: Printer) -> Result<(), Failure> {
         let place = Place::open(&self.place).map_err(failure)?;
-        let client = self.resources.connect(globals).await?;
+        let client = self.resources.connect_quietly(globals).await?;
         let options = FollowOptions {
             every: self.every,
             base_every: self.base_every,
