@@ -357,6 +357,9 @@ fn run(matches: &ArgMatches) -> Result<ExitCode, Failure> {
         |error: &dyn std::fmt::Display| Failure::new(Code::Internal, "cannot start").because(error);
     let cli = Cli::from_arg_matches(matches).map_err(|error| internal(&error))?;
     let worker_threads = cli.command.worker_threads();
+    // A Kafka client's threads must end before OpenSSL's exit handler frees what they use.
+    let is_sink = matches!(cli.command, Subcommands::Everyday(Everyday::Sink(_)));
+    let grace = std::time::Duration::from_secs(if is_sink { 2 } else { 0 });
     let runtime = || {
         tokio::runtime::Builder::new_multi_thread()
             .worker_threads(worker_threads)
@@ -394,7 +397,7 @@ fn run(matches: &ArgMatches) -> Result<ExitCode, Failure> {
         }
     };
     // Whatever a background task still waits for must not keep the answer from the caller.
-    runtime.shutdown_background();
+    runtime.shutdown_timeout(grace);
     outcome
 }
 
