@@ -103,6 +103,8 @@ def test_a_snapshot_copy_resumes(site, killed):
     site.run("cluster up --nodes 1")
     site.run("bench --warmup 0 --transfer-count 120000 --id-order random")
     site.run(f"backup create {site.directory.parent / 'backup'}")
+    first_segment = site.directory / "node-1/data/log/0000000000000001.log"
+    wait_for(lambda: not first_segment.exists(), "the log was not purged, so a new node would need no snapshot")
     site.run("cluster down")
     site.environment |= {"FARTHING_NODE_BACKGROUND_BYTES_PER_S": str(2 << 20)}
     site.run("cluster up")
