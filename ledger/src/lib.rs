@@ -36,6 +36,8 @@
 
 mod account;
 pub mod amount;
+#[doc(hidden)]
+pub mod archive;
 pub mod billing;
 mod bytes;
 mod changes;

@@ -1,8 +1,10 @@
 //! A whole state in memory: the reference the disk is compared with, and the state of tests and simulations.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 
 use crate::account::Account;
+use crate::archive::{Holds, Seal};
 use crate::changes::{Changes, TransferRow};
 use crate::event::Event;
 use crate::id_index::IdIndex;
@@ -174,6 +176,11 @@ impl MemoryState {
         &self.events
     }
 
+    fn seal(&self) -> Seal {
+        let Ok(seal) = Seal::read(|setting| Ok::<_, Infallible>(self.setting(setting)));
+        seal
+    }
+
     /// When the next pending transfer expires, ns.
     pub fn next_expiry(&self) -> Option<u64> {
         self.due.first().map(|&(expires_at, _, _)| expires_at)
@@ -187,6 +194,21 @@ fn put<T>(rows: &mut Vec<T>, places: &mut IdIndex, id: impl Fn(&T) -> u128, row:
             places.add(id(&row), u32::try_from(rows.len()).unwrap_or(u32::MAX));
             rows.push(row);
         }
+    }
+}
+
+impl Holds for MemoryState {
+    fn find_hold(&self, id: TransferId) -> Result<Option<Pending>, Infallible> {
+        Ok(self.pending(id))
+    }
+
+    fn is_resolved_after(&self, hold: TransferId, sequence: u64) -> Result<bool, Infallible> {
+        let mut later = self
+            .transfers
+            .iter()
+            .rev()
+            .take_while(|row| row.sequence > sequence);
+        Ok(later.any(|row| row.transfer.pending_id == hold))
     }
 }
 
@@ -214,6 +236,16 @@ impl View for MemoryState {
         self.refused_places
             .get(id.0, is_refused)
             .map(|_| Seen::Refused)
+    }
+
+    fn is_archived(&self, id: TransferId) -> bool {
+        let seal = self.seal();
+        let is_transfer = |place| self.transfers[place as usize].transfer.id == id;
+        seal.sequence != 0
+            && self
+                .transfer_places
+                .get(id.0, is_transfer)
+                .is_some_and(|place| seal.covers(&self.transfers[place as usize], self) == Ok(true))
     }
 
     fn pending(&self, id: TransferId) -> Option<Pending> {
@@ -256,8 +288,10 @@ impl View for MemoryState {
     }
 
     fn transfer_at(&self, timestamp: u64) -> bool {
-        self.transfers
-            .binary_search_by_key(&timestamp, |row| row.transfer.timestamp)
-            .is_ok()
+        timestamp < self.seal().time
+            || self
+                .transfers
+                .binary_search_by_key(&timestamp, |row| row.transfer.timestamp)
+                .is_ok()
     }
 }

@@ -105,14 +105,15 @@ impl<'a> Section<'a> {
             }
         }
         let section = Self { kind, count, items };
-        if let Some(unknown) = section
-            .settings()
-            .find(|item| item.setting != SETTING_FEATURE_LEVEL)
-        {
+        if let Some(unknown) = section.settings().find(|item| {
+            item.setting != SETTING_FEATURE_LEVEL && !crate::archive::is_setting(item.setting)
+        }) {
             return Err(EntryError::UnknownSetting(unknown.setting));
         }
         // No status: nodes that know the level would apply what others refuse.
-        let newer = |item: &Setting| item.value > u64::from(FEATURE_LEVEL_MAX);
+        let newer = |item: &Setting| {
+            item.setting == SETTING_FEATURE_LEVEL && item.value > u64::from(FEATURE_LEVEL_MAX)
+        };
         if let Some(newer) = section.settings().find(newer) {
             let level = u16::try_from(newer.value).unwrap_or(u16::MAX);
             return Err(EntryError::UnknownFeatureLevel(level));

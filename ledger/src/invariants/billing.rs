@@ -45,6 +45,17 @@ pub(super) fn hash(value: impl Hash) -> u128 {
     u128::from(hasher.finish() | 1)
 }
 
+/// The same for the [sums](BillingAudit::sums) that a pruned state stores. It is part of the format.
+pub(super) fn stored_hash(id: u128, variant: u64) -> u128 {
+    let mix =
+        |word: u128| (word ^ word >> 67).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
+    mix(mix(mix(id) ^ u128::from(variant)).rotate_left(64)) | 1
+}
+
+/// Variants of [`stored_hash`].
+const ORIGINAL: u64 = 1;
+const REFUND: u64 = 2;
+
 impl BillingAudit {
     fn expect(&mut self, holds: bool, invariant: u8, found: impl FnOnce() -> String) {
         if !holds {
@@ -66,7 +77,7 @@ impl BillingAudit {
         audit
     }
 
-    /// The state of an audit that has seen only events and draws.
+    /// The state of an audit that has seen only events, draws and refund totals.
     ///
     /// # Errors
     /// A violation since the last call.
@@ -74,11 +85,6 @@ impl BillingAudit {
         let sums = [self.refunds, self.wallets.credit, self.wallets.refunds];
         let violation = self.first.take().or_else(|| self.wallets.first.take());
         violation.map_or(Ok(sums), Err)
-    }
-
-    /// Sums can be continued only by a build for which this is the same.
-    pub fn hash_version() -> u128 {
-        hash((1_u128, 2_u64, "version"))
     }
 
     /// Takes a transfer's draw in place of its record.
@@ -101,11 +107,12 @@ impl BillingAudit {
             self.expect(refund.is_some(), 11, || {
                 format!("refund {id} has no transfer")
             });
-            let weighted = hash(original).wrapping_mul(refund.map_or(0, |refund| refund.amount));
+            let weighted = stored_hash(original, ORIGINAL)
+                .wrapping_mul(refund.map_or(0, |refund| refund.amount));
             self.refunds = self
                 .refunds
                 .wrapping_add(weighted)
-                .wrapping_add(hash((id.0, "refund")));
+                .wrapping_add(stored_hash(id.0, REFUND));
         }
         Ok(())
     }
@@ -176,11 +183,11 @@ impl BillingAudit {
             });
         }
         // A row without a total marks a refund.
-        self.refunds = self
-            .refunds
-            .wrapping_sub(total.map_or(hash((id.0, "refund")), |total| {
-                hash(id.0).wrapping_mul(total)
-            }));
+        self.refunds =
+            self.refunds
+                .wrapping_sub(total.map_or(stored_hash(id.0, REFUND), |total| {
+                    stored_hash(id.0, ORIGINAL).wrapping_mul(total)
+                }));
         Ok(())
     }
 

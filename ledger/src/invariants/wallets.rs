@@ -1,6 +1,6 @@
 //! Invariants 14 to 16: credit, cash and spending limits. Like the other billing invariants, they take one pass in constant memory.
 
-use super::billing::hash;
+use super::billing::{hash, stored_hash};
 use super::{Rows, Violation};
 use crate::billing::Refunds;
 use crate::billing::wallet::{
@@ -22,7 +22,7 @@ pub(super) struct WalletAudit {
 }
 
 fn weight(part: &Part) -> u128 {
-    hash((part.grant, part.expires_at)).wrapping_mul(part.amount)
+    stored_hash(part.grant, part.expires_at).wrapping_mul(part.amount)
 }
 
 impl WalletAudit {

@@ -1,5 +1,8 @@
 //! Changing a setting of the cluster.
 
+use crate::archive::{
+    self, SETTING_ARCHIVED, SETTING_RETENTION, SETTING_SEALED, SETTING_SEALED_TIME,
+};
 use crate::event::EventBody;
 use crate::result::ItemResult;
 use crate::setting::{FEATURE_LEVEL_FIRST, SETTING_FEATURE_LEVEL, Setting};
@@ -13,7 +16,7 @@ pub(super) fn change_setting<V: View>(
     overlay: &mut Overlay<'_, V>,
     now: u64,
 ) -> Result<ItemResult, Broken> {
-    let status = check(item, overlay.setting(item.setting));
+    let status = check(item, overlay, now);
     if status == Status::Applied {
         overlay.set_setting(item.setting, item.value);
         overlay.add_event(now, EventBody::SettingChanged(*item))?;
@@ -21,15 +24,25 @@ pub(super) fn change_setting<V: View>(
     Ok(status.at(now))
 }
 
-fn check(item: &Setting, current: Option<u64>) -> Status {
+fn check<V: View>(item: &Setting, overlay: &mut Overlay<'_, V>, now: u64) -> Status {
     if item.reserved != 0 {
         return Status::ReservedField;
     }
-    // A feature level only rises: what older levels wrote stays readable, not the other way round.
-    // One that this code does not know does not get here either.
-    let lowest = current.unwrap_or(u64::from(FEATURE_LEVEL_FIRST));
-    if item.setting == SETTING_FEATURE_LEVEL && item.value >= lowest {
-        return Status::Applied;
+    let current = overlay.setting(item.setting);
+    let lowest = current.unwrap_or(0);
+    let allowed = match item.setting {
+        // A feature level only rises: what older levels wrote stays readable, not the other way round.
+        // One that this code does not know does not get here either.
+        SETTING_FEATURE_LEVEL => current.unwrap_or(FEATURE_LEVEL_FIRST.into())..=u64::MAX,
+        _ if !overlay.has_level(archive::FEATURE_LEVEL) => return Status::ValueOutOfRange,
+        SETTING_RETENTION => 0..=u64::MAX,
+        SETTING_SEALED_TIME => lowest..=now,
+        SETTING_SEALED => lowest..=overlay.clock.sequence,
+        SETTING_ARCHIVED => lowest..=overlay.setting(SETTING_SEALED).unwrap_or(0),
+        _ => return Status::ValueOutOfRange,
+    };
+    match allowed.contains(&item.value) {
+        true => Status::Applied,
+        false => Status::ValueOutOfRange,
     }
-    Status::ValueOutOfRange
 }

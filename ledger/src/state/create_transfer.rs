@@ -76,6 +76,14 @@ pub(super) fn create_transfer<V: View>(
     };
     match overlay.seen(item.id) {
         None => {}
+        Some(_) if overlay.is_archived(item.id) => {
+            if !planted("archived-id-forgotten") {
+                return Ok(LegResult {
+                    status: crate::archive::ARCHIVED,
+                    ..LegResult::default()
+                });
+            }
+        }
         Some(Seen::Refused) => return Ok(Status::IdAlreadyFailed.into()),
         Some(Seen::Applied {
             transfer: existing, ..

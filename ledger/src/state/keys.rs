@@ -153,8 +153,13 @@ pub fn round_one(entry: &EntryReader<'_>, clock: &Clock) -> Keys {
                     keys.namespaces.push(item.namespace);
                 }
             }
-            keys.settings
-                .extend(section.settings().map(|item| item.setting));
+            for item in section.settings() {
+                keys.settings.push(item.setting);
+                if crate::archive::is_setting(item.setting) {
+                    keys.settings
+                        .extend([crate::SETTING_FEATURE_LEVEL, crate::archive::SETTING_SEALED]);
+                }
+            }
         }
     }
     if has_pulse

@@ -26,6 +26,12 @@ pub(super) fn resolve_pending<V: View>(
     if let Err(status) = check_fields(item) {
         return Ok(status.into());
     }
+    if overlay.is_archived(item.pending_id) {
+        return Ok(LegResult {
+            status: crate::archive::ORIGINAL_ARCHIVED,
+            ..LegResult::default()
+        });
+    }
     let Some(pending_slot) = overlay.find_pending(item.pending_id) else {
         let known = matches!(
             overlay.seen(item.pending_id),

@@ -39,6 +39,11 @@ pub trait View {
     fn warm_accounts(&self, _ids: &[AccountId]) {}
     /// What is known of a transfer id.
     fn transfer(&self, id: TransferId) -> Option<Seen>;
+    /// Whether the transfer with this id is archived. [`View::transfer`] must then report the id as used, in any way.
+    fn is_archived(&self, _id: TransferId) -> bool {
+        false
+    }
+
     /// The row of a pending transfer, whatever its status.
     fn pending(&self, id: TransferId) -> Option<Pending>;
     /// The row of a ledger number, registered or not.
@@ -53,6 +58,6 @@ pub trait View {
     fn due(&self, now: u64, limit: usize) -> Vec<Pending>;
     /// True when an account has this timestamp. Asked for imported transfers only.
     fn account_at(&self, timestamp: u64) -> bool;
-    /// True when a transfer has this timestamp. Asked for imported accounts only.
+    /// True when a transfer has this timestamp, or an archived one may have it. Asked for imported accounts only.
     fn transfer_at(&self, timestamp: u64) -> bool;
 }

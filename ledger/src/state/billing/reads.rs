@@ -74,6 +74,7 @@ pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
                             .extend([transfer.debit_account_id, transfer.credit_account_id]);
                         if ((decoded.options.incurred & decoded.options.settles) >> number) & 1 == 1
                         {
+                            keys.transfers.push(transfer.pending_id);
                             keys.pendings.push(transfer.pending_id);
                         }
                     }

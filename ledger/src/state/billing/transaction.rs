@@ -4,6 +4,7 @@
 
 use super::leg::Legs;
 use super::{declines, holds, put, record};
+use crate::archive::ORIGINAL_ARCHIVED;
 use crate::billing::{
     BillingStatus as Status, Leg, Options, Outcome, Row, Transaction, TransactionDetails,
 };
@@ -27,6 +28,9 @@ pub(super) fn apply<V: View>(
     } = transaction;
     if overlay.seen(TransferId(id)).is_some() {
         return Ok(Status::Repeated.code());
+    }
+    if follows_archived(overlay, &transaction) {
+        return Ok(ORIGINAL_ARCHIVED);
     }
     let description = transaction.notes.description;
     overlay.begin_chain();
@@ -64,6 +68,14 @@ pub(super) fn apply<V: View>(
     }
     legs[usize::from(leg)].status = status;
     Ok(status)
+}
+
+/// Whether a leg captures, voids or refunds an archived transfer. That is no decline, so the key stays unused.
+fn follows_archived<V: View>(overlay: &Overlay<'_, V>, transaction: &Transaction<'_>) -> bool {
+    let is_archived =
+        |leg: &Leg| overlay.is_archived(leg.refund_of.unwrap_or(leg.transfer.pending_id));
+    matches!(transaction.declined, Some((_, ORIGINAL_ARCHIVED)))
+        || transaction.legs.iter().any(is_archived)
 }
 
 /// Returns the first declined leg and its result.

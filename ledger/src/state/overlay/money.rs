@@ -102,6 +102,11 @@ impl<V: View> Overlay<'_, V> {
         }
     }
 
+    #[inline]
+    pub(in crate::state) fn is_archived(&self, id: TransferId) -> bool {
+        self.view.is_archived(id)
+    }
+
     /// Adds a transfer that was not seen before and returns its sequence.
     #[inline]
     pub(in crate::state) fn add_transfer(
