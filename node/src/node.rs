@@ -279,7 +279,10 @@ pub async fn run_with_log_dir(
         term_at_start,
     };
     let layers = Layers {
-        admission: admission::start(&door, raft.handle.clone()),
+        admission: match storage.is_read_only() {
+            true => admission::start_without_expiry(&door, raft.handle.clone()),
+            false => admission::start(&door, raft.handle.clone()),
+        },
         query: query::Handle::new(raft.handle.clone(), storage.clone()),
         consensus: raft.handle.clone(),
         storage: storage.clone(),

@@ -18,6 +18,9 @@
 
 pub mod access;
 pub mod api_key;
+// Shared by the node and the CLI.
+#[doc(hidden)]
+pub mod archive;
 pub mod audit;
 pub mod codec;
 pub mod convert;

@@ -122,9 +122,14 @@ pub struct Handle {
 
 /// Starts the task that makes entries and the one that looks for expired transfers.
 pub fn start(config: &Config, consensus: consensus::Handle) -> Handle {
+    tokio::spawn(pulse::run(config.pulse_interval, consensus.clone()));
+    start_without_expiry(config, consensus)
+}
+
+/// The same for an archive, whose holds stay as they were.
+pub(crate) fn start_without_expiry(config: &Config, consensus: consensus::Handle) -> Handle {
     let (queue, waiting) = queue::channel(config.requests_max.max(1));
     tokio::spawn(batcher::run(waiting, consensus.clone()));
-    tokio::spawn(pulse::run(config.pulse_interval, consensus.clone()));
     Handle {
         consensus,
         room: Room::new(config.bytes_max),

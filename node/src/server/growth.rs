@@ -20,12 +20,14 @@ pub(super) struct Growth {
     pub(super) files: u64,
     /// The used share of the nearer limit, descending.
     pub(super) namespaces: Vec<(u32, f64)>,
+    archive_alarms: Vec<String>,
 }
 
 impl Growth {
     fn measure(storage: &storage::Handle) -> Result<Self, storage::Error> {
         let mut growth = Self {
             files: storage.file_count()?,
+            archive_alarms: super::archives::alarms(storage)?,
             namespaces: vec![],
         };
         for row in storage.reader()?.all_namespaces()? {
@@ -52,7 +54,11 @@ impl Growth {
             .iter()
             .filter(|(_, used)| *used >= ALARM_RATIO);
         let full = full.map(|(id, used)| format!("record namespace {id} is {:.0} % full, deleted rows included; see docs/operating/capacity.md", 100.0 * used));
-        files.into_iter().chain(full).collect()
+        files
+            .into_iter()
+            .chain(full)
+            .chain(self.archive_alarms.clone())
+            .collect()
     }
 }
 

@@ -115,10 +115,18 @@ fn contains(reader: &Reader, position: Position) -> Result<bool, storage::Error>
     if sequence > clock.sequence || timestamp > clock.timestamp {
         return Ok(false);
     }
+    let oldest = reader.pruned_sequence() + 1;
+    if oldest > 1 && sequence < oldest {
+        // Only the order of the times is left to check.
+        let next = changes(reader, oldest, oldest + 1)?;
+        return Ok(next
+            .iter()
+            .any(|change| change.timestamp() >= timestamp || is_backdated(change)));
+    }
     // A decoded event has the sequence of its last change and the time of its first.
     let before = changes(
         reader,
-        sequence.saturating_sub(LEGS_MAX as u64 + 1).max(1),
+        sequence.saturating_sub(LEGS_MAX as u64 + 1).max(oldest),
         sequence,
     )?;
     if before.iter().any(|change| change.timestamp() == timestamp) {
@@ -126,7 +134,7 @@ fn contains(reader: &Reader, position: Position) -> Result<bool, storage::Error>
     }
     // Otherwise it is a reading of the clock, and must fall between this change and the next. Imports are backdated, so the
     // first change counts too, and so does the transfer that follows an import's details.
-    let first = changes(reader, 1, 1)?;
+    let first = changes(reader, oldest, oldest)?;
     let after = changes(reader, sequence + 1, sequence + 2)?;
     Ok(first
         .iter()

@@ -6,6 +6,7 @@
 mod access;
 mod accounts;
 mod admin;
+mod archives;
 mod backup;
 mod billing;
 mod context;
@@ -232,6 +233,11 @@ pub async fn serve(
             context
         ))
         .add_service(service!(
+            v1::archives_server::ArchivesServer<archives::Service>,
+            archives::Service(context.clone()),
+            context
+        ))
+        .add_service(service!(
             MembersServer<admin::Service>,
             admin::Service(context.clone()),
             context
@@ -286,6 +292,7 @@ fn reflection() -> tonic_reflection::server::Builder<'static> {
         "Backups",
         "Members",
         "Time",
+        "Archives",
     ]
     .iter()
     .fold(builder, |builder, service| {

@@ -136,7 +136,7 @@ impl Service {
                 }
                 v1::LookupKind::Pendings => {
                     let ids: Vec<TransferId> = ids.into_iter().map(TransferId).collect();
-                    for pending in reader.pendings(&ids)? {
+                    for pending in reader.pendings_unless_archived(&ids)? {
                         match pending {
                             Some(pending) if visible_transfer(&rights, &pending.transfer) => {
                                 answer.push_found(&pending.to_bytes());

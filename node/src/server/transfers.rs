@@ -196,9 +196,10 @@ impl Service {
             let Ok(pending_id) = parse_id(&message.pending_id) else {
                 continue;
             };
-            let stored = tokio::task::block_in_place(|| reader.pending(TransferId(pending_id)));
-            let stored = stored
-                .map_err(|error| storage_failed(self.0.storage(), &error))?
+            let stored = tokio::task::block_in_place(|| {
+                reader.pendings_unless_archived(&[TransferId(pending_id)])
+            });
+            let stored = stored.map_err(|error| storage_failed(self.0.storage(), &error))?[0]
                 .map(|pending| pending.transfer.ledger);
             match stored.or_else(|| same_request.get(&pending_id).copied()) {
                 Some(ledger) => message.ledger = ledger,

@@ -23,6 +23,7 @@ pub(crate) struct Database {
     doomed: AtomicBool,
     merges: AtomicBool,
     compresses_old_files: AtomicBool,
+    is_pruned: AtomicBool,
     /// Of this generation's rows, once there is a use for one.
     pub(crate) id_filter: OnceLock<IdFilter>,
 }
@@ -63,6 +64,7 @@ impl Database {
             doomed: AtomicBool::new(false),
             merges: AtomicBool::new(merges),
             compresses_old_files: AtomicBool::new(false),
+            is_pruned: AtomicBool::new(false),
             id_filter: OnceLock::new(),
         })
     }
@@ -79,6 +81,7 @@ impl Database {
             doomed: AtomicBool::new(false),
             merges: AtomicBool::new(false),
             compresses_old_files: AtomicBool::new(false),
+            is_pruned: AtomicBool::new(false),
             id_filter: OnceLock::new(),
         })
     }
@@ -109,6 +112,16 @@ impl Database {
             }
         }
         Ok(())
+    }
+
+    /// Call it before the first row is pruned.
+    pub(crate) fn note_pruned(&self) {
+        self.is_pruned.store(true, Ordering::SeqCst);
+    }
+
+    /// False spares each reader of a whole history a lookup.
+    pub(crate) fn may_be_pruned(&self) -> bool {
+        self.is_pruned.load(Ordering::SeqCst)
     }
 
     /// The directory goes when the last reader does.

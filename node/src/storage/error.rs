@@ -53,7 +53,29 @@ pub enum Error {
     Failpoint(&'static str),
 }
 
+/// The source of the [`Error::Io`] for a read that needs pruned rows. The released enum can take no further variant.
+#[derive(Error, Debug)]
+#[error("change {0} is archived")]
+struct Archived(u64);
+
 impl Error {
+    /// A read needs the pruned change with this sequence. That is no damage.
+    pub(crate) fn archived(sequence: u64) -> Self {
+        Self::io(
+            "read",
+            Path::new("history"),
+            io::Error::other(Archived(sequence)),
+        )
+    }
+
+    /// The sequence in [`Error::archived`].
+    pub(crate) fn archived_sequence(&self) -> Option<u64> {
+        let Self::Io { source, .. } = self else {
+            return None;
+        };
+        Some(source.get_ref()?.downcast_ref::<Archived>()?.0)
+    }
+
     pub(crate) fn io(what: &'static str, path: &Path, source: io::Error) -> Self {
         Self::Io {
             what,
@@ -78,6 +100,14 @@ impl Error {
             what,
             detail: error.to_string(),
         }
+    }
+}
+
+/// `None` if the read needs pruned rows.
+pub(crate) fn unless_archived<T>(read: Result<T, Error>) -> Result<Option<T>, Error> {
+    match read {
+        Err(error) if error.archived_sequence().is_some() => Ok(None),
+        read => read.map(Some),
     }
 }
 

@@ -7,6 +7,7 @@ use std::thread::JoinHandle;
 use super::error::Error;
 use super::gauges::{self, Gauges};
 use super::mutex::lock;
+use super::prune;
 use super::reader::Reader;
 use super::run;
 use super::shared::Shared;
@@ -34,6 +35,10 @@ impl Threads {
         self.shared.stop();
         for thread in std::mem::take(&mut *lock(&self.running)) {
             let name = thread.thread().name().unwrap_or_default().to_owned();
+            if name == prune::THREAD {
+                // It is joined last, so the run writer has ended.
+                self.shared.abort_compaction();
+            }
             thread.thread().unpark();
             if thread.join().is_err() {
                 tracing::error!(name, "a storage thread panicked");
@@ -53,6 +58,7 @@ impl Handle {
         let threads = vec![
             tree::start(Arc::clone(&shared))?,
             run::start(Arc::clone(&shared))?,
+            prune::start(Arc::clone(&shared))?,
         ];
         Ok(Self {
             shared: Arc::clone(&shared),
@@ -133,6 +139,20 @@ impl Handle {
     /// Why storage gave up, if it did: the node must stop.
     pub fn failure(&self) -> Option<String> {
         lock(&self.shared.queue).failure.clone()
+    }
+
+    /// Why the last attempt to prune failed.
+    pub(crate) fn pruning_failure(&self) -> Option<String> {
+        lock(&self.shared.pruning).failure.clone()
+    }
+
+    /// Whether the node's directory is marked as a restored archive, whose books must not change.
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.shared
+            .config
+            .dir
+            .join(farthing_proto::archive::READ_ONLY_FILE)
+            .exists()
     }
 
     /// Numbers for telemetry and admission.

@@ -29,6 +29,8 @@ pub(crate) struct Lookup {
     /// Sequence of its last change.
     pub(crate) sequence: u64,
     pub(crate) id_ranges: Arc<IdRanges>,
+    /// The blocks up to this sequence may be gone, and are not read.
+    pub(crate) floor: u64,
 }
 
 /// A row of the family `current`, from a window or from disk.
@@ -65,6 +67,15 @@ impl Lead {
             Self::Refused => None,
         }
     }
+}
+
+/// What the id index says about a used id.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[allow(clippy::large_enum_variant)] // as `Lead`
+pub(crate) enum Found {
+    Lead(Lead),
+    /// The sequence of a transfer whose row is not at hand.
+    Old(u64),
 }
 
 impl From<IdEntry> for Lead {
@@ -168,7 +179,7 @@ impl Lookup {
         options: &ReadOptions,
         ids: &[u128],
         mut may_have_row: impl FnMut(u128) -> bool,
-    ) -> Result<Vec<(u128, Lead)>, Error> {
+    ) -> Result<Vec<(u128, Found)>, Error> {
         let mut leads = vec![];
         if ids.is_empty() {
             return Ok(leads);
@@ -194,11 +205,13 @@ impl Lookup {
                 continue;
             }
             if place.refused() {
-                leads.push((id, Lead::Refused));
+                leads.push((id, Found::Lead(Lead::Refused)));
             } else {
                 places.push((place.sequence, place, id));
             }
         }
+        let old = places.extract_if(.., |(sequence, ..)| *sequence <= self.floor);
+        leads.extend(old.map(|(sequence, _, id)| (id, Found::Old(sequence))));
         places.sort_unstable_by_key(|&(sequence, ..)| sequence);
         let mut blocks: Vec<[u8; 8]> = places
             .iter()
@@ -216,7 +229,7 @@ impl Lookup {
                 Error::damaged("transfers", format!("no row of sequence {sequence}"))
             })?;
             let row = TransferRow::from_bytes(sequence, &row);
-            leads.push((id, Lead::Transfer(row)));
+            leads.push((id, Found::Lead(Lead::Transfer(row))));
         }
         leads.sort_unstable_by_key(|&(id, _)| id);
         Ok(leads)
@@ -228,8 +241,11 @@ impl Lookup {
         database: &Database,
         options: &ReadOptions,
         ids: &[u128],
-    ) -> Result<Vec<Option<Lead>>, Error> {
-        let mut leads: Vec<Option<Lead>> = ids.iter().map(|&id| self.window_id(id)).collect();
+    ) -> Result<Vec<Option<Found>>, Error> {
+        let mut leads: Vec<Option<Found>> = ids
+            .iter()
+            .map(|&id| self.window_id(id).map(Found::Lead))
+            .collect();
         let mut missing: Vec<u128> = ids
             .iter()
             .zip(&leads)

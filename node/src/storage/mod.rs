@@ -33,6 +33,7 @@ mod lookup;
 mod merge;
 mod mutex;
 mod prefetch;
+mod prune;
 pub mod query;
 pub mod reader;
 mod recent;
@@ -63,10 +64,12 @@ pub use config::Config;
 pub(crate) use config::Limits;
 pub use damage::{put_aside, put_state_aside};
 pub use digest::Digest;
+pub(crate) use error::unless_archived;
 pub use error::{Error, FAILPOINTS};
 pub use files::used_bytes;
 pub use gauges::{FamilyGauge, Gauges};
 pub use handle::Handle;
+pub(crate) use lookup::Found;
 pub use lookup::Lead;
 pub use prefetch::Prefetched;
 pub use reader::Reader;
@@ -176,6 +179,12 @@ fn load(database: Arc<Database>, generation: u32) -> Result<Published, Error> {
         Some(row) => IdRanges::from_bytes(&row)?,
         None => IdRanges::default(),
     };
+    if database
+        .get(family::CURRENT, &[current::TAG_PRUNED])?
+        .is_some()
+    {
+        database.note_pruned();
+    }
     let committed = applied.log_id;
     Ok(Published {
         database,

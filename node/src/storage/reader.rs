@@ -16,11 +16,13 @@ use self_cell::self_cell;
 use super::AppliedState;
 use super::database::Database;
 use super::error::Error;
-use super::lookup::{Lead, Lookup, RowBytes};
+use super::lookup::{Found, Lead, Lookup, RowBytes};
+use super::rows::pruned::Pruned;
 use super::rows::{commit, current, family};
 use super::shared::{Published, Shared};
 use super::window::KeyHash;
 
+mod pruned;
 mod scan;
 
 pub(crate) use scan::chunk_changes;
@@ -44,6 +46,8 @@ pub struct Reader {
     committed: u64,
     /// The last sequence that the commit record speaks for.
     committed_sequence: u64,
+    /// As of the snapshot; `None` if the history is whole.
+    pruned: Option<Box<Pruned>>,
     /// Counts the rows that requests examine. Background scans have none.
     pub(super) examined: Option<Arc<AtomicU64>>,
 }
@@ -84,13 +88,16 @@ impl Reader {
         }
         let committed_sequence = committed.as_ref().map_or(0, |state| state.clock.sequence);
         let committed = committed.map_or(0, |state| state.index());
-        let lookup = published.lookup(hash);
+        let pruned = pruned_in(&pinned)?.map(Box::new);
+        let mut lookup = published.lookup(hash);
+        lookup.floor = pruned.as_ref().map_or(0, |pruned| pruned.sequence());
         Ok(Some(Self {
             published,
             lookup,
             pinned,
             committed,
             committed_sequence,
+            pruned,
             examined: None,
         }))
     }
@@ -160,11 +167,31 @@ impl Reader {
     /// What transfer ids lead to, in the order of `ids`.
     ///
     /// # Errors
-    /// As [`Reader::account`].
+    /// As [`Reader::account`], and when one of them is archived.
     pub fn transfers(&self, ids: &[TransferId]) -> Result<Vec<Option<Lead>>, Error> {
+        let lead = |found| match found {
+            Found::Lead(lead) => Ok(lead),
+            Found::Old(sequence) => Err(Error::archived(sequence)),
+        };
+        self.find_ids(ids)?
+            .into_iter()
+            .map(|found| found.map(lead).transpose())
+            .collect()
+    }
+
+    /// Like [`Reader::transfers`], with [`Found::Old`] for each archived one.
+    pub(crate) fn find_ids(&self, ids: &[TransferId]) -> Result<Vec<Option<Found>>, Error> {
         let ids: Vec<u128> = ids.iter().map(|id| id.0).collect();
         self.examine(ids.len());
-        self.lookup.ids(self.database(), &self.options(), &ids)
+        let mut all = self.lookup.ids(self.database(), &self.options(), &ids)?;
+        for found in all.iter_mut().flatten() {
+            if let Found::Old(sequence) = *found
+                && let Some(Change::Transfer(row)) = self.kept(sequence)?.map(|kept| kept.change)
+            {
+                *found = Found::Lead(Lead::Transfer(row));
+            }
+        }
+        Ok(all)
     }
 
     /// A pending transfer, whatever its status.
@@ -331,6 +358,25 @@ fn committed_in(pinned: &Pinned) -> Result<Option<AppliedState>, Error> {
         Some(row) => commit::from_bytes(&row).map(Some),
         None => Ok(None),
     }
+}
+
+fn pruned_in(pinned: &Pinned) -> Result<Option<Pruned>, Error> {
+    let database = pinned.borrow_owner();
+    if !database.may_be_pruned() {
+        return Ok(None);
+    }
+    let row = database
+        .multi_get(
+            family::CURRENT,
+            &[[current::TAG_PRUNED]],
+            &snapshot_options(pinned),
+        )?
+        .pop()
+        .flatten();
+    row.map(|row| {
+        Pruned::from_bytes(&row).ok_or_else(|| Error::damaged("pruning record", "malformed row"))
+    })
+    .transpose()
 }
 
 fn snapshot_options(pinned: &Pinned) -> ReadOptions {

@@ -59,6 +59,7 @@ impl Published {
             index: self.applied.index(),
             sequence: self.applied.clock.sequence,
             id_ranges: Arc::clone(&self.id_ranges),
+            floor: 0,
         }
     }
 }
@@ -97,7 +98,17 @@ pub(crate) struct Shared {
     pub(crate) counters: Counters,
     pub(crate) damage: Met,
     pub(crate) tree: Tree,
+    pub(crate) pruning: Mutex<Pruning>,
     used: files::Measured,
+}
+
+/// What other threads need to know of the pruner.
+#[derive(Default)]
+pub(crate) struct Pruning {
+    /// The generation in which it waits for a compaction.
+    pub(crate) compacting: Option<Arc<Database>>,
+    /// Why its last attempt failed.
+    pub(crate) failure: Option<String>,
 }
 
 /// Plain numbers for gauges.
@@ -151,6 +162,7 @@ impl Shared {
             counters: Counters::default(),
             damage: Met::default(),
             tree: Tree::default(),
+            pruning: Mutex::default(),
         }
     }
 
@@ -185,6 +197,15 @@ impl Shared {
     /// Stops what the run writer is doing at its next step, without waiting.
     pub(crate) fn cancel(&self) {
         self.cancellations.fetch_add(1, Ordering::AcqRel);
+    }
+
+    /// Ends the pruner's compaction, which can take hours. Its generation can take no further run.
+    pub(crate) fn abort_compaction(&self) {
+        if let Some(database) = lock(&self.pruning).compacting.take()
+            && let Ok(db) = database.db()
+        {
+            db.cancel_all_background_work(false);
+        }
     }
 
     pub(crate) fn cancellations(&self) -> u64 {

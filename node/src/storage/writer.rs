@@ -10,6 +10,7 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use bytes::Bytes;
+use farthing_ledger::archive::{SETTING_ARCHIVED, SETTING_SEALED, SETTING_SEALED_TIME, Seal};
 use farthing_ledger::{Changes, EntryReader, SETTING_FEATURE_LEVEL};
 
 use super::accounts::AccountCache;
@@ -49,6 +50,7 @@ pub struct Writer {
     bytes_max: usize,
     /// Whether the applied entries have raised the feature level to [`DENSE_LEVEL`].
     is_dense: bool,
+    seal: Seal,
     _threads: Arc<Threads>,
 }
 
@@ -67,6 +69,7 @@ impl Writer {
             transfers_max: 0,
             bytes_max: 0,
             is_dense: is_dense(&shared)?,
+            seal: super::Reader::new(&shared)?.seal()?,
             _threads: threads,
             active,
             shared,
@@ -93,8 +96,11 @@ impl Writer {
                 .first()
                 .map_or(self.active.number, |(window, _)| window.number),
         );
-        let lookup = published.lookup(self.shared.hash);
+        let mut lookup = published.lookup(self.shared.hash);
+        lookup.floor = self.seal.sequence;
         let sources = Sources {
+            shared: &self.shared,
+            seal: self.seal,
             lookup: &lookup,
             database: &published.database,
             recents: &self.recents,
@@ -148,7 +154,23 @@ impl Writer {
         }
         self.applied.digest = digest;
         self.applied.clock = changes.clock_after;
-        self.advance(log_id, membership)
+        let mut may_prune = false;
+        for change in &changes.settings {
+            match change.setting {
+                SETTING_SEALED => self.seal.sequence = change.after,
+                SETTING_SEALED_TIME => self.seal.time = change.after,
+                setting => may_prune |= setting == SETTING_ARCHIVED,
+            }
+        }
+        self.advance(log_id, membership)?;
+        // Pruning waits until this entry is flushed. With a backlog of runs, that comes soon anyway.
+        if may_prune
+            && self.applied.log_id != self.began.log_id
+            && lock(&self.shared.queue).unwritten < SEALED_WINDOWS_MAX
+        {
+            self.seal_window()?;
+        }
+        Ok(())
     }
 
     /// Takes an entry without changes: a blank one, or a membership.
@@ -329,6 +351,7 @@ impl Writer {
         let applied = snapshot::install(&self.shared, &incoming, manifest)?;
         self.applied = applied;
         self.is_dense = is_dense(&self.shared)?;
+        self.seal = super::Reader::new(&self.shared)?.seal()?;
         self.began = self.applied.clone();
         self.began_at = Instant::now();
         self.active = Arc::new(Window::new(self.active.number + 1, self.shared.hash, None));

@@ -88,6 +88,10 @@ reasons! {
     Internal = "INTERNAL", Internal, false;
     /// The caller has seen changes that this cluster's history does not contain.
     HistoryMismatch = "HISTORY_MISMATCH", FailedPrecondition, true;
+    /// A read needs archived history, or a write repeats an id or key that was applied there. Never send it under a new one.
+    Archived = "ARCHIVED", OutOfRange, false;
+    /// A capture, void or refund names an archived transfer. It moved nothing, but other items of the call may have.
+    OriginalArchived = "ORIGINAL_ARCHIVED", OutOfRange, false;
 }
 
 impl Reason {

@@ -179,6 +179,20 @@ const RULES: &[(&str, Needs)] = &[
     ("/farthing.v1.Backups/Take", Needs::Anywhere(Verb::Operate)),
     ("/farthing.v1.Admin/Backup", Needs::Anywhere(Verb::Operate)),
     ("/farthing.v1.Admin/Archive", Needs::Anywhere(Verb::Operate)),
+    ("/farthing.v1.Archives/GetArchives", Needs::WhatItHolds),
+    // Every backup has `operate`, which must not suffice to delete recent history.
+    (
+        "/farthing.v1.Archives/SetRetention",
+        Needs::One(Verb::Govern),
+    ),
+    (
+        "/farthing.v1.Archives/SealHistory",
+        Needs::Anywhere(Verb::Operate),
+    ),
+    (
+        "/farthing.v1.Archives/PruneHistory",
+        Needs::Anywhere(Verb::Operate),
+    ),
 ];
 
 /// The name of a call, for people; empty when there is no rule for it.

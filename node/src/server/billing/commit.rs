@@ -69,7 +69,7 @@ pub(super) fn of_item<T>(result: Result<T, Failure>) -> Result<Result<T, v1::Ref
         Err(Failure::Refused(it))
             if matches!(
                 it.reason,
-                Some(Reason::InvalidField | Reason::PermissionDenied)
+                Some(Reason::InvalidField | Reason::PermissionDenied | Reason::OriginalArchived)
             ) =>
         {
             Ok(Err((*it).into()))

@@ -1,8 +1,11 @@
 //! `farthing.v1.Imports`.
 
+use farthing_ledger::archive::ARCHIVED;
 use farthing_ledger::billing::wallet::RULES_FEATURE_LEVEL;
 use farthing_ledger::billing::{Command, OPTIONS_FEATURE_LEVEL, Options, Transaction};
-use farthing_ledger::{SETTING_FEATURE_LEVEL, SectionKind, Transfer, TransferFlags, TransferId};
+use farthing_ledger::{
+    CreateTransferStatus, SETTING_FEATURE_LEVEL, SectionKind, Transfer, TransferFlags, TransferId,
+};
 use farthing_proto::convert::id::parse_id;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::v1;
@@ -14,7 +17,7 @@ use super::input::{self, invalid};
 use super::{Call, Failure, Service};
 use crate::server::forward;
 use crate::server::transfers::check_count;
-use crate::storage::Lead;
+use crate::storage::{Found, Lead, unless_archived};
 
 #[tonic::async_trait]
 impl Imports for Service {
@@ -70,13 +73,16 @@ async fn import(
             |views, done| match done {
                 Ok((Command::Transaction(sent), [first, leg])) => {
                     if !request.edge_key.is_empty() {
-                        let stored = views
-                            .reader
-                            .transfer(TransferId(sent.id))?
-                            .and_then(|lead| lead.row());
+                        let stored = unless_archived(views.reader.transfer(TransferId(sent.id)))?
+                            .flatten()
+                            .and_then(Lead::row);
                         timestamp = stored.map_or(leg.timestamp, |row| row.transfer.timestamp);
                     }
-                    Ok(first.status)
+                    // A file that is imported again must not fail at rows that have been archived since.
+                    Ok(match first.status {
+                        ARCHIVED => CreateTransferStatus::Exists.code(),
+                        status => status,
+                    })
                 }
                 _ => Err(Refused::new(
                     Reason::Internal,
@@ -154,12 +160,12 @@ async fn find_declined(call: &Call, ids: &[String]) -> Result<v1::FindDeclinedRe
     let ids: Result<Vec<_>, _> = ids.iter().map(|id| parse_id(id).map(TransferId)).collect();
     let ids = ids.map_err(|error| invalid("ids", error))?;
     let found = call
-        .read(None, |views| Ok(views.reader.transfers(&ids)?))
+        .read(None, |views| Ok(views.reader.find_ids(&ids)?))
         .await?;
     Ok(v1::FindDeclinedReply {
         declined: found
             .iter()
-            .map(|lead| matches!(lead, Some(Lead::Refused)))
+            .map(|lead| matches!(lead, Some(Found::Lead(Lead::Refused))))
             .collect(),
     })
 }

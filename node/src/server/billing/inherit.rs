@@ -147,7 +147,8 @@ fn notes(
         let hold = originals::with_id(views, secret, leg)
             .and_then(|(leg, _)| views.find_transfer("original_id", &leg.original_id));
         // Invalid legs are reported when the transaction is prepared.
-        let hold = of_item(hold)?.unwrap_or_default();
+        let hold = of_item(hold.map_err(|failure| failure.of_original(&views.call.context)))?
+            .unwrap_or_default();
         let found = hold
             .map(|hold| views.reader.transaction_of(hold.transfer.id, hold.sequence))
             .transpose()?;

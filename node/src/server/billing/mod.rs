@@ -69,6 +69,24 @@ impl From<storage::Error> for Failure {
 }
 
 impl Failure {
+    /// The pruned change that a read needed.
+    fn archived_sequence(&self) -> Option<u64> {
+        match self {
+            Self::Storage(error) => error.archived_sequence(),
+            Self::Refused(_) => None,
+        }
+    }
+
+    /// Reads a failure to find archived rows as one about the original of a capture, void or refund.
+    fn of_original(self, context: &Context) -> Self {
+        match self.archived_sequence() {
+            Some(sequence) => {
+                super::archives::of_original(context.storage(), Some(sequence)).into()
+            }
+            None => self,
+        }
+    }
+
     fn refused(self, context: &Context) -> Refused {
         match self {
             Self::Refused(refused) => *refused,

@@ -1,9 +1,11 @@
 //! The results of transactions. They are built from stored rows that never change, so a replay gets the same.
 
+use farthing_ledger::archive::ORIGINAL_ARCHIVED;
 use farthing_ledger::billing::wallet::{Decline, SUSPENSE_CODE};
 use farthing_ledger::billing::{BillingStatus, Command, TransactionDetails};
 use farthing_ledger::{AccountId, Balances, CreateTransferStatus, TransferId};
 use farthing_proto::convert::{self, id::format_id};
+use farthing_proto::error::Refused;
 use farthing_proto::v1;
 
 use super::super::transfers::check_count;
@@ -12,7 +14,8 @@ use super::hashes::Secret;
 use super::wallets::details::WalletDetails;
 use super::wallets::view;
 use super::{Call, Failure, Views, input};
-use crate::storage::{Error, Lead};
+use crate::server::archives;
+use crate::storage::{Error, Lead, unless_archived};
 
 pub(super) const KEY_CONFLICT: &str = "key_conflict";
 
@@ -56,12 +59,19 @@ pub(super) fn finish(
             ..status(REFUSED)
         });
     };
+    let storage = views.call.context.storage();
+    if first.status == ORIGINAL_ARCHIVED {
+        return Ok(refused(archives::of_original(storage, None)));
+    }
     let found = match BillingStatus::from_code(first.status) {
         Some(BillingStatus::Ok) => {
             let refunds = sent.legs.iter().map(|leg| leg.refund_of.map(|id| id.0));
             return applied(views, sent.id, refunds, first.timestamp, parts);
         }
-        Some(BillingStatus::Repeated) => stored(views, sent.id, parts)?,
+        Some(BillingStatus::Repeated) => match stored(views, sent.id, parts) {
+            Err(error) => return refuse_if_archived(views, error),
+            Ok(found) => found,
+        },
         Some(BillingStatus::Malformed) => return Ok(status(status_name(first.status))),
         _ => declined(views, sent.id, parts)?,
     };
@@ -69,6 +79,22 @@ pub(super) fn finish(
         Some((fingerprint, result)) if fingerprint == sent.fingerprint => result,
         _ => status(KEY_CONFLICT),
     })
+}
+
+fn refused(refusal: Refused) -> v1::TransactionResult {
+    v1::TransactionResult {
+        refusal: Some(refusal.into()),
+        ..status(REFUSED)
+    }
+}
+
+/// One archived key must not fail the others in its request.
+fn refuse_if_archived(views: &Views<'_>, error: Error) -> Result<v1::TransactionResult, Error> {
+    let sequence = error.archived_sequence().ok_or(error)?;
+    Ok(refused(archives::of_repeat(
+        views.call.context.storage(),
+        sequence,
+    )))
 }
 
 pub(super) fn get(
@@ -89,10 +115,17 @@ pub(super) fn get(
     };
     for key in &request.references {
         let id = secret.map(|secret| secret.transaction_id(&call.principal, key));
-        let found = id.map(|id| stored(views, id, parts)).transpose()?.flatten();
-        let result = match found {
-            Some((_, result)) => result,
-            None => of_edge_key(views, key, parts)?,
+        let found = id
+            .map(|id| stored(views, id, parts))
+            .transpose()
+            .map_err(Failure::from);
+        let result = found.and_then(|found| match found.flatten() {
+            Some((_, result)) => Ok(result),
+            None => of_edge_key(views, key, parts),
+        });
+        let result = match result {
+            Err(Failure::Storage(error)) => refuse_if_archived(views, error)?,
+            result => result?,
         };
         items += 1 + result.transfers.len();
         check_count("transactions and legs", items)?;
@@ -201,8 +234,9 @@ fn declined(
     {
         result.exceeded_limit =
             view::exceeded(views, account.ledger, account.id, exceeded.as_ref())?;
-        if parts.balances {
-            let balances = views.reader.balances_at_decline(&decline)?;
+        if parts.balances
+            && let Some(balances) = unless_archived(views.reader.balances_at_decline(&decline))?
+        {
             set_balance(views, &mut result, account.ledger, account.id, &balances)?;
         }
     }

@@ -1,7 +1,7 @@
 //! Turns keyed transactions into commands.
 
-use farthing_ledger::SectionKind;
 use farthing_ledger::billing::{Command, LEGS_MAX, Transaction};
+use farthing_ledger::{SectionKind, TransferId};
 use farthing_proto::v1;
 
 use super::super::transfers::check_count;
@@ -38,18 +38,22 @@ pub(super) fn prepare<'a>(
         return Err(invalid("legs", "a transaction must have 1 to 64 legs"));
     }
     let mut content = Fingerprint::new(&notes);
-    let mut plan = Plan::new(views, message)?;
+    let (mut plan, mut archived) = (Plan::new(views, message)?, None);
     for (number, leg) in message.legs.iter().enumerate() {
         let (leg, risk) = super::risk::split(views, leg)?;
         let leg = leg.as_ref();
-        originals::with_id(views, secret, leg)
-            .and_then(|(leg, further)| {
-                plan.add(views, &leg, risk)?;
-                further
-                    .iter()
-                    .try_for_each(|leg| plan.add_further_refund(views, leg))
-            })
-            .map_err(|it| input::renamed(it, |field| format!("legs[{number}].{field}")))?;
+        let added = originals::with_id(views, secret, leg).and_then(|(leg, further)| {
+            plan.add(views, &leg, risk)?;
+            further
+                .iter()
+                .try_for_each(|leg| plan.add_further_refund(views, leg))
+        });
+        match added {
+            Err(failure) if failure.archived_sequence().is_some() => archived = Some(failure),
+            added => {
+                added.map_err(|it| input::renamed(it, |field| format!("legs[{number}].{field}")))?
+            }
+        }
         for reference in [
             &leg.debit_account,
             &leg.credit_account,
@@ -76,6 +80,14 @@ pub(super) fn prepare<'a>(
     }
     terms::fingerprint(message, &mut content);
     let (id, fingerprint) = (secret.transaction_id(principal, key), content.finish());
+    if let Some(failure) = archived {
+        // A repeat must get its first result. Otherwise the caller would book that refund again as a transfer.
+        if views.reader.find_ids(&[TransferId(id)])? == [None] {
+            views.has_missed = true;
+            return Err(failure.of_original(&views.call.context));
+        }
+        plan = Plan::of_repeat();
+    }
     let Plan {
         legs,
         options,

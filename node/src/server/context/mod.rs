@@ -111,6 +111,7 @@ struct Inner {
     forwarding: Room,
     growth: arc_swap::ArcSwap<Growth>,
     stopping: watch::Sender<bool>,
+    is_read_only: bool,
     started: Instant,
 }
 
@@ -135,6 +136,7 @@ impl Context {
         let inner = Inner {
             names: Arc::new(Names::new(storage.clone())),
             secret: OnceLock::new(),
+            is_read_only: storage.is_read_only(),
             identity,
             doors,
             admission,
@@ -370,7 +372,20 @@ impl Context {
                 access.note_changes(sections, answer.as_ref().ok().map(|answer| &answer.results));
             }
         }
-        answer
+        let mut answer = answer?;
+        super::archives::check_results(sections, &mut answer.results)?;
+        Ok(answer)
+    }
+
+    /// Refuses on a node that serves an archive.
+    pub(super) fn require_writable(&self) -> Result<(), Refused> {
+        match self.inner.is_read_only {
+            true => Err(Refused::new(
+                Reason::PermissionDenied,
+                "this node serves an archive, which is read-only",
+            )),
+            false => Ok(()),
+        }
     }
 
     /// Reserves room in the admission queue.
@@ -380,6 +395,9 @@ impl Context {
         work: Priority,
         bytes: usize,
     ) -> Result<Permit, Refused> {
+        if !access.is_own() {
+            self.require_writable()?;
+        }
         let admission = &self.inner.admission;
         admission
             .check_priority(work)

@@ -73,6 +73,9 @@ pub(in crate::server) fn storage_failed(
     storage: &storage::Handle,
     error: &storage::Error,
 ) -> Refused {
+    if let Some(sequence) = error.archived_sequence() {
+        return crate::server::archives::of_read(storage, sequence);
+    }
     storage.note_damage(error);
     tracing::error!(%error, "a read from storage failed");
     Refused::new(

@@ -11,7 +11,8 @@ use super::announced::Announced;
 use super::{Sources, due};
 use crate::storage::accounts::AccountCache;
 use crate::storage::error::Error;
-use crate::storage::lookup::Lead;
+use crate::storage::lookup::{Found, Lead};
+use crate::storage::reader::{Change, Reader};
 use crate::storage::rows::{current, family, u64_at};
 use crate::storage::window::KnownRow;
 
@@ -20,6 +21,8 @@ use crate::storage::window::KnownRow;
 pub(super) struct Gathered {
     pub(super) absent_accounts: HashSet<AccountId>,
     pub(super) transfers: HashMap<TransferId, Seen>,
+    /// Ids that the seal covers. They look refused and have no pending row, whether or not this node has pruned them.
+    pub(super) archived: HashSet<TransferId>,
     pub(super) pendings: HashMap<TransferId, Option<Pending>>,
     pub(super) ledgers: HashMap<u32, Option<Ledger>>,
     pub(super) records: HashMap<RecordKey, Option<Record>>,
@@ -86,8 +89,32 @@ impl Gathered {
         sources: &mut Sources<'_>,
         ids: &[TransferId],
     ) -> Result<(), Error> {
-        for (id, lead) in super::ids::used(sources, ids)? {
-            self.transfers.insert(TransferId(id), seen(lead));
+        let mut sealed = Vec::new();
+        for (id, found) in super::ids::used(sources, ids)? {
+            match found {
+                Found::Old(sequence) => sealed.push((TransferId(id), sequence)),
+                Found::Lead(Lead::Transfer(row)) if row.sequence <= sources.seal.sequence => {
+                    sealed.push((TransferId(id), row.sequence));
+                }
+                Found::Lead(lead) => drop(self.transfers.insert(TransferId(id), seen(lead))),
+            }
+        }
+        if sealed.is_empty() {
+            return Ok(());
+        }
+        // The pruner may be deleting these rows, so they are read from a snapshot.
+        let reader = Reader::new(sources.shared)?;
+        for (id, sequence) in sealed {
+            let lead = match reader.change(sequence)? {
+                Some(Change::Transfer(row)) if !sources.seal.covers(&row, &reader)? => {
+                    Lead::Transfer(row)
+                }
+                _ => {
+                    self.archived.insert(id);
+                    Lead::Refused
+                }
+            };
+            self.transfers.insert(id, seen(lead));
         }
         Ok(())
     }
@@ -98,8 +125,10 @@ impl Gathered {
         let found = sources
             .lookup
             .pendings(sources.database, &ReadOptions::default(), &ids)?;
-        self.pendings
-            .extend(ids.into_iter().map(TransferId).zip(found));
+        for (id, hold) in ids.into_iter().map(TransferId).zip(found) {
+            self.pendings
+                .insert(id, hold.filter(|_| !self.archived.contains(&id)));
+        }
         Ok(())
     }
 
@@ -149,9 +178,13 @@ impl Gathered {
         let clock = sources.clock;
         // Later than the last of its kind cannot be taken: the common case of an import in order.
         accounts.retain(|&timestamp| timestamp <= clock.account_timestamp);
-        transfers.retain(|&timestamp| timestamp <= clock.transfer_timestamp);
+        transfers.retain(|&timestamp| {
+            timestamp <= clock.transfer_timestamp || timestamp < sources.seal.time
+        });
         tidy(&mut accounts);
         tidy(&mut transfers);
+        self.transfer_times
+            .extend(transfers.extract_if(.., |timestamp| *timestamp < sources.seal.time));
         let recent = |timestamp: &u64| {
             sources
                 .recents

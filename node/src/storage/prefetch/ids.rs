@@ -10,7 +10,7 @@ use rocksdb::ReadOptions;
 use super::Sources;
 use crate::storage::database::Database;
 use crate::storage::error::Error;
-use crate::storage::lookup::Lead;
+use crate::storage::lookup::Found;
 use crate::storage::rows::family;
 use crate::storage::rows::ids::{NEAR, sort_by_id};
 
@@ -21,9 +21,10 @@ const STRETCH_IDS_MIN: usize = 32;
 pub(super) fn used(
     sources: &mut Sources<'_>,
     ids: &[TransferId],
-) -> Result<Vec<(u128, Lead)>, Error> {
+) -> Result<Vec<(u128, Found)>, Error> {
     let lookup = sources.lookup;
-    let mut used = lookup.window_ids(ids);
+    let recent = lookup.window_ids(ids).into_iter();
+    let mut used: Vec<_> = recent.map(|(id, lead)| (id, Found::Lead(lead))).collect();
     used.sort_unstable_by_key(|&(id, _)| id);
     let mut open: Vec<u128> = ids.iter().map(|id| id.0).collect();
     sort_by_id(&mut open, |&id| id);

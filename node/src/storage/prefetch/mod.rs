@@ -10,6 +10,7 @@ mod parallel;
 
 use std::cell::Cell;
 
+use farthing_ledger::archive::Seal;
 use farthing_ledger::billing::Row;
 use farthing_ledger::{
     Account, AccountId, Clock, EntryReader, Keys, Ledger, NamespaceTotals, Pending, Record,
@@ -21,6 +22,7 @@ use super::database::Database;
 use super::error::Error;
 use super::lookup::Lookup;
 use super::recent::{Place, Recent};
+use super::shared::Shared;
 use gather::Gathered;
 
 /// The view of one entry: the state after the entry before it, as far as the entry can ask.
@@ -34,6 +36,8 @@ pub struct Prefetched<'a> {
 
 /// Where the answers come from.
 pub(crate) struct Sources<'a> {
+    pub(crate) shared: &'a Shared,
+    pub(crate) seal: Seal,
     pub(crate) lookup: &'a Lookup,
     pub(crate) database: &'a Database,
     pub(crate) recents: &'a [Recent],
@@ -168,6 +172,11 @@ impl View for Prefetched<'_> {
             return None;
         }
         self.gathered.transfers.get(&id).copied()
+    }
+
+    #[inline]
+    fn is_archived(&self, id: TransferId) -> bool {
+        self.gathered.archived.contains(&id)
     }
 
     fn pending(&self, id: TransferId) -> Option<Pending> {

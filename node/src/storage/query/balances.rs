@@ -8,7 +8,7 @@ use farthing_ledger::{AccountId, Balances as Amounts, EventBody, Order, Transfer
 
 use super::walk::{Step, Walk};
 use super::{Page, Paging, Span};
-use crate::storage::error::Error;
+use crate::storage::error::{Error, unless_archived};
 use crate::storage::reader::{Change, Reader};
 use crate::storage::window::ListKey;
 
@@ -124,18 +124,15 @@ impl Reader {
         let Some(found) = self.account(account)? else {
             return Ok(None);
         };
-        let span = self.transfer_span(0, Some(time))?;
-        let keys = [ListKey::History(account.0)];
-        let mut walk = Walk::open(self, &keys, Order::Reversed, span)?;
+        let high = self.transfer_span(0, Some(time))?.high;
         // Only expiries can be later than what stands behind them in the log.
-        while let Step::Found(posting) = walk.next(u64::MAX)? {
-            let row = balance_row(account, self.change_at(posting)?);
-            if let Some(row) = row.filter(|row| row.timestamp <= time) {
-                return Ok(Some(row.balances));
-            }
-            if Instant::now() >= until {
-                return Err(Error::Cancelled("the query timed out"));
-            }
+        let last = self.last_change_where(account, high, |row| {
+            row.timestamp <= time || Instant::now() >= until
+        })?;
+        match last {
+            Some(row) if row.timestamp <= time => return Ok(Some(row.balances)),
+            Some(_) => return Err(Error::Cancelled("the query timed out")),
+            None => {}
         }
         Ok((found.timestamp <= time).then(Amounts::default))
     }
@@ -175,8 +172,11 @@ impl Reader {
         let last = self.last_change_where(account, high, |row| {
             left -= 1;
             left == 0 || closes(&row.transfer)
-        })?;
-        Ok(last.map(|row| row.transfer).filter(closes))
+        });
+        Ok(unless_archived(last)?
+            .flatten()
+            .map(|row| row.transfer)
+            .filter(closes))
     }
 
     fn last_change_where(
@@ -188,14 +188,25 @@ impl Reader {
         let span = Span { low: 1, high };
         let keys = [ListKey::History(account.0)];
         let mut walk = Walk::open(self, &keys, Order::Reversed, span)?;
-        while let Step::Found(posting) = walk.next(u64::MAX)? {
-            if let Some(row) = balance_row(account, self.change_at(posting)?)
-                && matches(&row)
-            {
-                return Ok(Some(row));
+        loop {
+            match walk.next(u64::MAX)? {
+                Step::Found(posting) => {
+                    if let Some(row) =
+                        balance_row(account, self.change_at(posting)?).filter(&mut matches)
+                    {
+                        return Ok(Some(row));
+                    }
+                }
+                Step::Archived(sequence) => {
+                    let last = self
+                        .opening(account)?
+                        .and_then(|opening| balance_row(account, opening.last));
+                    let last = last.filter(|row| row.sequence == sequence && matches(row));
+                    return last.map(Some).ok_or_else(|| Error::archived(sequence));
+                }
+                Step::Weary | Step::End => return Ok(None),
             }
         }
-        Ok(None)
     }
 }
 

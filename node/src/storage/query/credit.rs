@@ -7,7 +7,7 @@ use farthing_ledger::billing::wallet::{DrawKind, Notice, PostedCredit, Wallet};
 use farthing_ledger::{Account, AccountId, Order, Record};
 
 use super::sums::is_settled;
-use super::walk::{Step, Walk};
+use super::walk::Walk;
 use super::{BalanceRow, Mark, Paging, Span};
 use crate::storage::reader::Change;
 use crate::storage::rows::catalog::Topic;
@@ -105,7 +105,7 @@ impl Reader {
             high: high + 1,
         };
         let mut walk = Walk::open(self, &events, Order::Forward, span)?;
-        while let Step::Found(posting) = walk.next(u64::MAX)? {
+        while let Some(posting) = walk.next_posting()? {
             if let Change::Event(event) = self.change_at(posting)?
                 && matches!(Notice::of(&event), Some((wallet, Notice::Granted(_))) if wallet == account)
             {

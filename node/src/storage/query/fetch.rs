@@ -16,7 +16,9 @@ impl Reader {
     /// The changes at places that lists gave, in the same order.
     pub(super) fn changes_at(&self, postings: &[Posting]) -> Result<Vec<Change>, Error> {
         self.examine(postings.len());
-        let on_disk = |posting: &&Posting| posting.sequence <= self.committed_sequence();
+        let on_disk = |posting: &&Posting| {
+            (self.pruned_sequence() + 1..=self.committed_sequence()).contains(&posting.sequence)
+        };
         let mut transfers = HashMap::new();
         let mut others = HashMap::new();
         let (of_events, of_transfers): (Vec<&Posting>, Vec<&Posting>) = postings
@@ -31,6 +33,11 @@ impl Reader {
             let sequence = posting.sequence;
             if sequence > self.committed_sequence() {
                 return self.recent_change(sequence)?.ok_or_else(|| lacks(sequence));
+            }
+            if sequence <= self.pruned_sequence() {
+                return self
+                    .old_change(sequence)?
+                    .ok_or_else(|| Error::archived(sequence));
             }
             let transfer = transfers.remove(&sequence).map(Change::Transfer);
             let change = transfer.or_else(|| others.remove(&sequence).map(Change::Event));
@@ -93,11 +100,12 @@ impl Reader {
         Ok(())
     }
 
-    /// The change with a sequence.
+    /// The change with a sequence, unless it is archived.
     pub(crate) fn change(&self, sequence: u64) -> Result<Option<Change>, Error> {
         self.examine(1);
         match sequence {
             0 => Ok(None),
+            _ if sequence <= self.pruned_sequence() => self.old_change(sequence),
             _ if sequence > self.committed_sequence() => self.recent_change(sequence),
             _ => Ok(self.changes_on_disk(&[sequence])?.pop()),
         }

@@ -9,11 +9,12 @@ use farthing_ledger::{
 
 use super::balances::balance_row;
 use super::walk::Walk;
-use super::{Cause, Mark, Page, Paging, Span};
+use super::{Cause, Effort, Mark, Page, Paging, Span};
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
+use crate::storage::rows::pruned::Kept;
 use crate::storage::rows::user_data::{Field, Of};
-use crate::storage::rows::{billing, family, u64_key};
+use crate::storage::rows::{billing, current, family, u64_key};
 use crate::storage::window::ListKey;
 
 impl Reader {
@@ -31,11 +32,27 @@ impl Reader {
         } = hold.transfer;
         let index = [ListKey::UserData(Field::Bits128, Of::Holds, id.0)];
         let histories = [debit_account_id, credit_account_id].map(|it| ListKey::History(it.0));
-        let span = Span {
+        let whole = Span {
             low: hold.sequence + 1,
             high: self.applied().clock.sequence,
         };
-        for lists in [&index[..], &histories] {
+        let retained = Span {
+            low: whole.low.max(self.pruned_sequence() + 1),
+            ..whole
+        };
+        let pruned = Span {
+            high: self.pruned_sequence(),
+            ..whole
+        };
+        let mut searches = vec![
+            (&index[..], retained),
+            (&histories, retained),
+            (&histories, pruned),
+        ];
+        if hold.sequence > self.holds_indexed_after()? {
+            searches.remove(1);
+        }
+        for (lists, span) in searches {
             let mut paging = Paging {
                 order: Order::Forward,
                 after: None,
@@ -72,6 +89,7 @@ impl Reader {
     ) -> Result<Page<Pending>, Error> {
         let flushed = self.committed_sequence();
         let unindexed = self.holds_indexed_after()?.min(flushed);
+        let pruned = self.pruned_sequence().min(unindexed);
         let mut high = Span {
             low: 1,
             high: self.applied().clock.sequence,
@@ -84,13 +102,14 @@ impl Reader {
                 limit: paging.limit - rows.len(),
                 ..*paging
             };
-            let low = [flushed, unindexed]
+            let low = [flushed, unindexed, pruned]
                 .into_iter()
                 .find(|end| *end < high)
                 .unwrap_or(0)
                 + 1;
             let page = match high > unindexed && high <= flushed {
                 true => self.indexed_holds(account, high, part.limit)?,
+                false if high <= pruned => self.kept_holds(account, high, &part)?,
                 false => self.holds_in_history(account, Span { low, high }, &part)?,
             };
             let holds = self.pendings(&page.rows)?.into_iter().flatten();
@@ -130,6 +149,38 @@ impl Reader {
                 page.next = Some(Mark::at(
                     key.get(17..).and_then(u64_key).ok_or_else(malformed)?,
                 ));
+                break;
+            }
+            rows.prev();
+        }
+        rows.status().map_err(Error::database("read open holds"))?;
+        Ok(page)
+    }
+
+    /// The unindexed holds up to the pruned sequence `high` that were open when they were pruned.
+    fn kept_holds(
+        &self,
+        account: AccountId,
+        high: u64,
+        paging: &Paging,
+    ) -> Result<Page<TransferId>, Error> {
+        let (mut page, mut effort) = (Page::empty(), Effort::new(paging));
+        if self.pruned().replayed.unindexed_holds == 0 {
+            return Ok(page);
+        }
+        let mut rows = self.iterator(family::CURRENT, false)?;
+        rows.seek_for_prev(Kept::key(high));
+        while let Some((key @ [current::TAG_KEPT, ..], value)) = rows.item() {
+            let kept = Kept::read(key, value)
+                .ok_or_else(|| Error::damaged("kept change", "malformed row"))?;
+            let sequence = kept.change.sequence();
+            page.rows.extend(
+                balance_row(account, kept.change)
+                    .filter(|_| kept.is_open)
+                    .map(|row| row.transfer.id),
+            );
+            if page.rows.len() >= paging.limit || effort.spent(1) {
+                page.next = Some(Mark::at(sequence));
                 break;
             }
             rows.prev();

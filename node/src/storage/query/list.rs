@@ -1,6 +1,6 @@
 //! One list of changes, walked in either direction: its rows on disk up to the commit record, the windows above it.
 
-use farthing_ledger::Order;
+use farthing_ledger::{AccountId, Order};
 use rocksdb::DBRawIterator;
 
 use crate::storage::error::Error;
@@ -14,6 +14,8 @@ use crate::storage::window::{Found, ListKey};
 
 /// Set in the side of what is an event and not a transfer.
 pub(super) const EVENT: u8 = EXPIRY;
+/// Set in the side of a pruned sequence that may or may not have been in the list.
+pub(super) const UNKNOWN: u8 = 4;
 
 /// See the module.
 pub(super) struct List<'a> {
@@ -30,6 +32,8 @@ pub(super) struct List<'a> {
     committed_sequence: u64,
     /// The cut ends here.
     last_sequence: u64,
+    /// Pruning has deleted its rows up to here, except in a history that is kept whole.
+    pub(super) floor: u64,
 }
 
 impl<'a> List<'a> {
@@ -43,6 +47,7 @@ impl<'a> List<'a> {
         if let ListKey::Catalog(_) = key {
             // Deleted rows of open holds come just before.
             options.set_iterate_lower_bound([TAG_CATALOG]);
+            options.set_iterate_upper_bound([TAG_CATALOG + 1]);
         }
         let database = reader.database();
         let mut list = Self {
@@ -56,6 +61,7 @@ impl<'a> List<'a> {
             windows: vec![],
             committed_sequence: reader.committed_sequence(),
             last_sequence: reader.applied().clock.sequence,
+            floor: 0,
         };
         list.switch(key)?;
         Ok(list)
@@ -71,6 +77,10 @@ impl<'a> List<'a> {
             ListKey::History(account) => account.to_be_bytes().to_vec(),
             ListKey::UserData(field, of, value) => field.list(of, value),
             ListKey::Catalog(topic) => topic.list(),
+        };
+        self.floor = match key {
+            ListKey::Catalog(_) | ListKey::UserData(_, Of::Accounts, _) => 0,
+            _ => self.reader.pruned_sequence(),
         };
         self.row.clear();
         let windows = self
@@ -88,9 +98,32 @@ impl<'a> List<'a> {
     /// The nearest change from `from` on in `order`, `from` included.
     pub(super) fn seek(&mut self, order: Order, from: u64) -> Result<Option<Posting>, Error> {
         self.reader.examine(1);
+        let floor = self.floor;
+        let listed = match order {
+            Order::Forward if from > floor || floor == 0 => return self.at_or_after(from),
+            Order::Forward => None,
+            Order::Reversed => self.at_or_before(from)?,
+        };
+        if floor == 0 || listed.is_some_and(|posting| posting.sequence > floor) {
+            return Ok(listed);
+        }
+        let (low, high) = match self.key {
+            ListKey::History(account) => match self.reader.opening(AccountId(account))? {
+                Some(opening) if !opening.is_whole => (opening.first, opening.last.sequence()),
+                _ if order == Order::Forward => return self.at_or_after(from),
+                _ => return Ok(listed),
+            },
+            _ => (1, floor),
+        };
+        let unknown = |sequence| Posting {
+            sequence,
+            side: UNKNOWN,
+            offset: 0,
+        };
         match order {
-            Order::Forward => self.at_or_after(from),
-            Order::Reversed => self.at_or_before(from),
+            Order::Forward if from > high => self.at_or_after(floor + 1),
+            Order::Forward => Ok(Some(unknown(from.max(low)))),
+            Order::Reversed => Ok((from >= low).then(|| unknown(from.min(high)))),
         }
     }
 

@@ -11,6 +11,7 @@
 //! in the order of the log, between the transfers around that range.
 
 mod accounts;
+mod archives;
 mod balances;
 mod controls;
 mod credit;

@@ -63,9 +63,14 @@ impl Reader {
         sequences.sort_unstable();
         sequences.dedup();
         self.examine(sequences.len());
+        let (old, retained) =
+            sequences.split_at(sequences.partition_point(|it| *it <= self.pruned_sequence()));
         let (stored, recent) =
-            sequences.split_at(sequences.partition_point(|it| *it <= self.committed_sequence()));
+            retained.split_at(retained.partition_point(|it| *it <= self.committed_sequence()));
         let mut changes = self.changes_on_disk(stored)?;
+        for sequence in old {
+            changes.extend(self.old_change(*sequence)?);
+        }
         for sequence in recent {
             changes.extend(self.recent_change(*sequence)?);
         }
@@ -81,6 +86,9 @@ impl Reader {
 
     /// The time of the oldest transfer.
     pub(crate) fn first_transfer_time(&self) -> Result<Option<u64>, Error> {
+        if let (1.., time) = self.pruned().first_transfer {
+            return Ok(Some(time));
+        }
         let first = self
             .first_transfer_at(1)?
             .map(|sequence| self.change(sequence));

@@ -148,9 +148,14 @@ impl Reader {
                 limit: paging.limit - page.rows.len(),
                 ..*paging
             };
-            let is_rare = steps >= FREE_STEPS + page.rows.len() / ROWS_PER_STEP;
-            let part = match is_rare {
-                true => query(&rest, self.few_accounts(scopes)?.as_deref())?,
+            let mut is_rare = steps >= FREE_STEPS + page.rows.len() / ROWS_PER_STEP;
+            let over_own = || query(&rest, self.few_accounts(scopes)?.as_deref());
+            let is_archived = |part: &Result<Page<T>, Error>| {
+                part.as_ref()
+                    .is_err_and(|error| error.archived_sequence().is_some())
+            };
+            let mut part = match is_rare {
+                true => over_own(),
                 // A query that is out of time takes one step.
                 false => query(
                     &Paging {
@@ -158,8 +163,16 @@ impl Reader {
                         ..rest
                     },
                     None,
-                )?,
+                ),
             };
+            // The archived rows may all be those of other tenants.
+            if !is_rare && is_archived(&part) {
+                (part, is_rare) = (over_own(), true);
+            }
+            if steps > 0 && is_archived(&part) {
+                return Ok(page);
+            }
+            let part = part?;
             page.rows.extend(part.rows);
             (page.next, steps) = (part.next, steps + 1);
             if is_rare

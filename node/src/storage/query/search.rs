@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use crate::storage::Lead;
 use farthing_ledger::billing::{BillingEvent, LEGS_MAX, Notes};
-use farthing_ledger::{Account, AccountId, Event, Order, Transfer, TransferFilter, TransferRow};
+use farthing_ledger::{
+    Account, AccountId, Event, Order, Transfer, TransferFilter, TransferId, TransferRow,
+};
 
 use super::union::Union;
-use super::walk::{Source, Step, Walk};
+use super::walk::{Source, Walk};
 use super::{Mark, Page, Paging, Scope, Span};
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
@@ -40,12 +43,21 @@ impl Reader {
             .map(|it| ListKey::UserData(Field::Bits64, Of::Terms, it.hash()))
             .collect();
         // A page may start among the legs of a transaction, whose event precedes them.
+        let retained = self.pruned_sequence() + 1;
+        let lowest = if span.low >= retained { retained } else { 1 };
         let events = Span {
-            low: span.low.saturating_sub(LEGS_MAX as u64).max(1),
+            low: span.low.saturating_sub(LEGS_MAX as u64).max(lowest),
             ..span
         };
         let (mut rows, mut end) = (vec![], Ok(None));
-        let walk = Walk::open(self, &lists, paging.order, events)?.and(accounts);
+        let mut walk = Walk::open(self, &lists, paging.order, events)?;
+        if terms
+            .iter()
+            .all(|term| matches!(term, Term::AccountPair(..) | Term::EdgeKey(..)))
+        {
+            walk = walk.unpruned();
+        }
+        let walk = walk.and(accounts);
         let walked = self.walk_changes(
             walk,
             &Paging {
@@ -103,7 +115,12 @@ impl Reader {
             .iter()
             .map(|(key, value)| Term::TransactionPair(key, value));
         let terms: Vec<_> = pairs.chain(refund_of.map(Term::RefundOf)).collect();
-        let span = self.transfer_span(filter.timestamp_min, filter.timestamp_max)?;
+        let mut span = self.transfer_span(filter.timestamp_min, filter.timestamp_max)?;
+        // Refunds follow their original, so those of a retained transfer need no archive.
+        if let Some(original) = refund_of.filter(|_| span.low <= self.pruned_sequence()) {
+            let row = self.transfer(TransferId(original))?.and_then(Lead::row);
+            span.low = span.low.max(row.map_or(span.high + 1, |row| row.sequence));
+        }
         let expand = |event: &Event| match BillingEvent::of(event) {
             Some(BillingEvent::Transaction(id, details)) if has_all(&details.notes, metadata) => {
                 let legs = self
@@ -215,7 +232,7 @@ impl Reader {
             Order::Reversed,
             Span { low: 1, high },
         )?;
-        while let Step::Found(posting) = walk.next(u64::MAX)? {
+        while let Some(posting) = walk.next_posting()? {
             if let Change::Event(event) = self.change_at(posting)?
                 && matches!(BillingEvent::of(&event), Some(BillingEvent::Account(edited, _)) if edited == id)
             {

@@ -10,19 +10,28 @@ use crate::storage::rows::{family, u64_key};
 
 impl Reader {
     /// The sequences between the transfers around a time range, both its ends included: every transfer of the range is
-    /// in it, and no other; events are where they stand.
+    /// in it, and no other; events are where they stand. An end in the pruned history is widened to its archive.
     pub(super) fn transfer_span(&self, min: u64, max: Option<u64>) -> Result<Span, Error> {
         let last = self.applied().clock.sequence;
+        let pruned = self.pruned();
         let low = match min {
             0 => 1,
-            min => self.after_transfers_before(min)?,
+            min if min <= pruned.time => self.archived_around(min)?.0,
+            min => self.after_transfers_before(min)?.max(pruned.sequence() + 1),
         };
         let behind = max.and_then(|max| max.checked_add(1));
         let high = match behind {
             None => last,
+            Some(behind) if self.is_among_pruned(behind) => self.archived_around(behind - 1)?.1,
             Some(behind) => self.first_transfer_at(behind)?.map_or(last, |it| it - 1),
         };
         Ok(Span { low, high })
+    }
+
+    /// Whether pruned transfers lie both before and from this time on.
+    fn is_among_pruned(&self, time: u64) -> bool {
+        let pruned = self.pruned();
+        pruned.first_transfer.1 < time && time <= pruned.replayed.last_transfer_timestamp
     }
 
     /// The sequence behind the last transfer before `time`.
@@ -37,6 +46,13 @@ impl Reader {
 
     /// Sequence of the first transfer at `time` or later.
     pub(super) fn first_transfer_at(&self, time: u64) -> Result<Option<u64>, Error> {
+        match self.pruned().first_transfer {
+            (sequence @ 1.., first) if time <= first => return Ok(Some(sequence)),
+            _ if self.is_among_pruned(time) => {
+                return Err(Error::archived(self.archived_around(time)?.0));
+            }
+            _ => {}
+        }
         let mut blocks = self.iterator(family::TRANSFERS, true)?;
         if let Some(sequence) = self.first_on_disk_at(&mut blocks, time)? {
             return Ok(Some(sequence));
@@ -61,7 +77,10 @@ impl Reader {
     ) -> Result<Option<u64>, Error> {
         let malformed = || Error::damaged("transfers", "malformed block");
         // The block that is looked for, if it is not `found`, begins at a sequence from `low` on and before `high`.
-        let (mut low, mut high) = (1, self.committed_sequence().saturating_add(1));
+        let (mut low, mut high) = (
+            self.pruned_sequence() + 1,
+            self.committed_sequence().saturating_add(1),
+        );
         let mut found = None;
         while low < high {
             let middle = low + (high - low) / 2;
@@ -89,8 +108,8 @@ impl Reader {
         Ok(found)
     }
 
-    /// Sequence of the last transfer up to a sequence.
-    fn last_transfer_up_to(&self, sequence: u64) -> Result<Option<u64>, Error> {
+    /// Sequence of the last transfer up to a sequence. It may miss pruned ones.
+    pub(super) fn last_transfer_up_to(&self, sequence: u64) -> Result<Option<u64>, Error> {
         let committed = self.committed_sequence();
         if sequence > committed {
             for view in self.lookup().windows.iter().rev() {
@@ -110,6 +129,9 @@ impl Reader {
         }
         let malformed = || Error::damaged("transfers", "malformed block");
         let from = sequence.min(committed);
+        if from <= self.pruned_sequence() {
+            return Ok(None);
+        }
         let mut blocks = self.iterator(family::TRANSFERS, true)?;
         blocks.seek_for_prev(from.to_be_bytes());
         blocks

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use farthing_ledger::{Transfer, TransferFilter, TransferRow};
+use farthing_ledger::{Order, Transfer, TransferFilter, TransferRow};
 
 use super::filter;
 use super::scan::Scan;
@@ -86,11 +86,15 @@ impl Reader {
             let mut places: Vec<Posting> = vec![];
             let together = TOGETHER.min(paging.limit - rows.len());
             let jumps = walk.jumps;
-            let mut at_end = false;
+            let (mut at_end, mut archived) = (false, None);
             while places.len() < together && walk.jumps - jumps < JUMPS {
                 match walk.next(JUMPS)? {
                     Step::Found(posting) => places.push(posting),
                     Step::Weary => break,
+                    Step::Archived(sequence) => {
+                        archived = Some(sequence);
+                        break;
+                    }
                     Step::End => {
                         at_end = true;
                         break;
@@ -110,7 +114,12 @@ impl Reader {
             if at_end {
                 return Ok(Page { rows, next: None });
             }
-            if effort.spent(walk.jumps - jumps) || rows.len() >= paging.limit {
+            // The retained rows come first, and the next page fails.
+            if let Some(sequence) = archived.filter(|_| rows.is_empty() && !walk.begins_retained) {
+                return Err(Error::archived(sequence));
+            }
+            if archived.is_some() || effort.spent(walk.jumps - jumps) || rows.len() >= paging.limit
+            {
                 let next = walk.passed().map(Mark::at);
                 return Ok(Page { rows, next });
             }
@@ -124,7 +133,20 @@ impl Reader {
         span: Span,
     ) -> Result<Page<TransferRow>, Error> {
         let mut effort = Effort::new(paging);
-        let mut scan = Scan::open(self, paging.order, span)?;
+        let (pruned, first) = (self.pruned_sequence(), self.pruned().first_transfer.0);
+        let needs_archive = first != 0 && span.low.max(first) <= span.high.min(pruned);
+        if needs_archive && (paging.order == Order::Forward || span.high <= pruned) {
+            return Err(Error::archived(span.begin(paging.order).max(first)));
+        }
+        let mut scan = Scan::open(
+            self,
+            paging.order,
+            Span {
+                low: span.low.max(pruned + 1),
+                ..span
+            },
+        )?;
+        let rest = needs_archive.then_some(Mark::at(pruned + 1));
         let mut rows = vec![];
         while let Some(block) = scan.next_rows()? {
             let count = block.len() as u64;
@@ -140,10 +162,10 @@ impl Reader {
                 }
             }
             if effort.spent(count) {
-                let next = scan.passed().map(Mark::at);
+                let next = scan.passed().map(Mark::at).or(rest);
                 return Ok(Page { rows, next });
             }
         }
-        Ok(Page { rows, next: None })
+        Ok(Page { rows, next: rest })
     }
 }

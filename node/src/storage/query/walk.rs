@@ -3,7 +3,7 @@
 use farthing_ledger::Order;
 use farthing_ledger::billing::LEGS_MAX;
 
-use super::list::List;
+use super::list::{List, UNKNOWN};
 use super::union::Union;
 use super::{Span, before};
 use crate::storage::error::Error;
@@ -53,6 +53,8 @@ pub(super) struct Walk<'a> {
     span: Span,
     /// Jumps so far.
     pub(super) jumps: u64,
+    /// Whether it goes back in time from a retained change.
+    pub(super) begins_retained: bool,
 }
 
 impl<'a> Walk<'a> {
@@ -71,7 +73,18 @@ impl<'a> Walk<'a> {
             order,
             span,
             jumps: 0,
+            begins_retained: order == Order::Reversed && span.high > reader.pruned_sequence(),
         })
+    }
+
+    /// Says that pruning leaves its lists whole.
+    pub(super) fn unpruned(mut self) -> Self {
+        for source in &mut self.lists {
+            if let Source::One(list) = source {
+                list.floor = 0;
+            }
+        }
+        self
     }
 
     /// Adds a condition. It goes first, because a step returns the posting of the last.
@@ -86,7 +99,7 @@ impl<'a> Walk<'a> {
         let end = self.jumps.saturating_add(jumps_max);
         'search: while !self.span.is_empty() {
             let from = self.span.begin(self.order);
-            let mut common = None;
+            let (mut common, mut is_known) = (None, false);
             for list in &mut self.lists {
                 self.jumps += 1;
                 let found =
@@ -103,15 +116,29 @@ impl<'a> Walk<'a> {
                     }
                     continue 'search;
                 }
+                is_known |= found.side & UNKNOWN == 0 && !matches!(list, Source::BeforeAny(_));
                 common = Some(found);
             }
             let Some(common) = common else {
                 return Ok(Step::End);
             };
+            if !is_known {
+                self.span = self.span.from(self.order, common.sequence);
+                return Ok(Step::Archived(common.sequence));
+            }
             self.span = self.span.past(self.order, common.sequence);
             return Ok(Step::Found(common));
         }
         Ok(Step::End)
+    }
+
+    /// The next change, however far it is. It fails if that may be archived.
+    pub(super) fn next_posting(&mut self) -> Result<Option<Posting>, Error> {
+        match self.next(u64::MAX)? {
+            Step::Found(posting) => Ok(Some(posting)),
+            Step::Archived(sequence) => Err(Error::archived(sequence)),
+            Step::Weary | Step::End => Ok(None),
+        }
     }
 
     /// The last sequence that was passed, when there is more to walk.
@@ -129,4 +156,6 @@ pub(super) enum Step {
     Weary,
     /// There is nothing more.
     End,
+    /// The change with this sequence is next and was pruned, if it is one of the walk at all.
+    Archived(u64),
 }

@@ -50,7 +50,15 @@ pub(crate) fn terms(event: &Event) -> Vec<u128> {
     }
 }
 
-/// The same for an event in a block.
+/// Those that pruning deletes. The key of an edge payment stays, so that a lookup can tell that it was used.
+pub(crate) fn pruned_terms(event: &Event) -> Vec<u128> {
+    let Some(BillingEvent::Transaction(id, details)) = BillingEvent::of(event) else {
+        return Vec::new();
+    };
+    transaction_terms(id, &TransactionDetails { key: "", ..details })
+}
+
+/// [`terms`] for an event in a block.
 pub(crate) fn terms_in_block(details: Details<'_>) -> Vec<u128> {
     let id = TransferId(super::transfers::packed_id(details.leg));
     TransactionDetails::from_bytes(details.value)

@@ -13,6 +13,8 @@ pub(crate) const TAG_COMMIT: u8 = 1;
 pub(crate) const TAG_ID_RANGES: u8 = 2;
 /// The sequence up to which the catalog is complete, u64; no further key.
 pub(crate) const TAG_CATALOG_END: u8 = 3;
+/// How far the history is pruned; no further key. See [`super::pruned`] for this and the last two tags.
+pub(crate) const TAG_PRUNED: u8 = 4;
 /// Account id u128 BE -> account, packed.
 pub(crate) const TAG_ACCOUNT: u8 = 16;
 /// Transfer id u128 BE -> pending, packed.
@@ -31,6 +33,10 @@ pub(crate) const TAG_SETTING: u8 = 22;
 pub(crate) const TAG_OPEN_HOLD: u8 = 23;
 /// Topic, first sequence u64 BE -> list of events. See [`super::catalog`].
 pub(crate) const TAG_CATALOG: u8 = 24;
+/// Sequence u64 BE -> a change that pruning has kept.
+pub(crate) const TAG_KEPT: u8 = 25;
+/// Account id u128 BE -> its last pruned change.
+pub(crate) const TAG_OPENING: u8 = 26;
 
 /// Key of a tag with a 128-bit id.
 #[inline]

@@ -17,6 +17,7 @@ pub(crate) mod id_lists;
 pub(crate) mod ids;
 pub(crate) mod merkle;
 pub(crate) mod postings;
+pub(crate) mod pruned;
 pub(crate) mod transfers;
 pub(crate) mod user_data;
 

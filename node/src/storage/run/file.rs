@@ -83,6 +83,18 @@ impl<'o> RunFile<'o> {
             .map_err(Error::database("write a run file"))
     }
 
+    /// Deletes the keys from `from` up to but excluding `end`.
+    pub(crate) fn delete_range(
+        &mut self,
+        from: &[u8],
+        end: &[u8],
+        pace: &mut Pace<'_>,
+    ) -> Result<(), Error> {
+        self.writer(from.len() + end.len(), pace)?
+            .delete_range(from, end)
+            .map_err(Error::database("write a run file"))
+    }
+
     fn close(&mut self) -> Result<(), Error> {
         let _in_flight = crate::disk::InFlight::begin();
 

@@ -2,12 +2,12 @@
 //! between them, strictly in order.
 
 pub(super) mod catalog;
-mod file;
+pub(super) mod file;
 mod history;
 mod holds;
 mod ids;
 mod leftovers;
-mod pace;
+pub(super) mod pace;
 mod user_data;
 mod write;
 

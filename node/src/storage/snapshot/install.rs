@@ -65,6 +65,7 @@ fn replace(shared: &Shared, incoming: &Path, manifest: &Manifest) -> Result<Appl
     let new = load(database, generation)?;
     let applied = new.applied.clone();
     crate::storage::run::catalog::catch_up(shared, &new.database, applied.clock.sequence)?;
+    shared.abort_compaction();
     shared.publish(|published| *published = new);
     old.database.doom();
     step("storage.install.published")?;

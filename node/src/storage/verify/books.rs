@@ -10,19 +10,23 @@ use farthing_ledger::{
 
 use super::billing::{self, Draws};
 use super::history::{BATCH_ROWS, hold_term};
-use super::point::Point;
+
 use super::{Report, Watch, replay};
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
+use crate::storage::rows::pruned::Replayed;
 use crate::storage::rows::{self, current, family};
 
 pub(super) fn check(
     reader: &Reader,
-    point: &Point,
-    mut audit: BillingAudit,
+    point: &Replayed,
     report: &mut Report,
     watch: &mut Watch<'_>,
 ) -> Result<(), Error> {
+    let deleted = reader.pruned().refund_totals;
+    let mut audit = BillingAudit::from_sums(std::array::from_fn(|at| {
+        point.billing[at].wrapping_add(deleted[at])
+    }));
     let limits = accounts(reader, point, report, watch)?;
     explain_debts(reader, limits, report, watch)?;
     open_holds(reader, point, &mut audit, report, watch)?;
@@ -31,7 +35,7 @@ pub(super) fn check(
 
 fn accounts(
     reader: &Reader,
-    point: &Point,
+    point: &Replayed,
     report: &mut Report,
     watch: &mut Watch<'_>,
 ) -> Result<LimitAudit, Error> {
@@ -98,7 +102,9 @@ fn explain_debts(
     watch: &mut Watch<'_>,
 ) -> Result<(), Error> {
     watch.begin("overdrafts", 0, 0);
-    let mut changes = reader.changes(1)?;
+    let mut changes = reader
+        .old_changes()?
+        .chain(reader.changes(reader.pruned_sequence() + 1)?);
     while limits.needs_history()
         && let Some(change) = changes.next()
     {
@@ -123,7 +129,7 @@ fn explain_debts(
 /// Invariant 5: the open holds are exactly those that the history opened and did not end.
 fn open_holds(
     reader: &Reader,
-    point: &Point,
+    point: &Replayed,
     audit: &mut BillingAudit,
     report: &mut Report,
     watch: &mut Watch<'_>,

@@ -14,52 +14,58 @@ use super::{Report, Verification, Watch};
 use crate::storage::Lead;
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
+use crate::storage::rows::pruned::Replayed;
 
 /// Changes whose lookups are sorted together. Their results pin blocks in the block cache.
 pub(super) const BATCH_ROWS: usize = if cfg!(test) { 64 } else { 1_024 };
 
-/// A hold's term in [`Point::open_holds`].
+/// A hold's term in [`Replayed::open_holds`].
 pub(super) fn hold_term(hold: &Transfer, sequence: u64) -> u128 {
     xxh3_128_with_seed(&hold.to_bytes(), sequence)
 }
 
-/// Returns the point at the last change, and the audit that has seen every change.
+/// Returns the point at the last change.
 pub(super) fn replay(
     verification: &Verification,
     reader: &Reader,
     point: Point,
     report: &mut Report,
     watch: &mut Watch<'_>,
-) -> Result<(Point, BillingAudit), Error> {
+) -> Result<Point, Error> {
     let clock = reader.applied().clock;
-    watch.begin("history", point.sequence, clock.sequence);
-    let cached_max = verification.accounts_in_memory_max;
-    let mut changes = reader.changes(point.sequence + 1)?;
-    let mut saved = point.sequence;
-    let mut history = History {
+    let Point {
+        replayed,
+        is_scanned,
+    } = point;
+    watch.begin("history", replayed.sequence, clock.sequence);
+    let mut changes = reader.changes(replayed.sequence + 1)?;
+    let mut saved = replayed.sequence;
+    let mut history = History::after(
         reader,
-        replay: Replay::after(reader, point.sequence, point.balances, cached_max),
-        tree: Regrown::after(reader, point.sequence)?,
-        audit: BillingAudit::from_sums(point.billing),
-        draws: Draws::new(reader)?,
-        holds_indexed_after: reader.holds_indexed_after()?,
-        point,
+        replayed,
+        verification.accounts_in_memory_max,
         report,
-    };
+    )?;
+    // Otherwise the scan follows, which checks the whole index.
+    history.checks_ids = is_scanned;
     loop {
         let batch = changes.by_ref().take(BATCH_ROWS);
         let batch: Vec<Change> = batch.collect::<Result<_, _>>()?;
         history.batch(&batch, watch)?;
         if batch.is_empty() || history.point.sequence >= saved + verification.save_interval {
             history.complete_point()?;
-            verification.save(reader, &history.point, history.report);
+            let point = Point {
+                replayed: history.point.clone(),
+                is_scanned,
+            };
+            verification.save(reader, &point, history.report);
             saved = history.point.sequence;
         }
         if batch.is_empty() {
             break;
         }
     }
-    let History { point, audit, .. } = history;
+    let point = history.point;
     report.expect(point.sequence == clock.sequence, || {
         format!(
             "the last sequence is {}, the clock says {}",
@@ -75,11 +81,30 @@ pub(super) fn replay(
     report.transfers = point.transfers;
     report.pendings = point.holds;
     report.events = point.sequence.saturating_sub(point.transfers);
-    Ok((point, audit))
+    Ok(Point {
+        replayed: point,
+        is_scanned,
+    })
+}
+
+/// Continues a replay over the next changes, which are about to be pruned.
+pub(super) fn replay_part(
+    reader: &Reader,
+    replayed: Replayed,
+    changes: &[Change],
+    report: &mut Report,
+    watch: &mut Watch<'_>,
+) -> Result<Replayed, Error> {
+    let mut history = History::after(reader, replayed, usize::MAX, report)?;
+    for batch in changes.chunks(BATCH_ROWS) {
+        history.batch(batch, watch)?;
+    }
+    history.complete_point()?;
+    Ok(history.point)
 }
 
 /// The hold that a change ends.
-fn ended_hold(change: &Change) -> Option<TransferId> {
+pub(in crate::storage) fn ended_hold(change: &Change) -> Option<TransferId> {
     match change {
         Change::Transfer(row) => {
             let ends = row.transfer.flags.resolves_pending();
@@ -99,11 +124,31 @@ struct History<'a> {
     audit: BillingAudit,
     draws: Draws<'a>,
     holds_indexed_after: u64,
-    point: Point,
+    checks_ids: bool,
+    point: Replayed,
     report: &'a mut Report,
 }
 
-impl History<'_> {
+impl<'a> History<'a> {
+    fn after(
+        reader: &'a Reader,
+        point: Replayed,
+        cached_max: usize,
+        report: &'a mut Report,
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            reader,
+            replay: Replay::after(reader, point.sequence, point.balances, cached_max),
+            tree: Regrown::after(reader, point.sequence)?,
+            audit: BillingAudit::from_sums(point.billing),
+            draws: Draws::new(reader)?,
+            holds_indexed_after: reader.holds_indexed_after()?,
+            checks_ids: false,
+            point,
+            report,
+        })
+    }
+
     fn batch(&mut self, batch: &[Change], watch: &mut Watch<'_>) -> Result<(), Error> {
         let ended: Vec<TransferId> = batch.iter().filter_map(ended_hold).collect();
         let mut holds = self.reader.pendings(&ended)?.into_iter();
@@ -122,8 +167,7 @@ impl History<'_> {
             }
         }
         self.draws.check(&mut self.audit)?;
-        // Otherwise the scan follows, which checks the whole index.
-        if self.point.is_scanned {
+        if self.checks_ids {
             self.check_ids(batch)?;
         }
         Ok(())

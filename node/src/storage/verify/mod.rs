@@ -19,8 +19,11 @@ mod tree;
 use farthing_ledger::invariants::Violation;
 
 use super::error::Error;
+use super::reader::Change;
 use super::reader::Reader;
+use super::rows::pruned::Pruned;
 use super::scrub::Pace;
+pub(super) use history::ended_hold;
 use point::Point;
 pub(crate) use point::PointFile;
 pub(crate) use progress::{Progress, Watch};
@@ -53,6 +56,19 @@ pub struct Report {
 }
 
 impl Report {
+    fn new(reader: &Reader, complete: bool) -> Self {
+        Self {
+            applied_index: reader.applied_index(),
+            accounts: 0,
+            transfers: 0,
+            refused: reader.applied().clock.refused_count,
+            pendings: 0,
+            events: 0,
+            complete,
+            findings: vec![],
+        }
+    }
+
     /// True when nothing is wrong.
     pub fn is_sound(&self) -> bool {
         self.findings.is_empty()
@@ -90,6 +106,39 @@ pub fn verify(reader: &Reader, pace: Pace<'_>) -> Result<Report, Error> {
     Ok(verified.report)
 }
 
+/// Checks the changes that follow the pruned ones, and adds them to the sums that later verifications start from.
+pub(super) fn carry_over(
+    reader: &Reader,
+    changes: &[Change],
+    pruned: &mut Pruned,
+    pace: Pace<'_>,
+) -> Result<(), Error> {
+    let (mut report, mut observe) = (Report::new(reader, false), |_: &Progress, bytes| {
+        pace(bytes)
+    });
+    pruned.replayed = history::replay_part(
+        reader,
+        pruned.replayed.clone(),
+        changes,
+        &mut report,
+        &mut Watch::new(&mut observe),
+    )?;
+    if let Some(finding) = report.findings.into_iter().next() {
+        return Err(Error::Broken(finding));
+    }
+    let (mut ids, mut offsets) = (
+        sets::SetSum::from(pruned.ids),
+        places::Offsets::new(reader)?,
+    );
+    for change in changes {
+        if let Change::Transfer(row) = change {
+            ids.add_id(row.transfer.id.0, row.sequence, offsets.of(change)?);
+        }
+    }
+    pruned.ids = ids.into();
+    Ok(())
+}
+
 /// How to verify.
 pub(crate) struct Verification {
     /// Where the verified point is kept.
@@ -123,18 +172,13 @@ impl Verification {
     /// A failure deletes the point, so that no later verification can skip the rows at fault.
     pub(crate) fn run(&self, reader: &Reader, watch: &mut Watch<'_>) -> Result<Verified, Error> {
         let saved = self.file.as_ref().filter(|_| self.continues);
-        let point = saved.and_then(|file| file.load(reader)).unwrap_or_default();
-        let continued_after = point.sequence;
-        let mut report = Report {
-            applied_index: reader.applied_index(),
-            accounts: 0,
-            transfers: 0,
-            refused: reader.applied().clock.refused_count,
-            pendings: 0,
-            events: 0,
-            complete: continued_after == 0 && !point.is_scanned,
-            findings: vec![],
-        };
+        let saved = saved.and_then(|file| file.load(reader));
+        let continued_after = saved.as_ref().map_or(0, |point| point.replayed.sequence);
+        let point = saved.unwrap_or_else(|| Point {
+            replayed: reader.pruned().replayed.clone(),
+            is_scanned: false,
+        });
+        let mut report = Report::new(reader, continued_after == 0 && !point.is_scanned);
         let checked = self.check(reader, point, &mut report, watch);
         let has_failed =
             !report.is_sound() || !matches!(checked, Ok(()) | Err(Error::Cancelled(_)));
@@ -154,8 +198,8 @@ impl Verification {
         report: &mut Report,
         watch: &mut Watch<'_>,
     ) -> Result<(), Error> {
-        let (mut point, audit) = history::replay(self, reader, point, report, watch)?;
-        books::check(reader, &point, audit, report, watch)?;
+        let mut point = history::replay(self, reader, point, report, watch)?;
+        books::check(reader, &point.replayed, report, watch)?;
         if !point.is_scanned {
             scan::check(reader, report, watch)?;
             point.is_scanned = true;

@@ -22,7 +22,7 @@ pub(super) struct Offsets<'a> {
 impl<'a> Offsets<'a> {
     pub(super) fn new(reader: &'a Reader) -> Result<Self, Error> {
         let mut blocks = reader.iterator(family::TRANSFERS, false)?;
-        blocks.seek_to_first();
+        blocks.seek((reader.pruned_sequence() + 1).to_be_bytes());
         Ok(Self {
             reader,
             blocks,
@@ -168,7 +168,9 @@ pub(super) fn check_holds(
         }
         rows.status().map_err(Error::database("scan open holds"))?;
     }
-    let holds = report.pendings;
+    let holds = report
+        .pendings
+        .saturating_sub(reader.pruned().deleted_holds);
     report.require(hold_rows == holds, 5, || {
         format!("{hold_rows} rows of pending transfers, expected {holds}")
     });

@@ -6,34 +6,23 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 
 use bincode::{Decode, Encode};
-use farthing_ledger::invariants::BillingAudit;
+
 use xxhash_rust::xxh3::{xxh3_128, xxh3_128_with_seed};
 
 use crate::storage::error::Error;
 use crate::storage::mutex::lock;
 use crate::storage::reader::Reader;
+use crate::storage::rows::pruned::Replayed;
 use crate::storage::{Handle, files};
 
 const FILE_BYTES_MAX: u64 = 4 << 10;
 /// Verifications can run at the same time.
 static WRITING: Mutex<()> = Mutex::new(());
 
-/// The result of replaying the changes up to `sequence`. Sums are modulo 2^128.
+/// How far a verification has come.
 #[derive(Clone, Default, Debug, Encode, Decode)]
 pub(super) struct Point {
-    pub(super) sequence: u64,
-    pub(super) transfers: u64,
-    pub(super) holds: u64,
-    /// Open holds from below feature level 2, which no index lists.
-    pub(super) unindexed_holds: u64,
-    pub(super) last_transfer_timestamp: u64,
-    pub(super) last_account_timestamp: u64,
-    /// A sum of hashes over each account's balances.
-    pub(super) balances: u128,
-    /// A sum of hashes over the open holds.
-    pub(super) open_holds: u128,
-    /// See [`BillingAudit::sums`].
-    pub(super) billing: [u128; 3],
+    pub(super) replayed: Replayed,
     /// Whether the digest and the indexes were checked too.
     pub(super) is_scanned: bool,
 }
@@ -57,7 +46,7 @@ impl PointFile {
     /// Keeps the further of the two points, so that an interrupted full verification loses nothing.
     pub(super) fn save(&self, reader: &Reader, point: &Point) {
         let _writing = lock(&WRITING);
-        let reach = |point: &Point| (point.sequence, point.is_scanned);
+        let reach = |point: &Point| (point.replayed.sequence, point.is_scanned);
         if self
             .load(reader)
             .is_some_and(|old| reach(&old) >= reach(point))
@@ -87,16 +76,15 @@ impl PointFile {
     }
 }
 
-/// Covers everything that the point depends on: the checks of this release, the generation of the files, and the point's last change.
+/// Fails if the point's last change is pruned. It covers everything that the point depends on: the checks of this release, the generation of the files, and the point's last change.
 fn checksum(reader: &Reader, point: &Point, payload: &[u8]) -> Result<u128, Error> {
     let mut last_change = 0;
-    reader.each_body(point.sequence, &mut |sequence, _, body| {
+    reader.each_body(point.replayed.sequence, &mut |sequence, _, body| {
         last_change = xxh3_128_with_seed(body, sequence);
         false
     })?;
     let parts = [
         env!("CARGO_PKG_VERSION").as_bytes(),
-        &BillingAudit::hash_version().to_le_bytes(),
         &reader.generation().to_le_bytes(),
         &last_change.to_le_bytes(),
         payload,

@@ -38,6 +38,11 @@ impl<'a> Watch<'a> {
 
     pub(super) fn row(&mut self, bytes: u64) -> Result<(), Error> {
         self.progress.rows_checked += 1;
+        self.pace(bytes)
+    }
+
+    /// For a row that the step's total does not count.
+    pub(super) fn pace(&mut self, bytes: u64) -> Result<(), Error> {
         (self.observer)(&self.progress, bytes)
     }
 }

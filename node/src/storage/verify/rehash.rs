@@ -11,7 +11,7 @@ use crate::storage::digest::{self, Digest};
 use crate::storage::error::Error;
 use crate::storage::mutex::lock;
 use crate::storage::reader::{Change, Reader};
-use crate::storage::rows::current;
+use crate::storage::rows::{current, pruned};
 use crate::storage::scrub::Pace;
 
 /// Parts of each kind of row that grows with the history. Most of their ids are random, so equal ranges are equal work.
@@ -28,20 +28,22 @@ enum Part {
     Refused(RangeInclusive<u128>),
     /// Refused ids in the windows.
     RecentRefused,
+    /// What the pruning record carries, and the permanent events before it.
+    Pruned,
 }
 
 fn parts(reader: &Reader) -> Vec<Part> {
-    let last = reader.applied().clock.sequence;
-    let length = last / u64::from(SLICES);
+    let pruned = reader.pruned_sequence();
+    let length = (reader.applied().clock.sequence - pruned) / u64::from(SLICES);
     let mut parts = vec![Part::RecentRefused];
     for slice in 0..SLICES {
         // A change beyond the clock must not go unseen.
         let end = match slice + 1 {
             SLICES => u64::MAX,
-            next => u64::from(next) * length,
+            next => pruned + u64::from(next) * length,
         };
         let first = u128::from(slice) << 124;
-        parts.push(Part::Changes(u64::from(slice) * length + 1..=end));
+        parts.push(Part::Changes(pruned + u64::from(slice) * length + 1..=end));
         parts.push(Part::Refused(first..=first | u128::MAX >> 4));
     }
     parts.extend(current_parts());
@@ -54,7 +56,7 @@ fn current_parts() -> Vec<Part> {
         b"u",
     ]
     .concat();
-    let mut parts = vec![];
+    let mut parts = vec![Part::Pruned];
     for tag in [
         current::TAG_ACCOUNT,
         current::TAG_PENDING,
@@ -62,6 +64,8 @@ fn current_parts() -> Vec<Part> {
         current::TAG_RECORD,
         current::TAG_NAMESPACE,
         current::TAG_SETTING,
+        current::TAG_KEPT,
+        current::TAG_OPENING,
     ] {
         let (prefix, slices) = match tag {
             current::TAG_ACCOUNT | current::TAG_PENDING => (vec![tag], SLICES),
@@ -106,6 +110,7 @@ fn current_term(key: &[u8], value: &[u8]) -> Option<(u128, usize)> {
         }
         current::TAG_NAMESPACE => digest::namespace(number()?, &current::read_namespace(value)?),
         current::TAG_SETTING => digest::setting(number()?, current::read_setting(value)?),
+        current::TAG_KEPT | current::TAG_OPENING => pruned::term(key, value),
         _ => return None,
     };
     Some((term, key.len() + value.len()))
@@ -130,6 +135,14 @@ impl Part {
                 }
                 Ok(())
             }),
+            Self::Pruned => {
+                digest.add(reader.pruned().digest);
+                for event in reader.permanent_events()? {
+                    digest.add(pruned::event_term(event?));
+                    pace(TransferRow::BYTES as u64)?;
+                }
+                Ok(())
+            }
             Self::RecentRefused => {
                 let ids = reader.recent_chunks().flat_map(|chunk| chunk.refused());
                 ids.for_each(|&id| digest.add(digest::refused(id)));
@@ -188,7 +201,7 @@ fn sum(
     Ok(digest)
 }
 
-/// The sum of the terms of all mutable rows.
+/// The sum of the terms of all mutable rows and of the pruned history.
 pub(super) fn current_rows(reader: &Reader, pace: Pace<'_>) -> Result<u128, Error> {
     sum(current_parts(), reader, pace).map(Digest::sum)
 }

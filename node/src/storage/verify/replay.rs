@@ -8,7 +8,7 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
 
-/// An account's term in [`super::point::Point::balances`]. Unused accounts have none.
+/// An account's term in [`crate::storage::rows::pruned::Replayed::balances`]. Unused accounts have none.
 pub(super) fn term(account: AccountId, balances: &Balances) -> u128 {
     if *balances == Balances::default() {
         return 0;

@@ -16,15 +16,27 @@ pub(super) fn check(
     watch: &mut Watch<'_>,
 ) -> Result<(), Error> {
     let clock = reader.applied().clock;
-    watch.begin("stored changes", 0, clock.sequence);
+    watch.begin("stored changes", reader.pruned_sequence(), clock.sequence);
     let mut digest = Digest::default();
-    let (mut ids, mut touches) = (SetSum::default(), SetSum::default());
+    let (mut ids, mut touches) = (SetSum::from(reader.pruned().ids), SetSum::default());
     let (mut values, mut created) = (SetSum::default(), SetSum::default());
     let mut offsets = Offsets::new(reader)?;
     let mut account_times = AccountTimes::new(reader)?;
     let mut catalog = Catalog::new(reader)?;
     let holds_after = reader.holds_indexed_after()?;
-    for change in reader.changes(1)? {
+    if reader.pruned_sequence() != 0 {
+        let whole = reader.accounts_with_whole_history()?;
+        for change in reader.old_changes()? {
+            let change = change?;
+            watch.pace(TransferRow::BYTES as u64)?;
+            values.add_old(&mut touches, &change, &whole);
+            places::add_created(reader, &change, &mut created);
+            if let Change::Event(event) = &change {
+                catalog.add(event);
+            }
+        }
+    }
+    for change in reader.changes(reader.pruned_sequence() + 1)? {
         let change = change?;
         watch.row(TransferRow::BYTES as u64)?;
         let offset = offsets.of(&change)?;

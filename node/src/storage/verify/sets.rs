@@ -1,6 +1,6 @@
 //! The families that repeat what others say: ids, history and lists by user data, compared as sets.
 
-use farthing_ledger::{Event, EventBody, TransferId, TransferRow};
+use farthing_ledger::{AccountId, Event, EventBody, TransferId, TransferRow};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::Report;
@@ -19,6 +19,18 @@ use crate::storage::scrub::Pace;
 pub(super) struct SetSum {
     sum: u128,
     count: u64,
+}
+
+impl From<(u128, u64)> for SetSum {
+    fn from((sum, count): (u128, u64)) -> Self {
+        Self { sum, count }
+    }
+}
+
+impl From<SetSum> for (u128, u64) {
+    fn from(set: SetSum) -> Self {
+        (set.sum, set.count)
+    }
 }
 
 impl SetSum {
@@ -90,6 +102,24 @@ impl SetSum {
                         self.add_value(field, Of::Accounts, value, at);
                     }
                 }
+            }
+        }
+    }
+
+    /// The lists that still have a change up to the pruned sequence, other than those of terms, and without offsets.
+    pub(super) fn add_old(&mut self, touches: &mut Self, change: &Change, whole: &[AccountId]) {
+        let (transfer, kind) = match change {
+            Change::Transfer(row) => (&row.transfer, 0),
+            Change::Event(event) => match &event.body {
+                EventBody::TransferExpired { transfer, .. } => (transfer, EXPIRY),
+                EventBody::AccountCreated(_) => return self.add_values(change, 0, 0),
+                _ => return,
+            },
+        };
+        for (side, account) in (kind..).zip([transfer.debit_account_id, transfer.credit_account_id])
+        {
+            if whole.binary_search(&account).is_ok() {
+                touches.add_touch(account.0, posting(change.sequence(), side, 0));
             }
         }
     }
@@ -197,7 +227,10 @@ pub(super) fn check_values(
     let mut found = SetSum::default();
     for field in Field::ALL {
         reader.each_value_on_disk(field, pace, |of, value, postings| {
-            for posting in postings {
+            let is_checked = |posting: &Posting| {
+                of == Of::Accounts || posting.sequence > reader.pruned_sequence()
+            };
+            for posting in postings.into_iter().filter(is_checked) {
                 found.add_value(field, of, value, posting);
             }
         })?;
@@ -224,10 +257,14 @@ pub(super) fn check_history(
     report: &mut Report,
     expected: SetSum,
 ) -> Result<(), Error> {
-    let mut found = SetSum::default();
+    let (mut found, whole) = (SetSum::default(), reader.accounts_with_whole_history()?);
     reader.each_history_on_disk(pace, |account, _, touches| {
         for touch in touches {
-            found.add_touch(account, touch);
+            if touch.sequence > reader.pruned_sequence() {
+                found.add_touch(account, touch);
+            } else if whole.binary_search(&AccountId(account)).is_ok() {
+                found.add_touch(account, Posting { offset: 0, ..touch });
+            }
         }
     })?;
     for chunk in reader.recent_chunks() {

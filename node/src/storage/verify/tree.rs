@@ -11,6 +11,8 @@ pub(super) struct Regrown<'a> {
     reader: &'a Reader,
     frontier: Frontier,
     leaves: Leaves,
+    /// The next leaves, which share their stored subtree with pruned ones and cannot be checked.
+    skipped: u64,
     /// Level and index of the first subtree whose row is not what it should be.
     wrong: Option<(u32, u64)>,
 }
@@ -20,6 +22,7 @@ impl<'a> Regrown<'a> {
     pub(super) fn after(reader: &'a Reader, sequence: u64) -> Result<Self, Error> {
         let lowest = merkle::LEVELS_APART;
         let size = sequence.min(reader.committed_sequence()) >> lowest << lowest;
+        let size = size.max(reader.pruned_sequence().next_multiple_of(1 << lowest));
         let levels = (0..u64::BITS).rev().filter(|level| size >> level & 1 == 1);
         let peaks = levels.map(|level| subtree(reader, level, (size >> level) - 1));
         let frontier = Frontier::from_peaks(size, peaks.collect::<Result<_, _>>()?);
@@ -27,6 +30,7 @@ impl<'a> Regrown<'a> {
             reader,
             frontier: frontier.ok_or_else(|| Error::Broken(format!("no tree of {size} leaves")))?,
             leaves: Leaves::default(),
+            skipped: size.saturating_sub(sequence),
             wrong: None,
         };
         let mut added = Ok(());
@@ -50,6 +54,10 @@ impl<'a> Regrown<'a> {
     }
 
     fn add_leaf(&mut self, write: impl FnOnce(&mut Vec<u8>)) -> Result<(), Error> {
+        if self.skipped > 0 {
+            self.skipped -= 1;
+            return Ok(());
+        }
         self.leaves.push(write);
         match self.leaves.is_full() {
             true => self.compare(),

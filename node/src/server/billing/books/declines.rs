@@ -14,8 +14,8 @@ use super::super::wallets::view;
 use super::super::{Failure, Views};
 use super::calendar::Calendar;
 use crate::server::queries::token::Kind;
-use crate::storage::Error;
 use crate::storage::query::Mark;
+use crate::storage::{Error, unless_archived};
 
 pub(super) fn list(
     views: &mut Views<'_>,
@@ -117,9 +117,10 @@ fn describe(
     let [debit, credit] = [payment.debit, payment.credit].map(AccountId);
     let sides = views.reader.accounts(&[debit, credit])?;
     if let Some(payer) = sides[0].filter(|payer| views.sees(payer.ledger, payer.id)) {
-        let last = views.reader.last_change(payer.id, payment.sequence)?;
-        let balances = last.map(|change| change.balances).unwrap_or_default();
-        shown.balance = Some(balance(views, payer.ledger, payer.id, &balances)?);
+        if let Some(last) = unless_archived(views.reader.last_change(payer.id, payment.sequence))? {
+            let balances = last.map(|change| change.balances).unwrap_or_default();
+            shown.balance = Some(balance(views, payer.ledger, payer.id, &balances)?);
+        }
         shown.spender = payment.spender.to_owned();
     }
     let visible = sides

@@ -96,16 +96,17 @@ impl<'a> Log<'a> {
         }
     }
 
-    /// `None` before the first change and after the newest.
+    /// `None` before the oldest retained change and after the newest.
     pub(super) fn get(&mut self, sequence: u64) -> Result<Option<&Change>, Error> {
         if let Some(change) = find(self.batch, sequence) {
             return Ok(Some(change));
         }
-        if !(1..=self.reader.applied().clock.sequence).contains(&sequence) {
+        let oldest = self.reader.pruned_sequence() + 1;
+        if !(oldest..=self.reader.applied().clock.sequence).contains(&sequence) {
             return Ok(None);
         }
         if find(&self.neighbours, sequence).is_none() {
-            let from = sequence.saturating_sub(NEIGHBOURS).max(1);
+            let from = sequence.saturating_sub(NEIGHBOURS).max(oldest);
             self.neighbours = read(self.reader, from, Some(sequence + NEIGHBOURS))?.changes;
         }
         find(&self.neighbours, sequence)

@@ -8,7 +8,7 @@ use farthing_ledger::{
 };
 
 use crate::storage::query::{BalanceRow, Cause, Mark, Paging};
-use crate::storage::{Error, Reader};
+use crate::storage::{Error, Reader, unless_archived};
 
 /// The account's flags just before a sequence.
 pub(super) fn flags_before(
@@ -27,8 +27,21 @@ fn was_closed(reader: &Reader, account: &Account, sequence: u64) -> Result<bool,
     if is_closed_now && reader.stream(account.id.0)?.is_some() {
         return Ok(true);
     }
-    if let Some(is_closed) = first_proof(reader, account.id, Order::Reversed, sequence)? {
-        return Ok(is_closed);
+    match unless_archived(first_proof(reader, account.id, Order::Reversed, sequence))? {
+        Some(Some((is_closed, _))) => return Ok(is_closed),
+        Some(None) => {}
+        // It was closed if the next proof reopens it.
+        None => {
+            let reopens = |row: BalanceRow| {
+                row.cause == Cause::Expiry
+                    || row
+                        .transfer
+                        .flags
+                        .contains(TransferFlags::VOID_PENDING_TRANSFER)
+            };
+            return Ok(first_proof(reader, account.id, Order::Forward, sequence)?
+                .map_or(is_closed_now, |(_, row)| reopens(row)));
+        }
     }
     // It was as it had been created. An account that is created closed stays so, and takes no transfers.
     Ok(is_closed_now && first_proof(reader, account.id, Order::Forward, sequence)?.is_none())
@@ -40,13 +53,13 @@ pub(super) fn closes(hold: &Transfer, account: AccountId) -> bool {
         || (hold.credit_account_id == account && hold.flags.contains(TransferFlags::CLOSING_CREDIT))
 }
 
-/// The state after the nearest change that proves one. That is nearly always the first change read.
+/// The state after the nearest change that proves one, and that change. That is nearly always the first change read.
 fn first_proof(
     reader: &Reader,
     account: AccountId,
     order: Order,
     sequence: u64,
-) -> Result<Option<bool>, Error> {
+) -> Result<Option<(bool, BalanceRow)>, Error> {
     let (mut after, mut limit) = (
         Some(Mark {
             sequence,
@@ -64,7 +77,7 @@ fn first_proof(
         let page = reader.filtered_balances(account, &TransferFilter::default(), &paging)?;
         for row in &page.rows {
             if let Some(is_closed) = proof(reader, account, row)? {
-                return Ok(Some(is_closed));
+                return Ok(Some((is_closed, *row)));
             }
         }
         (after, limit) = (page.next, (limit * 4).min(1_024));

@@ -1,5 +1,7 @@
 //! Refunds a whole transaction with one ordinary refund leg for each payment that has something left.
 
+use std::ops::ControlFlow;
+
 use farthing_ledger::Transfer;
 use farthing_ledger::billing::{BillingStatus, Command};
 use farthing_proto::convert::id::format_id;
@@ -29,23 +31,34 @@ pub(super) async fn create(
         content.text(Some(&request.original_key));
     }
     let fingerprint = content.finish();
-    let (replayed, plan, original_id) = call
+    let planned = call
         .read(None, |views| {
-            let original_id = match request.original_key.as_str() {
-                "" => request.original_id.clone(),
-                key => format_id(originals::by_key(views, secret, key, &request.original_id)?.0),
+            // First, because the original may have been archived since.
+            if let Some(reply) = replay(views, id, fingerprint)? {
+                return Ok(ControlFlow::Break(reply));
+            }
+            let mut planned = || {
+                let original_id = match request.original_key.as_str() {
+                    "" => request.original_id.clone(),
+                    key => {
+                        format_id(originals::by_key(views, secret, key, &request.original_id)?.0)
+                    }
+                };
+                Ok(ControlFlow::Continue((
+                    plan(views, &original_id, !request.original_key.is_empty())?,
+                    original_id,
+                )))
             };
-            Ok((
-                replay(views, id, fingerprint)?,
-                plan(views, &original_id, !request.original_key.is_empty())?,
-                original_id,
-            ))
+            planned().map_err(|failure: Failure| failure.of_original(&call.context))
         })
         .await?;
-    if let Some(reply) = replayed {
-        call.access.pay(1)?;
-        return Ok(reply);
-    }
+    let (plan, original_id) = match planned {
+        ControlFlow::Continue(planned) => planned,
+        ControlFlow::Break(reply) => {
+            call.access.pay(1)?;
+            return Ok(reply);
+        }
+    };
     let declined = plan.as_ref().err().map(|status| (0, status.code()));
     // A decline still needs the permission to refund the named transfer.
     let originals = plan.unwrap_or_else(|_| vec![original_id]);

@@ -7,7 +7,7 @@ use farthing_proto::v1;
 
 use super::super::Views;
 use super::view::fixed;
-use crate::storage::Error;
+use crate::storage::{Error, unless_archived};
 
 #[derive(Default)]
 pub(in crate::server::billing) struct WalletDetails {
@@ -28,7 +28,8 @@ impl WalletDetails {
         let draw = views.draw(transfer)?;
         let mut spender = None;
         if let Some(original) = refund_of
-            && let Some(charge) = views.reader.applied_transfer(original)?
+            && let Some(charge) =
+                unless_archived(views.reader.applied_transfer(original))?.flatten()
         {
             spender = Self::of(views, &charge, None)?.spender;
         }

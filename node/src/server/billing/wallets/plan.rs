@@ -43,6 +43,13 @@ impl Plan {
         Ok(plan)
     }
 
+    /// For a used key whose legs can no longer be resolved. It books nothing.
+    pub(in crate::server::billing) fn of_repeat() -> Self {
+        let mut plan = Self::default();
+        plan.push(Err(farthing_ledger::archive::ORIGINAL_ARCHIVED));
+        plan
+    }
+
     /// Returns the leg's bit in the options.
     fn push(&mut self, resolved: Resolved) -> u64 {
         let number = self.legs.len() as u8;

@@ -17,9 +17,9 @@ const IDLE_PAUSE: Duration = Duration::from_millis(500);
 const BATCH_SWEEPS: usize = 1_000;
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Never ends.
+/// Ends only on a node that serves an archive.
 pub(in crate::server) async fn keep_sweeping(context: Context) {
-    loop {
+    while context.require_writable().is_ok() {
         let started = Instant::now();
         let has_more = context.consensus().is_leader()
             && sweep(&context).await.unwrap_or_else(|failure| {

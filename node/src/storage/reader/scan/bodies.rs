@@ -21,6 +21,7 @@ impl Reader {
     /// # Errors
     /// When the disk fails or is damaged.
     pub(crate) fn each_body(&self, from: u64, each: EachBody<'_>) -> Result<(), Error> {
+        self.require_from(from)?;
         if from <= self.committed_sequence() && !self.each_body_on_disk(from, each)? {
             return Ok(());
         }

@@ -168,8 +168,14 @@ impl Reader {
     /// Every change from a sequence number on, in the order of the log: transfers and events.
     ///
     /// # Errors
-    /// As [`Reader::all_accounts`].
+    /// As [`Reader::all_accounts`], and when the first of them is archived.
     pub fn changes(&self, from: u64) -> Result<Changes<'_>, Error> {
+        self.require_from(from)?;
+        self.stored_changes(from)
+    }
+
+    /// The same with pruned changes whose rows are not deleted yet.
+    pub(in crate::storage) fn stored_changes(&self, from: u64) -> Result<Changes<'_>, Error> {
         let mut transfers = self.iterator(family::TRANSFERS, false)?;
         transfers.seek_for_prev(from.to_be_bytes());
         if !transfers.valid() {

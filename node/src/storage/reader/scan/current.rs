@@ -121,7 +121,13 @@ impl Reader {
         end: Vec<u8>,
         read: fn(&[u8], &[u8]) -> Option<T>,
     ) -> Result<CurrentRows<'_, T>, Error> {
-        let mut disk = self.iterator(family::CURRENT, false)?;
+        let (database, mut options) = (self.database(), self.options());
+        options.fill_cache(false);
+        // Otherwise the last step would pass over all pruned rows that follow.
+        options.set_iterate_upper_bound(end.clone());
+        let mut disk = database
+            .db()?
+            .raw_iterator_cf_opt(database.family(family::CURRENT)?, options);
         disk.seek(from);
         Ok(CurrentRows {
             reader: self,

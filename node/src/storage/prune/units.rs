@@ -1,0 +1,110 @@
+//! A transaction is kept or deleted as a whole, because readers expect its details and all of its legs.
+
+use std::collections::{BTreeMap, HashSet};
+
+use farthing_ledger::billing::BillingEvent;
+use farthing_ledger::{TransferFlags, TransferId, TransferRow};
+
+use crate::storage::reader::Change;
+use crate::storage::rows::pruned::Kept;
+use crate::storage::verify::ended_hold;
+use crate::storage::{Error, Found, Lead, Reader};
+
+/// A transaction's details and legs, or a plain transfer.
+pub(super) struct Unit {
+    pub(super) rows: Vec<Kept>,
+}
+
+impl Unit {
+    pub(super) fn legs(&self) -> impl Iterator<Item = &TransferRow> {
+        self.rows.iter().filter_map(|kept| match &kept.change {
+            Change::Transfer(row) => Some(row),
+            Change::Event(_) => None,
+        })
+    }
+
+    /// Notes which of its holds have ended.
+    pub(super) fn end(&mut self, ended: &HashSet<TransferId>) {
+        for kept in &mut self.rows {
+            kept.is_open &=
+                !matches!(&kept.change, Change::Transfer(row) if ended.contains(&row.transfer.id));
+        }
+    }
+}
+
+/// The units among these changes, with every hold open.
+pub(super) fn of_changes(changes: &[Change]) -> impl Iterator<Item = Unit> {
+    let mut changes = changes.iter().peekable();
+    std::iter::from_fn(move || {
+        loop {
+            let first = changes.next()?;
+            let legs = match first {
+                Change::Transfer(_) => 0,
+                Change::Event(event) => match BillingEvent::of(event) {
+                    Some(BillingEvent::Transaction(_, details)) => details.refunds.len(),
+                    _ => continue,
+                },
+            };
+            let legs = std::iter::from_fn(|| {
+                changes.next_if(|change| matches!(change, Change::Transfer(_)))
+            })
+            .take(legs);
+            let kept = |change: &Change| Kept {
+                is_open: matches!(change, Change::Transfer(row) if row.transfer.flags.contains(TransferFlags::PENDING)),
+                change: change.clone(),
+            };
+            return Some(Unit {
+                rows: std::iter::once(first).chain(legs).map(kept).collect(),
+            });
+        }
+    })
+}
+
+/// The units that earlier steps have kept, and that these changes end or refund.
+pub(super) fn referred_to(reader: &Reader, changes: &[Change]) -> Result<Vec<Unit>, Error> {
+    let (mut own, mut ids) = (HashSet::new(), Vec::new());
+    for change in changes {
+        ids.extend(ended_hold(change));
+        match change {
+            Change::Transfer(row) => drop(own.insert(row.transfer.id)),
+            Change::Event(event) => {
+                if let Some(BillingEvent::Transaction(_, details)) = BillingEvent::of(event) {
+                    ids.extend(details.refunds.into_iter().flatten().map(TransferId));
+                }
+            }
+        }
+    }
+    ids.retain(|id| !own.contains(id));
+    let mut spans = BTreeMap::new();
+    for found in reader.find_ids(&ids)? {
+        let Some(Found::Lead(Lead::Transfer(row))) = found else {
+            continue;
+        };
+        let (first, count) = match reader.transaction_of(row.transfer.id, row.sequence)? {
+            Some((record, leg)) => {
+                let details =
+                    farthing_ledger::billing::TransactionDetails::from_bytes(&record.value)
+                        .unwrap_or_default();
+                (
+                    row.sequence - 1 - leg as u64,
+                    1 + details.refunds.len() as u64,
+                )
+            }
+            None => (row.sequence, 1),
+        };
+        spans.insert(first, count);
+    }
+    let read = |sequence| {
+        reader
+            .kept(sequence)?
+            .ok_or_else(|| Error::damaged("kept change", format!("{sequence} is missing")))
+    };
+    let unit = |(first, count)| {
+        Ok(Unit {
+            rows: (first..first + count)
+                .map(read)
+                .collect::<Result<_, Error>>()?,
+        })
+    };
+    spans.into_iter().map(unit).collect()
+}

@@ -1,0 +1,156 @@
+//! What stands for the pruned history in the family `current`.
+//!
+//! Up to [`Pruned::sequence`], the family `events` keeps only [permanent](is_permanent) events, and `transfers` nothing. The few
+//! transfers that are still needed become [`Kept`] rows.
+
+use bincode::{Decode, Encode};
+use farthing_ledger::billing::BillingEvent;
+use farthing_ledger::{AccountId, Event, EventBody};
+use farthing_proofs::Change;
+use xxhash_rust::xxh3::xxh3_128;
+
+use super::current::{TAG_KEPT, TAG_OPENING, id_key};
+
+const VERSION: u8 = 1;
+
+/// The result of replaying the changes up to `sequence`. Sums are modulo 2^128.
+#[derive(Clone, PartialEq, Eq, Default, Debug, Encode, Decode)]
+pub(crate) struct Replayed {
+    pub(crate) sequence: u64,
+    pub(crate) transfers: u64,
+    pub(crate) holds: u64,
+    /// Open holds from below feature level 2, which no index lists.
+    pub(crate) unindexed_holds: u64,
+    pub(crate) last_transfer_timestamp: u64,
+    pub(crate) last_account_timestamp: u64,
+    /// A sum of hashes over each account's balances.
+    pub(crate) balances: u128,
+    /// A sum of hashes over the open holds.
+    pub(crate) open_holds: u128,
+    /// See [`farthing_ledger::invariants::BillingAudit::sums`].
+    pub(crate) billing: [u128; 3],
+}
+
+/// What verification and queries need to know of the deleted rows.
+#[derive(Clone, PartialEq, Eq, Default, Debug, Encode, Decode)]
+pub(crate) struct Pruned {
+    pub(crate) replayed: Replayed,
+    /// Where the last step began. Its rows in the other families may still exist.
+    pub(crate) previous: u64,
+    /// ns. The latest timestamp of a transfer or expiry.
+    pub(crate) time: u64,
+    /// The sequence and timestamp of the first transfer, or zeros.
+    pub(crate) first_transfer: (u64, u64),
+    /// The digest's terms of the pruned changes and deleted rows, less the [`term`] of each row that stands for them.
+    pub(crate) digest: u128,
+    /// The sum and count with which verification checks that every id is still in the index.
+    pub(crate) ids: (u128, u64),
+    pub(crate) deleted_holds: u64,
+    /// What the deleted refund totals add to [`Replayed::billing`].
+    pub(crate) refund_totals: [u128; 3],
+}
+
+impl Pruned {
+    /// The last pruned change, which ends a log entry; 0 if there is none.
+    pub(crate) fn sequence(&self) -> u64 {
+        self.replayed.sequence
+    }
+
+    pub(crate) fn to_bytes(&self) -> Option<Vec<u8>> {
+        bincode::encode_to_vec((VERSION, self), bincode::config::standard()).ok()
+    }
+
+    pub(crate) fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let ((version, pruned), length): ((u8, Self), _) =
+            bincode::decode_from_slice(bytes, bincode::config::standard()).ok()?;
+        (version == VERSION && length == bytes.len()).then_some(pruned)
+    }
+}
+
+/// Whether pruning leaves this event where it is. Lists of accounts, streams and records read such events.
+pub(crate) fn is_permanent(event: &Event) -> bool {
+    !matches!(event.body, EventBody::TransferExpired { .. })
+        && !matches!(BillingEvent::of(event), Some(BillingEvent::Transaction(..)))
+}
+
+/// The digest's term of the value of a kept or opening row.
+pub(crate) fn term(key: &[u8], value: &[u8]) -> u128 {
+    xxh3_128(&[key, value].concat())
+}
+
+/// The same of a permanent event, which the Merkle tree can no longer check.
+pub(crate) fn event_term(event: Event) -> u128 {
+    let mut bytes = Vec::new();
+    Change::Event(event).write_to(&mut bytes);
+    xxh3_128(&bytes)
+}
+
+/// value = `is_open u8`, then the change as the Merkle tree hashes it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Kept {
+    /// Whether it is a hold that no pruned change has ended.
+    pub(crate) is_open: bool,
+    pub(crate) change: Change,
+}
+
+impl Kept {
+    pub(crate) fn key(sequence: u64) -> [u8; 9] {
+        let mut key = [TAG_KEPT; 9];
+        super::put(&mut key, 1, sequence.to_be_bytes());
+        key
+    }
+
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = vec![self.is_open.into()];
+        self.change.write_to(&mut bytes);
+        bytes
+    }
+
+    pub(crate) fn read(key: &[u8], value: &[u8]) -> Option<Self> {
+        let (&flag @ (0 | 1), change) = value.split_first()? else {
+            return None;
+        };
+        let change =
+            Change::from_bytes(change).filter(|change| Self::key(change.sequence()) == key)?;
+        Some(Self {
+            is_open: flag == 1,
+            change,
+        })
+    }
+}
+
+/// The pruned part of an account's history. value = `first u64, is_whole u8`, then `last` as the Merkle tree hashes it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Opening {
+    /// The sequence of its first change.
+    pub(crate) first: u64,
+    /// Whether every change is kept, and still listed in the family `history`.
+    pub(crate) is_whole: bool,
+    /// It has the balances that the retained history begins with.
+    pub(crate) last: Change,
+}
+
+impl Opening {
+    pub(crate) fn key(account: AccountId) -> [u8; 17] {
+        id_key(TAG_OPENING, account.0)
+    }
+
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = self.first.to_le_bytes().to_vec();
+        bytes.push(self.is_whole.into());
+        self.last.write_to(&mut bytes);
+        bytes
+    }
+
+    pub(crate) fn read(value: &[u8]) -> Option<Self> {
+        let (first, rest) = value.split_first_chunk()?;
+        let (&flag @ (0 | 1), last) = rest.split_first()? else {
+            return None;
+        };
+        Some(Self {
+            first: u64::from_le_bytes(*first),
+            is_whole: flag == 1,
+            last: Change::from_bytes(last)?,
+        })
+    }
+}
