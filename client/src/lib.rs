@@ -49,6 +49,7 @@ mod accounts;
 mod admin;
 pub mod amount;
 mod api_key;
+pub mod archives;
 pub mod backup;
 mod batch;
 pub mod billing;

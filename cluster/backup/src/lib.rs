@@ -6,6 +6,7 @@
 //! files/<source>/<crc32c>-<name>                  its files; bases of one source share those that have not changed
 //! pending/<source>                                a base is being taken, or was interrupted; its files are not pruned
 //! log/<first>-<last>-<sequence>-<timestamp>.zst   entries of the log, and the last change in them where it is known
+//! archives/<last sequence>/                       old history that the nodes have pruned: `archive.json`, and a base as above
 //! ```
 //!
 //! A node says what the bytes are and is the only one who reads them again: this crate knows names, lengths and checksums. It
@@ -22,6 +23,7 @@ mod error;
 mod fetch;
 mod follow;
 mod gather;
+mod history;
 mod manifest;
 mod place;
 mod prune;
@@ -33,6 +35,7 @@ pub use check::{Findings, check};
 pub use error::Error;
 pub use fetch::{Fetched, Wanted, fetch};
 pub use follow::{FollowOptions, Told, follow, follow_with};
+pub use history::Archive;
 pub use place::Place;
 pub use prune::{Pruned, Retention, prune, prune_with};
 pub use take::take;

@@ -77,6 +77,9 @@ pub async fn prune(place: &Place, keep: usize) -> Result<Pruned, Error> {
 /// # Errors
 /// As [`prune`].
 pub async fn prune_with(place: &Place, retention: Retention) -> Result<Pruned, Error> {
+    if crate::Archive::read(place).await?.is_some() {
+        return Err(place.failed("it is an archive, and the only copy of its history"));
+    }
     // Before the catalog: a base that completes in between is then covered by one of the two.
     let pending = pending(place).await?;
     let (catalog, mut unreadable) = Catalog::survey(place).await?;

@@ -183,7 +183,7 @@ pub(super) struct Start {
 }
 
 impl Start {
-    fn options(self, globals: &Globals) -> UpOptions {
+    pub(super) fn options(self, globals: &Globals) -> UpOptions {
         UpOptions {
             nodes: None,
             insecure: false,

@@ -21,9 +21,8 @@ fn heading_of(name: &str) -> &'static str {
         "credit" | "limit" | "stream" | "workflow" | "rails" | "bank" | "treasury" | "edge"
         | "risk" | "gateway" => "Payment",
         "events" | "sink" => "Event",
-        "cluster" | "top" | "console" | "backup" | "verify" | "bench" | "config" | "inspect" => {
-            "Operations"
-        }
+        "cluster" | "top" | "console" | "backup" | "archive" | "verify" | "bench" | "config"
+        | "inspect" => "Operations",
         "cert" | "role" | "api-key" | "audit" => "Security",
         _ => "Other",
     }

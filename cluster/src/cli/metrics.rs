@@ -92,7 +92,7 @@ pub struct BackupMetrics {
     stretch: std::sync::Mutex<(u64, u64)>,
     age: Gauge,
     bases: Gauge,
-    errors: Counter,
+    pub(super) errors: Counter,
 }
 
 impl BackupMetrics {

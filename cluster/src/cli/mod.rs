@@ -8,6 +8,7 @@ mod account_state;
 mod account_statement;
 mod account_update;
 mod api_key;
+mod archive;
 mod audit;
 mod backup;
 mod bank;
@@ -160,6 +161,9 @@ enum Everyday {
     /// Back up and restore a cluster, using a directory or object storage.
     #[command(subcommand)]
     Backup(backup::BackupCommand),
+    /// Move old history to a backup destination, and read it there.
+    #[command(subcommand)]
+    Archive(archive::ArchiveCommand),
     /// Register and list ledgers, each with a currency and scale.
     #[command(subcommand)]
     Ledger(ledger::LedgerCommand),
@@ -263,6 +267,7 @@ impl Everyday {
             Self::Edge(command) => command.run(globals, printer).await,
             Self::Risk(command) => command.run(globals, printer).await,
             Self::Backup(command) => command.run(globals, printer).await,
+            Self::Archive(command) => command.run(globals, printer).await,
             Self::Ledger(command) => command.run(globals, printer).await,
             Self::Account(command) => command.run(globals, printer).await,
             Self::Transfer(command) => command.run(globals, printer).await,

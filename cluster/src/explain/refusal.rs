@@ -71,6 +71,16 @@ fn words(reason: Reason) -> Text {
             "All nodes started on empty or rolled-back disks, so they lack changes that this backup, sink or worker has seen.",
             "Stop the nodes. Mount their real disks, or restore a backup.",
         ),
+        Reason::Archived => text(
+            "The call needs history that has moved to an archive.",
+            "A read reaches back beyond the retention, or a write repeats a key or id that was applied that long ago.",
+            "Treat such a write as done, and never send it under a new key. For a read, ask for a later time, or use `farthing archive serve`.",
+        ),
+        Reason::OriginalArchived => text(
+            "A capture, void or refund names a transfer that is older than the retention; it moved nothing.",
+            "Archived transfers are final.",
+            "Check the original's refunds with `farthing archive serve`, then book a new transfer.",
+        ),
         Reason::ShuttingDown => text(
             "The node is shutting down; nothing was done.",
             "It was asked to stop.",

@@ -16,6 +16,7 @@
 //! Start reading at [`operate`]. Nodes under a service manager need only [`elsewhere`]: `farthing` then works by `--endpoints`.
 
 mod actions;
+pub mod archive;
 pub mod binary;
 pub mod create;
 pub mod discard;

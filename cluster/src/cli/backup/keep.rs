@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use clap::Args;
 use farthing_backup::{Catalog, FollowOptions, Place, Told, follow_with, take};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::super::globals::Globals;
 use super::super::values::duration;
 use super::shown::Bases;
+use crate::cli::archive::{CheckArgs, keep_archiving};
 use crate::cli::metrics::BackupMetrics;
 use crate::display::Display;
 use crate::failure::Failure;
@@ -62,6 +64,14 @@ pub(in crate::cli) struct FollowArgs {
     /// Retain every restore point this recent, such as 30d. With --keep, both apply.
     #[arg(long, value_name = "TIME", value_parser = duration)]
     keep_for: Option<Duration>,
+    /// Also archive the history that is older than `farthing archive retention`, and then prune it from the nodes.
+    #[arg(long)]
+    archive: bool,
+    /// History in one archive, at most the retention [default: half the retention].
+    #[arg(long, value_name = "TIME", value_parser = duration, requires = "archive")]
+    archive_every: Option<Duration>,
+    #[command(flatten)]
+    check: CheckArgs,
     #[command(flatten)]
     pub(in crate::cli) resources: crate::cli::resources::Resources,
     #[command(flatten)]
@@ -79,6 +89,20 @@ impl FollowArgs {
         };
         let runtime = crate::cli::service::start_with(&self.service, &client).await?;
         let metrics = BackupMetrics::new(&Catalog::read(&place).await.map_err(failure)?);
+        // A task of its own, so that verifying an archive never delays the log.
+        let _archiving = self.archive.then(|| {
+            let errors = metrics.errors.clone();
+            let note_failure = move || {
+                errors.inc();
+            };
+            AbortOnDropHandle::new(tokio::spawn(keep_archiving(
+                client.clone(),
+                place.clone(),
+                self.check.options(),
+                self.archive_every,
+                note_failure,
+            )))
+        });
         let is_monitored = self.service.metrics.is_some();
         let is_current = || metrics.is_current(self.every + Duration::from_secs(60));
         let readiness = async {

@@ -152,13 +152,13 @@ impl RestoreArgs {
 
 /// Progress of a restore.
 #[derive(Default)]
-struct Shown {
+pub(super) struct Shown {
     fetching: Mutex<Option<Display>>,
     applying: Mutex<Option<Display>>,
 }
 
 impl Shown {
-    fn step(&self, step: &Step<'_>) {
+    pub(super) fn step(&self, step: &Step<'_>) {
         let (display, what, unit, done, permille) = match step {
             Step::Fetching(come, all) => {
                 let permille = come.saturating_mul(1_000) / (*all).max(1);
