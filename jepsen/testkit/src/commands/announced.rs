@@ -70,6 +70,15 @@ impl View for Announced<'_> {
         self.announced(self.transfers.contains(&id), "a transfer");
         self.state.transfer(id)
     }
+    fn is_archived(&self, id: TransferId) -> bool {
+        // A node answers `false` for an id that was not announced.
+        let is_archived = self.state.is_archived(id);
+        self.announced(
+            !is_archived || self.transfers.contains(&id),
+            "an archived transfer",
+        );
+        is_archived
+    }
     fn pending(&self, id: TransferId) -> Option<Pending> {
         self.announced(self.pendings.contains(&id), "a pending transfer");
         self.state.pending(id)

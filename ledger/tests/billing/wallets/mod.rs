@@ -1,6 +1,7 @@
 //! Credit, limits, settlements and alerts in the state machine.
 
 mod alerts;
+mod archive;
 mod audit;
 mod calendar;
 mod crosses;
