@@ -8,7 +8,7 @@ thread_local! {
 }
 
 /// The mistakes that the simulator can make: those that show without a network and callers with rights.
-pub const NAMES: [&str; 12] = [
+pub const NAMES: [&str; 13] = [
     "ack-before-sync",
     "append-before-durable",
     "stale-read",
@@ -21,6 +21,7 @@ pub const NAMES: [&str; 12] = [
     "credit-or-cash",
     "expired-credit-spent",
     "refund-becomes-cash",
+    "archived-id-forgotten",
 ];
 
 /// Switches a mistake on, and every other one off; an unknown name switches all off.

@@ -1,5 +1,7 @@
 //! Callers: they make transfers, billing commands and reads, try again with the same ids elsewhere, and check every answer.
 
+mod archiving;
+
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -7,6 +9,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use bytes::Bytes;
+use farthing_ledger::custody::RAIL_CODE;
 use farthing_ledger::{
     AMOUNT_MAX, Account, AccountFlags, AccountId, RequestBuilder, Transfer, TransferFlags,
     TransferId,
@@ -69,6 +72,13 @@ pub async fn run(callers: Rc<Callers>) -> turmoil::Result {
         let caller = Caller::new(&callers, &port, number);
         all.push(tokio::task::spawn_local(caller.work()));
     }
+    if callers.plan.archives {
+        let extra = |number| Caller::new(&callers, &port, callers.plan.workers + number);
+        // Two operators overtake each other.
+        all.push(tokio::task::spawn_local(extra(1).archive()));
+        all.push(tokio::task::spawn_local(extra(2).archive()));
+        all.push(tokio::task::spawn_local(extra(3).revisit()));
+    }
     for one in all {
         one.await?;
     }
@@ -107,7 +117,12 @@ impl Caller {
         let account = |id: u64| Account {
             id: AccountId(u128::from(id)),
             ledger: 1,
-            code: 1,
+            // A rail account keeps its history.
+            code: if id == ACCOUNTS && self.shared.plan.archives {
+                RAIL_CODE
+            } else {
+                1
+            },
             flags: match id {
                 3 | 4 => AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS,
                 5 => AccountFlags::CREDITS_MUST_NOT_EXCEED_DEBITS,
@@ -149,7 +164,7 @@ impl Caller {
                         self.submit(&|builder| batch.add_to(builder)).await;
                     }
                 }
-                _ => self.transfer().await,
+                _ => self.transfer(self.items()).await,
             }
         }
     }
@@ -171,33 +186,13 @@ impl Caller {
     /// The items of one request.
     fn items(&self) -> Vec<Transfer> {
         let mut first = self.plain();
-        let known = self.shared.pendings.borrow().last().copied();
         match self.below(10) {
             0 | 1 => {
                 first.flags = TransferFlags::PENDING;
                 first.timeout = self.below(4) as u32;
                 vec![first]
             }
-            2 | 3 if known.is_some() => {
-                let pendings = self.shared.pendings.borrow();
-                let at = self.below(pendings.len() as u64) as usize;
-                first.pending_id = pendings[at];
-                first.flags = if self.below(2) == 0 {
-                    TransferFlags::POST_PENDING_TRANSFER
-                } else {
-                    TransferFlags::VOID_PENDING_TRANSFER
-                };
-                first.debit_account_id = AccountId(0);
-                first.credit_account_id = AccountId(0);
-                first.amount = if first.flags.contains(TransferFlags::POST_PENDING_TRANSFER) {
-                    AMOUNT_MAX
-                } else {
-                    0
-                };
-                first.ledger = 0;
-                first.code = 0;
-                vec![first]
-            }
+            2 | 3 => self.resolution(first.id).unwrap_or_else(|| vec![first]),
             4 => {
                 let mut chain = vec![first, self.plain(), self.plain()];
                 chain[0].flags = TransferFlags::LINKED;
@@ -216,17 +211,38 @@ impl Caller {
                 first.amount = AMOUNT_MAX;
                 vec![first]
             }
-            6 if !self.shared.answered.borrow().is_empty() => {
-                let answered = self.shared.answered.borrow();
-                answered[self.below(answered.len() as u64) as usize].clone()
-            }
+            6 => self.repetition().unwrap_or_else(|| vec![first]),
             7 => (0..1 + self.below(20)).map(|_| self.plain()).collect(),
             _ => vec![first],
         }
     }
 
-    async fn transfer(&self) {
-        let items = self.items();
+    /// The post or void of an earlier hold, if there is one.
+    fn resolution(&self, id: TransferId) -> Option<Vec<Transfer>> {
+        let pending_id = self.pick(&self.shared.pendings.borrow())?;
+        let (flags, amount) = match self.below(2) {
+            0 => (TransferFlags::POST_PENDING_TRANSFER, AMOUNT_MAX),
+            _ => (TransferFlags::VOID_PENDING_TRANSFER, 0),
+        };
+        Some(vec![Transfer {
+            id,
+            pending_id,
+            flags,
+            amount,
+            ..Transfer::default()
+        }])
+    }
+
+    /// The items of an answered request, if there is one.
+    fn repetition(&self) -> Option<Vec<Transfer>> {
+        self.pick(&self.shared.answered.borrow())
+    }
+
+    fn pick<T: Clone>(&self, items: &[T]) -> Option<T> {
+        (!items.is_empty()).then(|| items[self.below(items.len() as u64) as usize].clone())
+    }
+
+    async fn transfer(&self, items: Vec<Transfer>) {
         let done = self.submit(&|builder| builder.transfers(&items)).await;
         if done.is_some() {
             let mut pendings = self.shared.pendings.borrow_mut();

@@ -4,6 +4,8 @@
 //! application of that entry, at any node and after any restart, must be of the same bytes with the same results and
 //! the same digest. An answer must be that of the history; the order in which callers saw things must be its order.
 
+mod archive;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
@@ -12,12 +14,13 @@ use farthing_ledger::{
     Account, AccountId, CreateTransferStatus, EntryReader, EventBody, MemoryState, RequestResults,
     SectionKind, TransferFlags, invariants,
 };
-use farthing_node::storage::LogId;
+use farthing_node::storage::{AppliedState, LogId};
 use farthing_testkit::billing::Batch;
 use farthing_testkit::wallets::Checker;
 
+pub use self::archive::Boundary;
 use crate::clock;
-use crate::state::Input;
+use crate::state::{Input, digest_after};
 use crate::trace;
 
 /// Entries between two checks of all invariants of the model.
@@ -36,7 +39,10 @@ struct Entry {
 #[derive(Default)]
 struct Oracle {
     entries: BTreeMap<u64, Entry>,
+    /// It never prunes.
     model: MemoryState,
+    model_applied: AppliedState,
+    archive: archive::Checker,
     wallets: Checker,
     accounts: BTreeMap<u128, Vec<(u64, Account)>>,
     /// Where a request of a tag was applied.
@@ -200,6 +206,11 @@ pub fn sweeps() -> Option<Batch> {
     with(|oracle| Batch::sweeps(&oracle.model))
 }
 
+/// The end of an entry that changed something, this many such entries before the last.
+pub fn boundary(age: usize) -> Option<Boundary> {
+    with(|oracle| oracle.archive.boundaries.iter().rev().nth(age).copied())
+}
+
 /// Checks every invariant of the model.
 pub fn check_model() {
     let checked = with(|oracle| invariants::check_all(&oracle.model));
@@ -242,6 +253,10 @@ impl Oracle {
         if let Input::Command(bytes) = input {
             self.command(log_id.index, bytes, results)?;
         }
+        self.model_applied.log_id = Some(log_id);
+        if self.model_applied.comparable_digest() != digest {
+            return Err("the node wrote other rows than the model".to_owned());
+        }
         let entry = Entry {
             log_id,
             input: input.clone(),
@@ -271,7 +286,9 @@ impl Oracle {
                 applied.results
             ));
         }
+        self.archive.follow(&entry, &applied)?;
         self.model.absorb(&applied.changes);
+        self.model_applied.digest = digest_after(self.model_applied.digest, &applied.changes);
         if let Err(finding) = self.wallets.follow(&entry, &applied, &self.model) {
             return Err(match invariants::check_all(&self.model) {
                 Ok(()) => finding,

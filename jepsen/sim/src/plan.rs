@@ -74,6 +74,8 @@ pub struct Plan {
     pub log_keep_bytes: u64,
     /// Pause between two commits of a state.
     pub commit_interval: Duration,
+    /// Whether operators seal and archive history, and nodes prune it.
+    pub archives: bool,
 }
 
 impl Plan {
@@ -103,6 +105,7 @@ impl Plan {
             segment_bytes,
             log_keep_bytes: random.pick(&[24 << 10, 64 << 10, 1 << 20]),
             commit_interval: random.millis(50, 1_500),
+            archives: seed % 3 == 1,
         }
     }
 }

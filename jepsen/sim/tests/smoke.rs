@@ -24,7 +24,16 @@ fn text(output: &Output) -> String {
 fn seeds_pass() {
     let output = farthing_sim(&["run", "--seeds", &SEEDS.to_string()]);
     assert!(output.status.success(), "{}", text(&output));
-    for point in ["key replayed", "transfer refunded", "stream paid"] {
+    for point in [
+        "key replayed",
+        "transfer refunded",
+        "stream paid",
+        "node pruned",
+        "pruned id looked up",
+        "archived id repeated",
+        "archived refund refused",
+        "hold resolved after archiving",
+    ] {
         assert!(text(&output).contains(&format!("  {point}\n")), "{point}");
     }
 }
@@ -67,6 +76,17 @@ fn planted_billing_and_stream_bugs_are_found() {
         let output = farthing_sim(&["planted", "--seeds", "5", "--only", bug]);
         assert!(text(&output).contains(finding), "{}", text(&output));
     }
+}
+
+#[test]
+fn a_forgotten_archived_id_is_found() {
+    let output = farthing_sim(&["replay", "1", "--planted", "archived-id-forgotten"]);
+    assert_eq!(output.status.code(), Some(1));
+    assert!(
+        text(&output).contains("is applied twice"),
+        "{}",
+        text(&output)
+    );
 }
 
 /// A run that fails says so, and how to see it again.

@@ -59,6 +59,7 @@ pub struct Workload {
     transfers: Vec<Transfer>,
     streams: Vec<StreamChange>,
     wallets: wallets::Workload,
+    is_any_age: bool,
 }
 
 fn recent<T: Clone>(random: &mut Random, items: &[T]) -> T {
@@ -92,6 +93,7 @@ impl Workload {
             transfers: Vec::new(),
             streams: Vec::new(),
             wallets: wallets::Workload::new(!seed),
+            is_any_age: false,
         }
     }
 
@@ -109,8 +111,16 @@ impl Workload {
         commands
             .into_iter()
             .map(Order::from)
-            .chain(self.wallets.orders())
+            .chain(self.wallets.orders(self.is_any_age))
             .collect()
+    }
+
+    /// Like [`Self::batch`], but it refunds, captures and voids transfers of any age.
+    pub fn batch_of_any_age(&mut self) -> Batch {
+        self.is_any_age = true;
+        let batch = self.batch();
+        self.is_any_age = false;
+        batch
     }
 
     fn command(&mut self) -> Command<'static> {
@@ -169,7 +179,10 @@ impl Workload {
                 refund_of: None,
             };
         }
-        let original = recent(&mut self.random, &self.transfers);
+        let original = match self.is_any_age {
+            true => self.random.pick(&self.transfers),
+            false => recent(&mut self.random, &self.transfers),
+        };
         if original.flags == TransferFlags::PENDING {
             let flags = TransferFlags::POST_PENDING_TRANSFER;
             let transfer = Transfer {

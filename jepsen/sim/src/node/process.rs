@@ -20,6 +20,8 @@ use crate::wire::{Port, Service, through};
 
 /// The cluster of every simulation.
 const CLUSTER_ID: u128 = 0xfa27;
+/// The longest pause between two pruning steps of a node.
+const PRUNE_PAUSE_MS_MAX: u64 = 2_000;
 
 impl Machine {
     /// The process: runs until it cannot go on or is ended from outside.
@@ -167,6 +169,8 @@ impl Machine {
         starts: u64,
     ) -> String {
         let mut random = Random::new(self.plan.seed ^ (self.id << 32) ^ starts, "log");
+        let mut pruning = Random::new(self.plan.seed ^ (self.id << 32) ^ starts, "prune");
+        let mut prune_at = trace::now();
         let mut idle_ms = 0;
         let mut commit_ms = 0;
         loop {
@@ -192,6 +196,10 @@ impl Machine {
                 driver.prepare();
             }
             drop(driver);
+            if trace::now() >= prune_at {
+                prune_at = trace::now() + pruning.millis(1, PRUNE_PAUSE_MS_MAX);
+                memory.prune(&mut pruning);
+            }
             commit_ms += pause_ms;
             if commit_ms >= self.plan.commit_interval.as_millis() as u64 {
                 commit_ms = 0;

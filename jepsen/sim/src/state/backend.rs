@@ -78,6 +78,9 @@ impl Backend for Memory {
             })
             .ok_or_else(|| Error::Snapshot("it is not what its manifest says".into()))?;
         trace::reached("snapshot installed");
+        if machine.ledger.pruned > 0 {
+            trace::reached("pruned snapshot installed");
+        }
         trace!("n{} installs {:?}", self.node, manifest.log_id);
         if let Some((log_id, _)) = machine.history.last() {
             let digest = machine.applied.comparable_digest();

@@ -3,12 +3,16 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use farthing_ledger::{EntryReader, MemoryState, RequestResults};
+use farthing_ledger::{Changes, EntryReader, RequestResults};
 use farthing_node::storage::{AppliedState, Digest, LogId};
 use xxhash_rust::xxh3::xxh3_128;
 
+use super::pruned::PrunedLedger;
+
 /// Digests kept for comparison with peers.
 const DIGESTS_MAX: usize = 256;
+/// The kind of a snapshot's last item. In place of an index it has the sequence up to which its sender has pruned.
+const KIND_PRUNED: u8 = 3;
 
 /// One entry as the state took it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,10 +23,32 @@ pub enum Input {
     Other(Option<Bytes>),
 }
 
+/// Adds the rows that an entry wrote to a digest.
+pub fn digest_after(before: Digest, changes: &Changes) -> Digest {
+    let mut rows = before.sum().to_le_bytes().to_vec();
+    for change in &changes.accounts {
+        rows.extend_from_slice(&change.after.to_bytes());
+    }
+    for row in &changes.transfers {
+        rows.extend_from_slice(&row.to_bytes());
+    }
+    for change in &changes.pendings {
+        rows.extend_from_slice(&change.after.to_bytes());
+    }
+    for change in &changes.records {
+        rows.extend_from_slice(change.key.key());
+        rows.extend_from_slice(&change.after.value);
+    }
+    for id in &changes.refused {
+        rows.extend_from_slice(&id.0.to_le_bytes());
+    }
+    Digest::from_sum(xxh3_128(&rows))
+}
+
 /// The state after some entry.
 #[derive(Clone)]
 pub(super) struct Machine {
-    pub(super) ledger: MemoryState,
+    pub(super) ledger: PrunedLedger,
     pub(super) applied: AppliedState,
     pub(super) history: Vec<(LogId, Input)>,
     pub(super) digests: BTreeMap<u64, u128>,
@@ -31,7 +57,7 @@ pub(super) struct Machine {
 impl Machine {
     pub(super) fn new() -> Self {
         Self {
-            ledger: MemoryState::new(),
+            ledger: PrunedLedger::default(),
             applied: AppliedState::default(),
             history: Vec::new(),
             digests: BTreeMap::new(),
@@ -47,25 +73,8 @@ impl Machine {
         let entry = EntryReader::new(bytes).map_err(|error| error.to_string())?;
         let applied = farthing_ledger::apply(&self.ledger, &entry);
         let applied = applied.map_err(|broken| broken.to_string())?;
-        self.ledger.absorb(&applied.changes);
-        let mut rows = self.applied.digest.sum().to_le_bytes().to_vec();
-        for change in &applied.changes.accounts {
-            rows.extend_from_slice(&change.after.to_bytes());
-        }
-        for row in &applied.changes.transfers {
-            rows.extend_from_slice(&row.to_bytes());
-        }
-        for change in &applied.changes.pendings {
-            rows.extend_from_slice(&change.after.to_bytes());
-        }
-        for change in &applied.changes.records {
-            rows.extend_from_slice(change.key.key());
-            rows.extend_from_slice(&change.after.value);
-        }
-        for id in &applied.changes.refused {
-            rows.extend_from_slice(&id.0.to_le_bytes());
-        }
-        self.applied.digest = Digest::from_sum(xxh3_128(&rows));
+        self.ledger.rows.absorb(&applied.changes);
+        self.applied.digest = digest_after(self.applied.digest, &applied.changes);
         self.applied.clock = applied.changes.clock_after;
         self.advance(log_id, Input::Command(bytes.clone()));
         Ok(applied.results)
@@ -118,6 +127,12 @@ impl Machine {
             }
             bytes.extend_from_slice(&payload);
         }
+        if self.ledger.pruned > 0 {
+            bytes.push(KIND_PRUNED);
+            for number in [0, self.ledger.pruned, 0] {
+                bytes.extend_from_slice(&number.to_le_bytes());
+            }
+        }
         bytes
     }
 
@@ -135,11 +150,12 @@ impl Machine {
                 index: u64::from_le_bytes(*index),
             };
             let payload = Bytes::copy_from_slice(payload);
-            match kind {
+            match *kind {
                 0 => {
                     machine.apply(log_id, &payload).ok()?;
                 }
                 1 => machine.push_empty(log_id, Some(payload)).ok()?,
+                KIND_PRUNED => machine.ledger.prune(log_id.index),
                 _ => machine.push_empty(log_id, None).ok()?,
             }
             bytes = rest;

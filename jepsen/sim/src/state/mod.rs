@@ -1,26 +1,29 @@
 //! A node's state in memory, with the promises of the one on disk: after a crash it is that of the last commit, which
 //! is never ahead of the node's own log.
 //!
-//! A snapshot is every entry so far; who installs one applies them all.
+//! A snapshot is every entry so far; who installs one applies them all, and then prunes as far as the sender had.
 //!
 //! Start reading at [`Memory`]; `backend` and `store` are what the node's parts ask of it.
 
 mod backend;
 mod checkpoint;
 mod machine;
+mod pruned;
 mod store;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use farthing_ledger::archive::SETTING_ARCHIVED;
 use farthing_ledger::{Account, AccountId, View as _};
 use farthing_node::log::{Driver, Log};
 
 use self::checkpoint::Checkpoint;
-pub use self::machine::Input;
 use self::machine::Machine;
+pub use self::machine::{Input, digest_after};
 use crate::oracle;
+use crate::random::Random;
 use crate::trace;
 
 /// What of a state survives its node.
@@ -61,6 +64,12 @@ impl Memory {
         driver: Arc<Mutex<Driver>>,
     ) -> Self {
         let machine = lock(&durable.0).machine.clone();
+        if machine
+            .as_ref()
+            .is_some_and(|saved| saved.ledger.pruned > 0)
+        {
+            trace::reached("pruned state reopened");
+        }
         Self {
             node,
             cluster_id,
@@ -91,6 +100,20 @@ impl Memory {
         }
         trace!("n{} commits its state at {}", self.node, last.index);
         lock(&self.durable.0).machine = Some(saved);
+    }
+
+    /// Prunes some or all of the archived history. A crash before the next commit undoes it.
+    pub fn prune(&self, random: &mut Random) {
+        let ledger = &mut lock(&self.machine).ledger;
+        let archived = ledger.setting(SETTING_ARCHIVED).unwrap_or(0);
+        if archived <= ledger.pruned {
+            return;
+        }
+        let part = random.between(ledger.pruned + 1, archived);
+        let sequence = random.pick(&[part, archived]);
+        ledger.prune(sequence);
+        trace!("n{} prunes up to {sequence}", self.node);
+        trace::reached("node pruned");
     }
 
     fn committed_index(&self) -> Option<u64> {

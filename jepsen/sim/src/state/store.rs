@@ -22,7 +22,7 @@ impl Store for Memory {
     }
 
     fn next_due(&self) -> Option<u64> {
-        lock(&self.machine).ledger.next_expiry()
+        lock(&self.machine).ledger.rows.next_expiry()
     }
 
     fn digest_at(&self, index: u64) -> Option<u128> {

@@ -34,11 +34,11 @@ impl Workload {
     }
 
     /// The first call opens the accounts.
-    pub(crate) fn orders(&mut self) -> Vec<Order> {
+    pub(crate) fn orders(&mut self, is_any_age: bool) -> Vec<Order> {
         let orders = match self.sent.is_empty() {
             true => Order::accounts().to_vec(),
             false => (0..3 + self.random.below(4))
-                .filter_map(|_| self.order())
+                .filter_map(|_| self.order(is_any_age))
                 .collect(),
         };
         self.sent.extend_from_slice(&orders);
@@ -46,15 +46,22 @@ impl Workload {
     }
 
     /// `None` if the chosen command has nothing to refer to yet.
-    fn order(&mut self) -> Option<Order> {
+    fn order(&mut self, is_any_age: bool) -> Option<Order> {
         let random = &mut self.random;
         let id = (u128::from(random.number()) << 40) + LEGS_MAX as u128;
         let (wallet, other) = random.pick(&[(WALLET, TEAM), (WALLET, TEAM), (TEAM, WALLET)]);
         let amount = u128::from(1 + random.below(100));
         let spender = random.pick(&["", "", "agent"]);
         let policy = random.pick(&[Shortfall::Decline, Shortfall::Collect, Shortfall::Debt]);
-        let age = random.index(3);
-        let recent = |list: &[Transfer]| list.iter().rev().nth(age).copied();
+        let age = random.index(if is_any_age { usize::MAX } else { 3 });
+        let recent = |list: &[Transfer]| {
+            let age = if is_any_age {
+                age.checked_rem(list.len())?
+            } else {
+                age
+            };
+            list.iter().rev().nth(age).copied()
+        };
         let remember = |list: &mut Vec<Transfer>, transfer| {
             list.push(Transfer {
                 id: TransferId(id),
