@@ -59,7 +59,7 @@ impl Client {
             .iter()
             .map(|found| match found {
                 Found::Record(bytes) => bytes.first_chunk().map(Account::from_bytes),
-                Found::Nothing | Found::Refused => None,
+                Found::Nothing | Found::Refused | Found::Archived => None,
             })
             .collect())
     }

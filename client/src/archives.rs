@@ -2,19 +2,93 @@
 
 use std::time::Duration;
 
+use farthing_ledger::{Transfer, TransferId};
 #[doc(hidden)]
 pub use farthing_proto::archive::READ_ONLY_FILE;
+use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::v1::archives_client::ArchivesClient;
 pub use farthing_proto::v1::{ArchiveState, ArchivedRange};
 use farthing_proto::v1::{
-    GetArchivesRequest, PruneHistoryRequest, SealHistoryRequest, SetRetentionRequest,
+    GetArchivesRequest, LookupKind, PruneHistoryRequest, SealHistoryRequest, SetRetentionRequest,
 };
 
+use crate::batch::lookup::{Found, LookupPart};
 use crate::client::Client;
 use crate::error::Error;
 use crate::unary::Repeat;
 
+/// What a cluster that may have pruned its history has under a transfer id.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Stored {
+    /// No transfer that the client may see.
+    Missing,
+    /// The transfer.
+    Retained(Transfer),
+    /// A transfer was applied, and only the archive has its content.
+    Archived,
+}
+
+impl Stored {
+    /// The transfer, if the cluster still has it.
+    #[must_use]
+    pub fn retained(self) -> Option<Transfer> {
+        match self {
+            Self::Retained(transfer) => Some(transfer),
+            Self::Missing | Self::Archived => None,
+        }
+    }
+}
+
 impl Client {
+    /// Like [`Client::lookup_transfers`], but an archived transfer is a result and not an error.
+    #[doc(hidden)]
+    pub async fn lookup_stored(&self, ids: &[TransferId]) -> Result<Vec<Stored>, Error> {
+        if ids.is_empty() {
+            return Ok(Vec::new());
+        }
+        let ids = ids.iter().map(|id| id.0).collect();
+        let part = LookupPart::new(LookupKind::Transfers, ids, Consistency::Linearizable)?;
+        let answer = self
+            .lookup_part(part.mark_archived(), self.ends_at())
+            .await?;
+        let stored = |found| match found {
+            Found::Record(bytes) => bytes
+                .first_chunk()
+                .map(Transfer::from_bytes)
+                .map_or(Stored::Missing, Stored::Retained),
+            Found::Archived => Stored::Archived,
+            Found::Nothing | Found::Refused => Stored::Missing,
+        };
+        Ok(answer.found.into_iter().map(stored).collect())
+    }
+
+    /// Like [`Client::lookup_transfers`], but an archived transfer is `None`. Never use it to decide whether to pay.
+    #[doc(hidden)]
+    pub async fn lookup_retained(
+        &self,
+        ids: &[TransferId],
+    ) -> Result<Vec<Option<Transfer>>, Error> {
+        Ok(self
+            .lookup_stored(ids)
+            .await?
+            .into_iter()
+            .map(Stored::retained)
+            .collect())
+    }
+
+    /// The archive after which the retained history begins.
+    ///
+    /// It is also `None` if the node is too old to tell, or refuses to. A read that needs an archive then fails by itself.
+    #[doc(hidden)]
+    pub async fn newest_archive(&self) -> Result<Option<ArchivedRange>, Error> {
+        match self.archives().await {
+            Ok(mut state) => Ok(state.archives.pop()),
+            Err(Error::Refused(_) | Error::Unreadable { .. }) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
     /// The retention, and where the archived history is.
     ///
     /// # Errors

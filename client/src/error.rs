@@ -3,7 +3,7 @@
 //! A refused *item* is not here: it is an [`Outcome`](crate::Outcome) with its status. Only billing writes
 //! report one as an error, [`Error::Declined`].
 //! The line that matters most runs between [`Error::UnknownOutcome`] and the others:
-//! after every other error nothing of the call was or will be applied.
+//! after every other error nothing of the call was or will be applied, unless it [met archived history](Error::is_archived).
 
 use std::time::Duration;
 
@@ -88,7 +88,7 @@ pub enum Error {
         message: String,
     },
 
-    /// The server refused the call for another reason; nothing was applied.
+    /// The server refused the call for another reason; nothing was applied, unless [`Error::is_archived`].
     #[error("refused, {0}")]
     Refused(Box<Refused>),
 
@@ -170,6 +170,19 @@ impl Error {
     #[must_use]
     pub fn is_key_conflict(&self) -> bool {
         self.declined() == Some(KEY_CONFLICT)
+    }
+
+    /// True when the call met archived history. Sending it again fails the same way.
+    ///
+    /// With [`Reason::Archived`], a read needs the archive, or a write's id or key was already applied: do not pay again under a new
+    /// one. With [`Reason::OriginalArchived`], the transfer to capture, void or refund is archived. In both cases the other items
+    /// of a write were processed.
+    #[must_use]
+    pub fn is_archived(&self) -> bool {
+        matches!(
+            self.reason(),
+            Some(Reason::Archived | Reason::OriginalArchived)
+        )
     }
 
     pub(crate) fn invalid(field: &str, description: impl Into<String>) -> Self {

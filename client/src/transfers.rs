@@ -33,7 +33,8 @@ impl Client {
     /// earlier attempt was refused for a passing reason answers `id_already_failed`.
     ///
     /// # Errors
-    /// See [`Error`]. A refused transfer is an outcome, not an error.
+    /// See [`Error`]. A refused transfer is an outcome, not an error. If one of them [meets archived
+    /// history](Error::is_archived), the call fails although the others were processed.
     pub async fn create_transfers(
         &self,
         transfers: Vec<Transfer>,
@@ -94,7 +95,7 @@ impl Client {
         Ok(found
             .iter()
             .map(|found| match found {
-                Found::Nothing => LookedUpTransfer::Unknown,
+                Found::Nothing | Found::Archived => LookedUpTransfer::Unknown,
                 Found::Refused => LookedUpTransfer::Refused,
                 Found::Record(bytes) => bytes
                     .first_chunk()
@@ -129,7 +130,7 @@ impl Client {
             .iter()
             .map(|found| match found {
                 Found::Record(bytes) => bytes.first_chunk().and_then(Pending::from_bytes),
-                Found::Nothing | Found::Refused => None,
+                Found::Nothing | Found::Refused | Found::Archived => None,
             })
             .collect())
     }

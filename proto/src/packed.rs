@@ -277,6 +277,12 @@ impl LookupAnswer {
         self.found.put_u8(REFUSED);
     }
 
+    /// The id was applied and its transfer is archived. Only for a request with `mark_archived`.
+    #[doc(hidden)]
+    pub fn push_archived(&mut self) {
+        self.found.put_u8(ARCHIVED);
+    }
+
     /// The reply.
     #[must_use]
     pub fn finish(self, request_number: u64, applied_index: u64) -> LookupReply {
@@ -289,6 +295,10 @@ impl LookupAnswer {
         }
     }
 }
+
+/// The mark of an archived transfer in [`LookupReply::found`]. [`read_lookup`] does not accept it.
+#[doc(hidden)]
+pub const ARCHIVED: u8 = 3;
 
 /// What a lookup says of one id; the record borrows from the reply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

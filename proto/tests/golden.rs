@@ -144,6 +144,7 @@ fn packed_messages() {
             ids: packed::write_ids([1_u128, 2].into_iter()),
             consistency: Consistency::MinLogIndex(12).into(),
             deadline_ms: 5,
+            mark_archived: false,
         },
     );
 

@@ -323,6 +323,7 @@ type LookupRequest struct {
 	Ids           []byte                 `protobuf:"bytes,3,opt,name=ids,proto3" json:"ids,omitempty"`
 	Consistency   *Consistency           `protobuf:"bytes,4,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	DeadlineMs    uint32                 `protobuf:"varint,5,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`
+	MarkArchived  bool                   `protobuf:"varint,6,opt,name=mark_archived,json=markArchived,proto3" json:"mark_archived,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -390,6 +391,13 @@ func (x *LookupRequest) GetDeadlineMs() uint32 {
 		return x.DeadlineMs
 	}
 	return 0
+}
+
+func (x *LookupRequest) GetMarkArchived() bool {
+	if x != nil {
+		return x.MarkArchived
+	}
+	return false
 }
 
 type LookupReply struct {
@@ -486,14 +494,15 @@ const file_farthing_v1_packed_proto_rawDesc = "" +
 	"\x0erequest_number\x18\x01 \x01(\x04R\rrequestNumber\x12\x18\n" +
 	"\aresults\x18\x02 \x03(\fR\aresults\x12\x1b\n" +
 	"\tlog_index\x18\x03 \x01(\x04R\blogIndex\x12.\n" +
-	"\arefusal\x18\x04 \x01(\v2\x14.farthing.v1.RefusalR\arefusal\"\xd2\x01\n" +
+	"\arefusal\x18\x04 \x01(\v2\x14.farthing.v1.RefusalR\arefusal\"\xf7\x01\n" +
 	"\rLookupRequest\x12%\n" +
 	"\x0erequest_number\x18\x01 \x01(\x04R\rrequestNumber\x12+\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x17.farthing.v1.LookupKindR\x04kind\x12\x10\n" +
 	"\x03ids\x18\x03 \x01(\fR\x03ids\x12:\n" +
 	"\vconsistency\x18\x04 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\x12\x1f\n" +
 	"\vdeadline_ms\x18\x05 \x01(\rR\n" +
-	"deadlineMs\"\xb9\x01\n" +
+	"deadlineMs\x12#\n" +
+	"\rmark_archived\x18\x06 \x01(\bR\fmarkArchived\"\xb9\x01\n" +
 	"\vLookupReply\x12%\n" +
 	"\x0erequest_number\x18\x01 \x01(\x04R\rrequestNumber\x12\x14\n" +
 	"\x05found\x18\x02 \x01(\fR\x05found\x12\x18\n" +

@@ -32,6 +32,9 @@ pub(crate) async fn run<L: Load>(router: Arc<Router>, mut calls: Vec<Call<L>>) {
             Err(failure) => failure,
         };
         tracing::debug!(attempt, calls = calls.len(), %failure, "an attempt failed");
+        if failure.is_archived() {
+            return isolate_archived(router, calls, failure).await;
+        }
         for call in &calls {
             call.failed(&failure);
         }
@@ -65,6 +68,25 @@ pub(crate) async fn run<L: Load>(router: Arc<Router>, mut calls: Vec<Call<L>>) {
     for call in calls {
         call.give_up();
     }
+}
+
+/// Gives the error only to a call that gets it alone. Any other would take it as proof that its own id was applied.
+async fn isolate_archived<L: Load>(router: Arc<Router>, mut calls: Vec<Call<L>>, failure: Failure) {
+    if calls.len() <= 1 {
+        if let Some(call) = calls.pop() {
+            call.refuse(failure.into_error());
+        }
+        return;
+    }
+    let lost = Failure::Lost {
+        address: "the leader".to_owned(),
+        message: "a call in the same request met archived history".to_owned(),
+    };
+    for call in &calls {
+        call.failed(&lost);
+    }
+    let second = calls.split_off(calls.len() / 2);
+    apart(router, calls, second).await;
 }
 
 /// Carries calls on in two parts, so that a refusal finds those that it is for. Boxed, because a part may part again.

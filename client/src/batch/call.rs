@@ -127,6 +127,11 @@ impl<L: Load> Call<L> {
         }));
     }
 
+    /// Ends the call with an error that holds whatever earlier attempts did.
+    pub(crate) fn refuse(self, error: Error) {
+        let _ = self.answer.send(Err(error));
+    }
+
     /// No further attempt is made.
     pub(crate) fn give_up(self) {
         let error = end::<L>(&self.part, &self.progress, "no attempt was made");

@@ -21,6 +21,7 @@ pub(crate) struct LookupPart {
     kind: LookupKind,
     ids: Vec<u128>,
     consistency: Consistency,
+    mark_archived: bool,
 }
 
 impl LookupPart {
@@ -40,7 +41,16 @@ impl LookupPart {
             kind,
             ids,
             consistency,
+            mark_archived: false,
         })
+    }
+
+    /// Asks for [`Found::Archived`] instead of an error.
+    pub(crate) fn mark_archived(self) -> Self {
+        Self {
+            mark_archived: true,
+            ..self
+        }
     }
 
     pub(crate) fn consistency(&self) -> Consistency {
@@ -53,6 +63,7 @@ impl LookupPart {
 pub(crate) enum Found {
     Nothing,
     Refused,
+    Archived,
     Record(Bytes),
 }
 
@@ -85,7 +96,9 @@ impl Load for Lookup {
     }
 
     fn joins(previous: &LookupPart, next: &LookupPart) -> bool {
-        previous.kind == next.kind && previous.consistency == next.consistency
+        previous.kind == next.kind
+            && previous.consistency == next.consistency
+            && previous.mark_archived == next.mark_archived
     }
 
     fn request(parts: &[&LookupPart], remaining: Duration) -> LookupRequest {
@@ -105,21 +118,31 @@ impl Load for Lookup {
                 .unwrap_or_default()
                 .into(),
             deadline_ms: deadline_ms(remaining),
+            mark_archived: first.is_some_and(|part| part.mark_archived),
         }
     }
 
-    fn answers(parts: &[&LookupPart], reply: LookupReply) -> Result<Vec<LookupAnswer>, String> {
+    fn answers(parts: &[&LookupPart], mut reply: LookupReply) -> Result<Vec<LookupAnswer>, String> {
         let kind = parts
             .first()
             .map_or(LookupKind::Unspecified, |part| part.kind);
         let count = parts.iter().map(|part| part.ids.len()).sum();
+        let marks = reply.found.clone();
+        if parts.iter().all(|part| part.mark_archived) {
+            let without_record = |&mark| if mark == packed::ARCHIVED { 0 } else { mark };
+            reply.found = marks.iter().map(without_record).collect();
+        }
         let read =
             packed::read_lookup(&reply, kind, count).ok_or("the records do not match the ids")?;
-        let mut found = read.into_iter().map(|answer| match answer {
-            LookedUp::NotFound => Found::Nothing,
-            LookedUp::Refused => Found::Refused,
-            LookedUp::Found(record) => Found::Record(reply.records.slice_ref(record)),
-        });
+        let mut found = read
+            .into_iter()
+            .zip(marks)
+            .map(|(answer, mark)| match answer {
+                LookedUp::NotFound if mark == packed::ARCHIVED => Found::Archived,
+                LookedUp::NotFound => Found::Nothing,
+                LookedUp::Refused => Found::Refused,
+                LookedUp::Found(record) => Found::Record(reply.records.slice_ref(record)),
+            });
         Ok(parts
             .iter()
             .map(|part| LookupAnswer {

@@ -98,7 +98,7 @@ impl Relay {
                 after_unknown: delivered.after_unknown || may_be_applied,
                 ..delivered
             }),
-            Err(error) if may_be_applied && !error.is_unknown_outcome() => {
+            Err(error) if may_be_applied && !error.is_unknown_outcome() && !error.is_archived() => {
                 Err(Error::UnknownOutcome {
                     ids: Vec::new(),
                     cause: error.to_string(),

@@ -8,7 +8,7 @@ use super::{AccountResult, Billing, Relay, TransactionResult, unreadable, wire};
 use crate::batch::batcher::Batcher;
 use crate::batch::call::Delivered;
 use crate::transport::router::Router;
-use crate::{Error, Refused};
+use crate::{Error, Reason, Refused};
 
 /// A write that was applied, by this request or, if `replayed` is set, by an earlier one.
 #[derive(Debug, Clone, PartialEq, serde::Serialize)]
@@ -255,8 +255,12 @@ pub(super) fn only<T>(mut results: Vec<Result<T, Error>>) -> Result<T, Error> {
 }
 
 fn refusal_error(mut refused: Refused, list: &str, after_unknown: bool) -> Error {
-    // A node refuses an item without looking up its key, so an earlier attempt may still have been applied.
-    if after_unknown || !refused.nothing_happened() {
+    let is_archived = matches!(
+        refused.reason,
+        Some(Reason::Archived | Reason::OriginalArchived)
+    );
+    // A node makes any other refusal without looking up the key, so an earlier attempt may still have been applied.
+    if !is_archived && (after_unknown || !refused.nothing_happened()) {
         return Error::UnknownOutcome {
             ids: Vec::new(),
             cause: format!("the last attempt was refused, {refused}"),

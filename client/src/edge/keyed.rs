@@ -140,6 +140,7 @@ impl EdgeClient {
         });
         match reply.await {
             Ok(reply) => self.conclude(key, payment, reply).await,
+            Err(failure) if failure.is_archived() => Err(failure.into_error()),
             Err(failure) if failure.is_retryable() || !failure.nothing_happened() => self
                 .find_booked(key, &payment.0)
                 .await

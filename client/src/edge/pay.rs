@@ -7,6 +7,8 @@ use farthing_proto::edge::v1::{Answer, PaymentContext};
 
 use super::client::{Decision, EdgeClient};
 use super::{caps_key, second_id};
+use crate::Reason;
+use crate::archives::Stored;
 use crate::client::Client;
 use crate::error::Error;
 use crate::outcome::Outcome;
@@ -169,11 +171,12 @@ impl EdgeClient {
         attempts: &mut Attempts,
     ) -> Result<Outcome<CreateTransferStatus>, Error> {
         let earlier = std::mem::replace(&mut attempts.ledger, true);
-        let outcomes = self
-            .client
-            .create_transfers(vec![transfer])
-            .await
-            .inspect_err(|error| attempts.ledger = earlier || error.is_unknown_outcome())?;
+        let outcomes = match self.client.create_transfers(vec![transfer]).await {
+            Err(error) if error.reason() == Some(Reason::Archived) => return Ok(exists(0, 0)),
+            sent => {
+                sent.inspect_err(|error| attempts.ledger = earlier || error.is_unknown_outcome())?
+            }
+        };
         let mut outcome = outcomes.first().copied().ok_or(Error::Closed)?;
         if matches!(
             outcome.status,
@@ -195,31 +198,46 @@ async fn claim(client: &Client, transfer: Transfer) -> Result<(), Error> {
         amount: 0,
         ..transfer
     };
-    client.create_transfers(vec![claim]).await.map(drop)
+    match client.create_transfers(vec![claim]).await {
+        Err(error) if !error.is_archived() => Err(error),
+        _ => Ok(()),
+    }
+}
+
+fn exists(timestamp: u64, log_index: u64) -> Outcome<CreateTransferStatus> {
+    Outcome {
+        status: CreateTransferStatus::Exists,
+        timestamp,
+        log_index,
+        by_earlier_attempt: false,
+    }
 }
 
 /// The payment if the ledger has it. An edge settles it as part of a chain, or under its second id.
+///
+/// An archived transfer under either id counts as the payment, with timestamp 0.
 pub(super) async fn settled(
     client: &Client,
     transfer: &Transfer,
     log_index: u64,
 ) -> Result<Option<Outcome<CreateTransferStatus>>, Error> {
     let found = client
-        .lookup_transfers(&[transfer.id, second_id(transfer.id)])
+        .lookup_stored(&[transfer.id, second_id(transfer.id)])
         .await?;
-    let settled = found.into_iter().flatten().find(|found| {
-        let bare = Transfer {
-            id: transfer.id,
-            flags: found.flags.without(TransferFlags::LINKED),
-            timestamp: 0,
-            ..*found
-        };
-        bare == *transfer
-    });
-    Ok(settled.map(|settled| Outcome {
-        status: CreateTransferStatus::Exists,
-        timestamp: settled.timestamp,
-        log_index,
-        by_earlier_attempt: false,
-    }))
+    let settled = found
+        .iter()
+        .filter_map(|stored| stored.retained())
+        .find(|found| {
+            let bare = Transfer {
+                id: transfer.id,
+                flags: found.flags.without(TransferFlags::LINKED),
+                timestamp: 0,
+                ..*found
+            };
+            bare == *transfer
+        });
+    let timestamp = settled
+        .map(|settled| settled.timestamp)
+        .or(found.contains(&Stored::Archived).then_some(0));
+    Ok(timestamp.map(|timestamp| exists(timestamp, log_index)))
 }

@@ -56,7 +56,8 @@ impl Subscription {
     ///
     /// # Errors
     /// [`Error::BrokenStream`] when a node leaves events out or repeats them, [`Error::NotReachable`] and the like when
-    /// no node serves the stream within the patience, [`Error::InvalidRequest`] for a filter that is none.
+    /// no node serves the stream within the patience, [`Error::InvalidRequest`] for a filter that is none, and
+    /// [an archive error](Error::is_archived) when the next event is archived.
     pub async fn next(&mut self) -> Result<Option<EventBatch>, Error> {
         loop {
             if !self.ready.is_empty() {

@@ -118,6 +118,8 @@ impl Failure {
                         | Reason::PermissionDenied
                         | Reason::TooLarge
                         | Reason::Unauthenticated
+                        | Reason::Archived
+                        | Reason::OriginalArchived
                 )
             ),
             _ => true,
@@ -133,6 +135,11 @@ impl Failure {
             refused.reason,
             Some(Reason::PermissionDenied | Reason::InvalidField | Reason::TooLarge)
         )
+    }
+
+    /// True when an item met archived history. The other items of a write were processed.
+    pub(crate) fn is_archived(&self) -> bool {
+        matches!(self, Failure::Refused { refused, .. } if matches!(refused.reason, Some(Reason::Archived | Reason::OriginalArchived)))
     }
 
     /// True when a disk is nearly full: what ends a pending transfer is carried out all the same, if nothing new comes with it.

@@ -51,6 +51,19 @@ async fn retries_keep_the_key() {
 }
 
 #[tokio::test]
+async fn an_archived_key_is_an_error_even_after_a_lost_response() {
+    let (cluster, client) = bank(1).await;
+    cluster.fault(Fault::LoseReply);
+    let results = client
+        .billing()
+        .create_transactions(vec![charge("a"), charge("archived")])
+        .await
+        .unwrap();
+    assert!(results[0].is_ok());
+    assert_eq!(results[1].as_ref().unwrap_err().code(), "ARCHIVED");
+}
+
+#[tokio::test]
 async fn a_refusal_does_not_resolve_an_unknown_outcome() {
     let (cluster, client) = bank(1).await;
     let billing = client.billing();

@@ -57,6 +57,13 @@ async fn a_subscription_outlives_its_streams() {
 }
 
 #[tokio::test]
+async fn a_subscription_to_archived_events_fails() {
+    let (cluster, mut events) = subscribe(&[Stream::Refused(Reason::Archived)]).await;
+    assert!(events.next().await.unwrap_err().is_archived());
+    assert_eq!(cluster.lock().subscribed.len(), 1);
+}
+
+#[tokio::test]
 async fn what_is_left_out_or_repeated_is_an_error_and_is_not_given() {
     for broken in [Stream::Skips, Stream::Repeats] {
         let (_cluster, mut events) = subscribe(&[Stream::Ends(10), broken]).await;

@@ -213,6 +213,7 @@ impl Remote {
             ids: packed::write_ids(ids.iter().copied()),
             consistency: level.into(),
             deadline_ms: millis(deadline),
+            mark_archived: false,
         });
         request.set_timeout(deadline);
         let reply: LookupReply = self

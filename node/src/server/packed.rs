@@ -16,7 +16,7 @@ use super::access::{Access, visible_account, visible_transfer};
 use super::context::{Context, message_deadline, storage_failed, unary_deadline};
 use crate::listener::{Caller, Share};
 use crate::server::access::Rights;
-use crate::storage::Lead;
+use crate::storage::{Error, Found, Lead};
 
 /// Messages of one stream under way at once; the rest waits in the connection's window.
 const IN_FLIGHT_MAX: usize = 64;
@@ -122,14 +122,16 @@ impl Service {
                 }
                 v1::LookupKind::Transfers => {
                     let ids: Vec<TransferId> = ids.into_iter().map(TransferId).collect();
-                    for seen in reader.transfers(&ids)? {
+                    for seen in reader.find_ids(&ids)? {
                         match seen {
-                            Some(Lead::Transfer(row))
+                            Some(Found::Lead(Lead::Transfer(row)))
                                 if visible_transfer(&rights, &row.transfer) =>
                             {
                                 answer.push_found(&row.transfer.to_bytes());
                             }
-                            Some(Lead::Refused) => answer.push_refused(),
+                            Some(Found::Lead(Lead::Refused)) => answer.push_refused(),
+                            Some(Found::Old(_)) if request.mark_archived => answer.push_archived(),
+                            Some(Found::Old(sequence)) => return Err(Error::archived(sequence)),
                             _ => answer.push_not_found(),
                         }
                     }
@@ -149,8 +151,7 @@ impl Service {
             }
             Ok(answer)
         });
-        let answer = answer
-            .map_err(|error: crate::storage::Error| storage_failed(self.0.storage(), &error))?;
+        let answer = answer.map_err(|error: Error| storage_failed(self.0.storage(), &error))?;
         Ok(answer.finish(request.request_number, reader.applied_index()))
     }
 }

@@ -152,6 +152,42 @@ async fn what_is_refused_to_one_is_not_refused_to_its_company() {
 }
 
 #[tokio::test]
+async fn only_the_call_that_meets_archived_history_gets_its_error() {
+    let (cluster, client) = bank().await;
+    let archived = Refused::new(Reason::Archived, "transfers[0]");
+    cluster.fault(Fault::Refuse(archived.clone()));
+    let alone = client.create_transfers(vec![payment(9)]).await;
+    assert_eq!(alone.unwrap_err().reason(), Some(Reason::Archived));
+
+    cluster.lock().delay = Duration::from_secs(1);
+    let pay = |id| {
+        let client = client.clone();
+        tokio::spawn(async move { client.create_transfers(vec![payment(id)]).await })
+    };
+    // Two requests are in flight, so the next two calls share one.
+    let mut first = Vec::new();
+    for id in [10, 11] {
+        first.push(pay(id));
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    let merged = [pay(20), pay(21)];
+    for call in first {
+        assert!(call.await.unwrap().unwrap()[0].is_success());
+    }
+    cluster.fault(Fault::ApplyAndRefuse(archived.clone()));
+    cluster.fault(Fault::Refuse(archived));
+    let mut results = Vec::new();
+    for call in merged {
+        results.push(match call.await.unwrap() {
+            Ok(outcomes) => outcomes[0].status.to_string(),
+            Err(error) => error.code().to_owned(),
+        });
+    }
+    results.sort();
+    assert_eq!(results, ["ARCHIVED", "created"]);
+}
+
+#[tokio::test]
 async fn a_full_disk_refuses_new_payments_and_not_the_voids_beside_them() {
     let (cluster, client) = bank().await;
     cluster.lock().delay = Duration::from_secs(1);

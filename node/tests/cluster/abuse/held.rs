@@ -156,6 +156,7 @@ async fn answers_that_are_not_let_out() {
         consistency: Some(Consistency {
             level: Some(Level::Stale(true)),
         }),
+        mark_archived: false,
         deadline_ms: 60_000,
     };
     let mut calls = JoinSet::new();
@@ -180,6 +181,7 @@ async fn questions_that_wait_on_streams() {
         consistency: Some(Consistency {
             level: Some(Level::MinLogIndex(u64::MAX)),
         }),
+        mark_archived: false,
         deadline_ms: 60_000,
     };
     let mut calls = JoinSet::new();

@@ -204,6 +204,7 @@ impl Client {
             request_number: 9,
             kind: kind.into(),
             ids: write_ids(ids.iter().copied()),
+            mark_archived: false,
             consistency: self.consistency,
             deadline_ms: self.message_deadline_ms,
         };

@@ -65,18 +65,20 @@ class SubmitReply(_message.Message):
     def __init__(self, request_number: _Optional[int] = ..., results: _Optional[_Iterable[bytes]] = ..., log_index: _Optional[int] = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ...) -> None: ...
 
 class LookupRequest(_message.Message):
-    __slots__ = ("request_number", "kind", "ids", "consistency", "deadline_ms")
+    __slots__ = ("request_number", "kind", "ids", "consistency", "deadline_ms", "mark_archived")
     REQUEST_NUMBER_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     IDS_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     DEADLINE_MS_FIELD_NUMBER: _ClassVar[int]
+    MARK_ARCHIVED_FIELD_NUMBER: _ClassVar[int]
     request_number: int
     kind: LookupKind
     ids: bytes
     consistency: _common_pb2.Consistency
     deadline_ms: int
-    def __init__(self, request_number: _Optional[int] = ..., kind: _Optional[_Union[LookupKind, str]] = ..., ids: _Optional[bytes] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ..., deadline_ms: _Optional[int] = ...) -> None: ...
+    mark_archived: bool
+    def __init__(self, request_number: _Optional[int] = ..., kind: _Optional[_Union[LookupKind, str]] = ..., ids: _Optional[bytes] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ..., deadline_ms: _Optional[int] = ..., mark_archived: bool = ...) -> None: ...
 
 class LookupReply(_message.Message):
     __slots__ = ("request_number", "found", "records", "applied_index", "refusal")

@@ -1,5 +1,5 @@
-//! A Billing service for injecting faults. It stores nothing: a transaction's result echoes its key, and the keys `invalid` and
-//! `poison` get the item or the whole request refused. Tests against real nodes cover the rules.
+//! A Billing service for injecting faults. It stores nothing: a transaction's result echoes its key, and the keys `invalid`,
+//! `archived` and `poison` get the item or the whole request refused. Tests against real nodes cover the rules.
 
 use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::v1::billing_server::Billing;
@@ -15,6 +15,13 @@ fn result((index, key): (usize, String)) -> TransactionResult {
         return TransactionResult {
             status: "refused".to_owned(),
             refusal: Some(Refused::invalid(vec![violation]).into()),
+            ..Default::default()
+        };
+    }
+    if key == "archived" {
+        return TransactionResult {
+            status: "refused".to_owned(),
+            refusal: Some(Refused::new(Reason::Archived, "archived").into()),
             ..Default::default()
         };
     }
