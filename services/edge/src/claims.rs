@@ -3,10 +3,10 @@
 //! Before a netted turn is sent, the edge therefore claims each id with a transfer that must fail. The ledger refuses a failed id
 //! for ever. Either the claim or the fallback comes first, and the payment is netted only if the claim did.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use farthing_client::edge::AllowanceId;
-use farthing_ledger::{AccountId, CreateTransferStatus, Transfer};
+use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferId};
 
 use crate::accepted::Accepted;
 use crate::clock::Now;
@@ -34,6 +34,14 @@ impl Engine {
             ..it.transfer
         };
         self.netted(id).map(claim).collect()
+    }
+
+    /// The payments of the current turn that have these ids.
+    pub(crate) fn claimed(&self, id: AllowanceId, ids: &HashSet<TransferId>) -> Vec<Transfer> {
+        self.netted(id)
+            .map(|accepted| accepted.transfer)
+            .filter(|payment| ids.contains(&payment.id))
+            .collect()
     }
 
     /// Positions in the current turn of the payments that the ledger made itself. `found` is what it stores under the claimed ids.

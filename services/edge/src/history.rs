@@ -78,6 +78,8 @@ pub(crate) struct History {
     /// Rows that came before their turn.
     known: BTreeMap<u64, Known>,
     last: u64,
+    /// The highest sequence that was read, even if its row was skipped.
+    pub(crate) highest: u64,
     is_over: bool,
 }
 
@@ -97,6 +99,7 @@ impl History {
             importer: Importer::new(client, own, origin, events.start, Some(events.end)),
             known: BTreeMap::new(),
             last,
+            highest: last,
             is_over: false,
         }
     }
@@ -126,6 +129,8 @@ impl History {
             return Ok(());
         };
         batch.rows.retain(|row| row.source == self.own);
+        let sequences = batch.rows.iter().map(|row| row.lesson.sequence);
+        self.highest = sequences.fold(self.highest, u64::max);
         for (row, taught) in feed::resolve(&self.client, &batch.rows).await? {
             self.known.insert(
                 taught.row.sequence,

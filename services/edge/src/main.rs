@@ -324,6 +324,15 @@ async fn run(flags: Flags) -> Result<(), Failure> {
             "equal": replayed.equal, "labels": replayed.labels, "differs": replayed.differs, "missing": replayed.missing,
         });
         say(&report);
+        if let Some(sequence) = replayed.differs.or(replayed.missing)
+            && let Some(archive) = client.newest_archive().await?
+        {
+            return Err(format!(
+                "the verdict at sequence {sequence} cannot be replayed; it may depend on payments that are archived in {}",
+                archive.location
+            )
+            .into());
+        }
         return match (replayed.differs, replayed.missing) {
             (None, None) => Ok(()),
             (Some(place), _) => {

@@ -136,7 +136,12 @@ pub(crate) async fn initial(
         "loading risk baselines from history"
     );
     learned.baselines.set_label_delay_s(start.label_delay_s);
+    let archived = client
+        .newest_archive()
+        .await?
+        .map_or(0, |archive| archive.last_sequence);
     let mut events = client.events(EventsOptions {
+        from: archived + 1,
         until: Some(start.through),
         patience: Some(client.deadline()),
         filter: EventFilter {
@@ -202,7 +207,7 @@ impl Learned {
             return Ok(());
         }
         let ids: Vec<TransferId> = rows.iter().map(|row| TransferId(row.transfer)).collect();
-        let found = client.lookup_transfers(&ids).await?;
+        let found = client.lookup_retained(&ids).await?;
         for (row, transfer) in rows.iter().zip(found) {
             let fraud = row.lesson == Lesson::Fraud;
             if let Some(transfer) = transfer

@@ -138,6 +138,8 @@ fn standing(status: CreateTransferStatus) -> Standing {
 fn failure(error: &Error) -> Failure {
     let class = match error {
         Error::UnknownOutcome { .. } => Class::UnknownOutcome,
+        // The partner has applied a transfer with this id, so no other rail may take the order.
+        _ if error.is_archived() => Class::UnknownOutcome,
         Error::Overloaded { .. } => Class::Throttled,
         Error::Deadline { .. } | Error::NotReachable { .. } => Class::Network,
         _ => Class::RailDown,

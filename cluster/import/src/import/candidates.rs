@@ -6,6 +6,7 @@
 use std::collections::HashSet;
 
 use farthing_client::Client;
+use farthing_client::archives::Stored;
 use farthing_ledger::{AccountId, Sides, Transfer, TransferFilter, TransferId};
 use futures::future::try_join_all;
 
@@ -13,7 +14,7 @@ use super::bloom::Bloom;
 use super::compare::lookup;
 use super::derive::numbered;
 use super::directory::Directory;
-use super::listing::{full_pages, visit_all};
+use super::listing::{retained_page, visit_all};
 use super::parties::Parties;
 use super::plan::Options;
 use super::repeats::PARTITION_ROWS;
@@ -44,6 +45,7 @@ struct Search<'a> {
     /// The new rows' keys under `Rule::Time` and `Rule::Accounts`.
     keys: Bloom,
     shortened: bool,
+    is_pruned: bool,
     found: Writer,
 }
 
@@ -63,6 +65,9 @@ pub(super) async fn collect(
         }
         Ok(())
     })?;
+    let is_pruned = patiently(options.patience, |_| {}, || client.newest_archive())
+        .await?
+        .is_some();
     let mut search = Search {
         client,
         options,
@@ -70,14 +75,13 @@ pub(super) async fn collect(
         new,
         keys,
         shortened,
+        is_pruned,
         found: Writer::new()?,
     };
 
     let (mut ids, mut has_hashed_ids) = (Bloom::new(), false);
     let query = |token: String| async move {
-        client
-            .query_transfers_page(&TransferFilter::default(), &full_pages(), &token)
-            .await
+        retained_page(client, &TransferFilter::default(), is_pruned, &token).await
     };
     let complete = visit_all(options, new.count, query, |transfer: Transfer| {
         ids.insert(transfer.id.0);
@@ -85,10 +89,12 @@ pub(super) async fn collect(
         search.offer(&transfer)
     })
     .await?;
-    if complete {
+    if complete && !is_pruned {
         search.by_spelling(Some(&ids), has_hashed_ids).await?;
     } else {
         search.by_spelling(None, true).await?;
+    }
+    if !complete {
         search
             .by_index(|row| Some(row.time_ns.into()), at_time)
             .await?;
@@ -184,8 +190,16 @@ impl Search<'_> {
                 }
             }
             let transfers = lookup(self.client, self.options, &ids).await?;
-            for (row, transfer) in rows.iter().zip(transfers) {
-                let Some(transfer) = transfer else { continue };
+            for ((row, id), stored) in rows.iter().zip(ids).zip(transfers) {
+                let transfer = match stored {
+                    Stored::Missing => continue,
+                    Stored::Retained(transfer) => transfer,
+                    // It cannot be compared, so it may be this row.
+                    Stored::Archived => Transfer {
+                        id,
+                        ..self.options.plan.transfer(row)
+                    },
+                };
                 let booked = self.candidate(&transfer, row.number);
                 if Rule::Spelling.evidence(row, &booked).is_some() {
                     self.found.push(booked)?;
@@ -202,7 +216,7 @@ impl Search<'_> {
         value: impl Fn(&Payment) -> Option<u128> + Copy,
         filter: fn(u128) -> TransferFilter,
     ) -> Result<(), Failure> {
-        let (client, timeout) = (self.client, self.options.patience);
+        let (client, timeout, is_pruned) = (self.client, self.options.patience, self.is_pruned);
         let parts = self
             .new
             .split(self.new.count.div_ceil(PARTITION_ROWS), value)?;
@@ -222,11 +236,11 @@ impl Search<'_> {
                     pending.split_off(pending.len().saturating_sub(QUERIES_IN_FLIGHT))
                 {
                     queries.push(async move {
-                        let (filter, paging) = (filter(value), full_pages());
+                        let filter = filter(value);
                         let page = patiently(
                             timeout,
                             |_| {},
-                            || client.query_transfers_page(&filter, &paging, &token),
+                            || retained_page(client, &filter, is_pruned, &token),
                         )
                         .await?;
                         Ok::<_, Failure>((value, page))

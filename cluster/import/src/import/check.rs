@@ -18,6 +18,7 @@ use super::repeats::{self, PARTITION_ROWS};
 use super::report::Refusals;
 use super::scan::{Scan, scan};
 use super::schedule::Schedule;
+use super::spool::State;
 use super::warnings::booked_unpaid;
 use crate::connect::patiently;
 use crate::failure::{Code, Failure};
@@ -39,6 +40,8 @@ pub struct Checked {
     /// Empty unless the import keeps notes.
     pub(super) schedule: Schedule,
     pub(super) booked_unpaid: Refusals,
+    /// New rows whose time is in the archived history.
+    pub(super) before_archive: u64,
     /// The ledger is registered, so the import needs no permission to register it.
     pub(super) has_ledger: bool,
     account_refusal: Option<Failure>,
@@ -96,7 +99,7 @@ pub async fn check(
     counts.existing = resumed.rows;
 
     let has_transfers = resumed.rows > 0 || has_transfers(client, options).await?;
-    let mut copies = Copies::default();
+    let (mut copies, mut before_archive) = (Copies::default(), 0);
     if has_transfers {
         let new = compare(
             client,
@@ -107,6 +110,14 @@ pub async fn check(
             &mut counts,
         )
         .await?;
+        if let Some(archive) =
+            patiently(options.patience, |_| {}, || client.newest_archive()).await?
+        {
+            new.each(|_, row| {
+                before_archive += u64::from(row.state == State::New && row.time_ns < archive.until);
+                Ok(())
+            })?;
+        }
         copies = copies::find(client, options, &directory, &scan, new).await?;
     } else {
         counts.new = scan.spool.count - counts.repeated - counts.changes.count;
@@ -150,6 +161,7 @@ pub async fn check(
     }
     let mut checked = Checked {
         booked_unpaid: booked_unpaid(client, options, &scan).await?,
+        before_archive,
         directory,
         opening,
         schedule,
@@ -213,13 +225,13 @@ async fn has_transfers(client: &Client, options: &Options) -> Result<bool, Failu
         page_size: 1,
         ..QueryOptions::default()
     };
-    let page = patiently(
-        options.patience,
-        |_| {},
-        || client.query_transfers_page(&filter, &paging, ""),
-    )
-    .await?;
-    Ok(!page.rows.is_empty() || page.next.is_some())
+    let query = || async {
+        match client.query_transfers_page(&filter, &paging, "").await {
+            Err(error) if error.is_archived() => Ok(true),
+            page => page.map(|page| !page.rows.is_empty() || page.next.is_some()),
+        }
+    };
+    patiently(options.patience, |_| {}, query).await
 }
 
 /// Returns whether the ledger is registered.

@@ -1,7 +1,8 @@
 //! Looks up each payment's id, to tell new rows from existing and changed ones.
 
 use farthing_client::Client;
-use farthing_ledger::{Transfer, TransferId};
+use farthing_client::archives::Stored;
+use farthing_ledger::TransferId;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::changes::Changes;
@@ -47,12 +48,18 @@ pub(super) async fn compare(
     let mut display = Display::new("compare", "rows", from * 1_000 / spool.count.max(1));
     let mut new = Writer::new()?;
     while let Some((start, mut payments, found)) = chunks.try_next().await? {
-        let any_booked = found.iter().any(Option::is_some);
+        let any_booked = found.iter().any(|stored| *stored != Stored::Missing);
         for (index, (payment, booked)) in (start..).zip(payments.iter_mut().zip(found)) {
             if payment.state != State::New {
                 continue;
             }
-            let Some(booked) = booked else {
+            // An archived transfer cannot be compared, so it counts as this row.
+            if booked == Stored::Archived {
+                payment.state = State::Existing;
+                counts.existing += 1;
+                continue;
+            }
+            let Stored::Retained(booked) = booked else {
                 counts.new += 1;
                 counts.new_amount += payment.amount;
                 new.push(Payment {
@@ -82,10 +89,10 @@ pub(super) async fn lookup(
     client: &Client,
     options: &Options,
     ids: &[TransferId],
-) -> Result<Vec<Option<Transfer>>, Failure> {
+) -> Result<Vec<Stored>, Failure> {
     let mut transfers = Vec::with_capacity(ids.len());
     for ids in ids.chunks(BATCH_ITEMS) {
-        let found = patiently(options.patience, |_| {}, || client.lookup_transfers(ids)).await?;
+        let found = patiently(options.patience, |_| {}, || client.lookup_stored(ids)).await?;
         transfers.extend(found);
     }
     Ok(transfers)

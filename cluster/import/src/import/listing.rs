@@ -1,7 +1,8 @@
 //! Reads all of a cluster's transfers or accounts, if that is cheaper than searching for each item of the file.
 
-use farthing_client::Error;
 use farthing_client::queries::{Page, QueryOptions};
+use farthing_client::{Client, Error};
+use farthing_ledger::{Order, Transfer, TransferFilter};
 
 use super::plan::Options;
 use crate::connect::patiently;
@@ -14,6 +15,31 @@ pub(super) fn full_pages() -> QueryOptions {
     QueryOptions {
         page_size: 1_000,
         ..QueryOptions::default()
+    }
+}
+
+/// A page of the transfers that the cluster still has. A pruned cluster lists them only newest first.
+pub(super) async fn retained_page(
+    client: &Client,
+    filter: &TransferFilter,
+    is_pruned: bool,
+    token: &str,
+) -> Result<Page<Transfer>, Error> {
+    let paging = QueryOptions {
+        order: if is_pruned {
+            Order::Reversed
+        } else {
+            Order::Forward
+        },
+        ..full_pages()
+    };
+    match client.query_transfers_page(filter, &paging, token).await {
+        Err(error) if is_pruned && error.is_archived() => Ok(Page {
+            rows: Vec::new(),
+            next: None,
+            applied_index: 0,
+        }),
+        page => page,
     }
 }
 

@@ -121,7 +121,7 @@ fn too_late(row: &Payment, last_ns: u64) -> Failure {
         .advise("import into a new cluster, oldest file first, with opening balances as rows. Without --original-times, the rows are booked at the current time")
 }
 
-/// The timestamp of the newest transfer; 0 without one.
+/// The timestamp of the newest transfer, or the end of its archive; 0 without one.
 async fn last_transfer_ns(client: &Client, options: &Options) -> Result<u64, Failure> {
     let (filter, mut token) = (TransferFilter::default(), String::new());
     let paging = QueryOptions {
@@ -130,12 +130,16 @@ async fn last_transfer_ns(client: &Client, options: &Options) -> Result<u64, Fai
         ..QueryOptions::default()
     };
     loop {
-        let page = patiently(
-            options.patience,
-            |_| {},
-            || client.query_transfers_page(&filter, &paging, &token),
-        )
-        .await?;
+        let query = || async {
+            match client.query_transfers_page(&filter, &paging, &token).await {
+                Err(error) if error.is_archived() => Ok(None),
+                page => page.map(Some),
+            }
+        };
+        let Some(page) = patiently(options.patience, |_| {}, query).await? else {
+            let archive = patiently(options.patience, |_| {}, || client.newest_archive()).await?;
+            return Ok(archive.map_or(0, |archive| archive.until));
+        };
         match (page.rows.first(), page.next) {
             (Some(transfer), _) => return Ok(transfer.timestamp),
             (None, Some(next)) => token = next,

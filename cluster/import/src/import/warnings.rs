@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use farthing_client::Client;
+use farthing_client::archives::Stored;
 use farthing_ledger::TransferId;
 use farthing_table::short;
 
@@ -55,7 +56,7 @@ pub(super) async fn booked_unpaid(
         let rows = unpaid.read(start)?;
         let ids: Vec<_> = rows.iter().map(|row| TransferId(row.id)).collect();
         for (row, transfer) in rows.iter().zip(lookup(client, options, &ids).await?) {
-            if transfer.is_some() {
+            if transfer != Stored::Missing {
                 booked.add(row.line);
             }
         }
@@ -125,6 +126,10 @@ impl Checked {
                         .iter()
                         .map(|account| account.name.clone()),
                 ),
+            ),
+            (
+                "new rows from archived periods; a copy of an archived transfer under another id is not detected",
+                (self.before_archive > 0).then(|| count(self.before_archive)),
             ),
             (
                 "rows imported earlier, which keep their timestamps",

@@ -6,6 +6,7 @@
 use std::collections::{HashMap, VecDeque};
 
 use farthing_client::Client;
+use farthing_client::archives::Stored;
 use farthing_client::edge::{
     ALLOWANCE_NAMESPACE, Lesson, LessonRow, RecordValue, lesson_key, read_lessons, read_verdicts,
     second_id,
@@ -228,7 +229,7 @@ impl Group {
     }
 }
 
-/// Adds each row's transfer. Leaves out the rows whose transfer is not booked, or not visible to the client.
+/// Adds each row's transfer. Leaves out the rows whose transfer is not booked, archived, or not visible to the client.
 pub(crate) async fn resolve(client: &Client, rows: &[Row]) -> Result<Vec<(Row, Taught)>, Error> {
     let mut resolved = Vec::with_capacity(rows.len());
     for chunk in rows.chunks(ITEMS_MAX) {
@@ -236,13 +237,20 @@ pub(crate) async fn resolve(client: &Client, rows: &[Row]) -> Result<Vec<(Row, T
             .iter()
             .map(|row| TransferId(row.lesson.transfer))
             .collect();
-        let found = client.lookup_transfers(&ids).await?;
+        let found = client.lookup_stored(&ids).await?;
         // A payment that could not be settled at once may have been booked under its second id.
-        let missing = ids.iter().zip(&found).filter(|(_, found)| found.is_none());
+        let missing = ids
+            .iter()
+            .zip(&found)
+            .filter(|(_, found)| **found == Stored::Missing);
         let missing: Vec<TransferId> = missing.map(|(id, _)| second_id(*id)).collect();
-        let mut renamed = client.lookup_transfers(&missing).await?.into_iter();
+        let mut renamed = client.lookup_retained(&missing).await?.into_iter();
         for (row, found) in chunk.iter().zip(found) {
-            let Some(found) = found.or_else(|| renamed.next().flatten()) else {
+            let found = match found {
+                Stored::Missing => renamed.next().flatten(),
+                found => found.retained(),
+            };
+            let Some(found) = found else {
                 continue;
             };
             let transfer = Transfer {

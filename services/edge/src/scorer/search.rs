@@ -30,9 +30,12 @@ pub(super) async fn event_before(client: &Client, unix_ns: u64, newest: u64) -> 
             patience: Some(client.deadline()),
             ..EventsOptions::default()
         };
-        match client.events(options).next_event().await? {
-            Some(event) if event.timestamp < unix_ns => low = middle,
-            _ => high = middle,
+        match client.events(options).next_event().await {
+            Ok(Some(event)) if event.timestamp < unix_ns => low = middle,
+            Ok(_) => high = middle,
+            // The rows of retained transfers come later.
+            Err(error) if error.is_archived() => low = middle,
+            Err(error) => return Err(error.into()),
         }
     }
     Ok(low)

@@ -101,6 +101,10 @@ impl ScorerOptions {
                 history.teach(&known, &mut learned, self.time).await?;
                 sequence = next;
             }
+            // The rows of archived payments are skipped, but their sequences are used.
+            if client.newest_archive().await?.is_some() {
+                sequence = sequence.max(history.highest);
+            }
         }
         let (store, _) = Store::open(dir, edge, 16 << 20)?;
         store.restore_reports(&learned.frauds)?;

@@ -15,8 +15,11 @@ use super::caller::{Action, Caller, denied};
 use super::{EdgeService, answers, invalid, named, risk, status};
 use crate::answer::{Answer, Refusal};
 use crate::error::Error;
-use crate::service::Keyed;
+use crate::service::{Booked, Keyed};
 use crate::store::Account;
+
+/// `booked_at` of an archived payment, whose time the ledger no longer has.
+const ARCHIVED_AT: u64 = 1;
 
 /// One response for both, so that a caller cannot probe for names.
 fn unknown_or_denied() -> Status {
@@ -104,9 +107,20 @@ impl EdgeService {
             Answer::Accepted { .. } => (0, false),
             Answer::Refused { .. } if decided.differs => (0, false),
             Answer::Refused { why, .. } => match self.handle.booked(&transfer).await {
-                Some(booked) => {
+                Some(Booked::Same(booked)) => {
                     transfer.id = booked.id;
                     (booked.timestamp, false)
+                }
+                // This edge knows that the key was used for another payment.
+                Some(Booked::Archived(_)) if why == Refusal::IdTaken => (0, false),
+                // A caller without permission must not get a receipt for any amount it names.
+                Some(Booked::Archived(_)) if why == Refusal::NotPermitted => {
+                    let message = "this key was applied and its payment is archived, so do not send it under a new one";
+                    return Err(Refused::new(Reason::Archived, message).into());
+                }
+                Some(Booked::Archived(id)) => {
+                    transfer.id = id;
+                    (ARCHIVED_AT, false)
                 }
                 None if why == Refusal::NotPermitted => return Err(unknown_or_denied()),
                 None => (0, why.leaves_it_to_the_ledger()),

@@ -15,6 +15,7 @@ use super::access::{self, Who};
 use super::{EdgeService, invalid, status};
 use crate::accepted::Accepted;
 use crate::clock::NS_PER_S;
+use crate::service::Booked;
 use crate::unpaid::{Entry, Goal, Hold};
 
 const PAGE: usize = 500;
@@ -262,10 +263,11 @@ impl Unpaid for EdgeService {
             .map(|accepted| {
                 let handle = self.handle.clone();
                 async move {
-                    handle
-                        .booked(&accepted.sent())
-                        .await
-                        .map(|booked| format_id(booked.id.0))
+                    match handle.booked(&accepted.sent()).await? {
+                        Booked::Same(booked) => Some(format_id(booked.id.0)),
+                        // A payment stays listed that long only if the transfer is another one.
+                        Booked::Archived(_) => None,
+                    }
                 }
             })
             .collect();

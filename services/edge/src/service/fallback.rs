@@ -1,9 +1,14 @@
 //! What the edge writes to the ledger so that a caller who falls back to it neither pays twice nor exceeds a cap.
 
+use farthing_client::archives::Stored;
 use farthing_client::edge::{ALLOWANCE_NAMESPACE, AllowanceId, caps_key};
-use farthing_client::{AccountId, ITEMS_MAX, RecordFlags, RecordItem, VERSION_ABSENT, ids};
+use farthing_client::{
+    AccountId, CreateTransferStatus, ITEMS_MAX, RecordFlags, RecordItem, Transfer, VERSION_ABSENT,
+    ids,
+};
+use farthing_ledger::edge::Directive;
 
-use super::Shared;
+use super::{Shared, turns};
 use crate::error::Error;
 use crate::turn::Items;
 
@@ -15,13 +20,20 @@ pub(super) async fn claim(
 ) -> Result<Vec<usize>, Error> {
     let claims = shared.engine().claims(id, AccountId(ids::new()));
     let mut found = Vec::new();
-    for claims in claims.chunks(ITEMS_MAX) {
-        let outcomes = shared.client.create_transfers(claims.to_vec()).await?;
-        let taken = claims
-            .iter()
-            .zip(outcomes)
-            .filter(|(_, outcome)| outcome.status.is_of_another());
-        let taken: Vec<_> = taken.map(|(claim, _)| claim.id).collect();
+    // One item is left for a directive.
+    for claims in claims.chunks(ITEMS_MAX - 1) {
+        let statuses = send_claims(shared, claims).await?;
+        let ids_with = |wanted: fn(CreateTransferStatus) -> bool| {
+            claims
+                .iter()
+                .zip(&statuses)
+                .filter(move |(_, status)| wanted(**status))
+                .map(|(claim, _)| claim.id)
+        };
+        // No claim is ever applied, so this status means an archived transfer. It counts as the payment.
+        let archived = ids_with(|status| status == CreateTransferStatus::Exists).collect();
+        found.extend(shared.engine().claimed(id, &archived));
+        let taken: Vec<_> = ids_with(CreateTransferStatus::is_of_another).collect();
         found.extend(
             shared
                 .client
@@ -35,17 +47,27 @@ pub(super) async fn claim(
         return Ok(Vec::new());
     };
     // A release without claims may have applied this turn before it stopped. Abandoning it would settle everything again.
-    if shared
-        .client
-        .lookup_transfers(&[first.id])
-        .await?
-        .pop()
-        .flatten()
-        .is_some()
-    {
+    if shared.client.lookup_stored(&[first.id]).await? != [Stored::Missing] {
         return Ok(Vec::new());
     }
     Ok(shared.engine().paid_elsewhere(id, &found))
+}
+
+async fn send_claims(
+    shared: &Shared,
+    claims: &[Transfer],
+) -> Result<Vec<CreateTransferStatus>, Error> {
+    match shared.client.create_transfers(claims.to_vec()).await {
+        // A settlement gets a status for each archived id.
+        Err(error) if error.is_archived() => {
+            let settlement = Directive::Settlement {
+                floor: 0,
+                needed: 0,
+            };
+            Ok(turns::submit(shared, &[settlement], &[], claims).await?.1)
+        }
+        outcomes => Ok(outcomes?.iter().map(|outcome| outcome.status).collect()),
+    }
 }
 
 /// Adds the allowance to its account's list of capped allowances, or removes it. `force` reads the list even if it seems current.

@@ -105,7 +105,7 @@ impl Handle {
     /// Learns from these payments. Returns how many were payments in the ledger.
     pub(crate) async fn observe(&self, payments: &[Observed]) -> Result<u64, Error> {
         let ids: Vec<TransferId> = payments.iter().map(|payment| payment.id).collect();
-        let found = self.shared.client.lookup_transfers(&ids).await?;
+        let found = self.shared.client.lookup_retained(&ids).await?;
         let place = self.shared.writer.place().await?;
         let now = self.shared.clock.now();
         let (mut count, mut writes) = (0, Vec::new());

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use farthing_client::archives::Stored;
 use farthing_client::edge::{PaymentContext, second_id};
 use farthing_ledger::{Transfer, TransferId};
 use tokio::sync::Mutex;
@@ -57,6 +58,14 @@ pub(crate) struct Decided {
     pub(crate) differs: bool,
 }
 
+/// What the ledger has under a payment's ids.
+pub(crate) enum Booked {
+    /// The payment, with the id that refunds it.
+    Same(Transfer),
+    /// An archived transfer, which cannot be compared with the payment.
+    Archived(TransferId),
+}
+
 impl Handle {
     /// The key's answer. A caller that lost its permission still gets the answer to the same payment.
     pub(crate) async fn decide_key(
@@ -99,13 +108,11 @@ impl Handle {
         self.shared.locks.run(transfer.id, work).await
     }
 
-    /// The payment, with the id that refunds it, if the ledger has booked it: as a fallback, for another edge, or before this edge lost its disk.
-    pub(crate) async fn booked(&self, payment: &Transfer) -> Option<Transfer> {
+    /// The payment, if the ledger has booked it: as a fallback, for another edge, or before this edge lost its disk.
+    pub(crate) async fn booked(&self, payment: &Transfer) -> Option<Booked> {
         let client = self.shared.client.with_deadline(LOOKUP_TIMEOUT);
-        let found = client
-            .lookup_transfers(&[payment.id, second_id(payment.id)])
-            .await
-            .ok()?;
+        let ids = [payment.id, second_id(payment.id)];
+        let found = client.lookup_stored(&ids).await.ok()?;
         let is_same = |found: &Transfer| {
             is_same_payment(
                 payment,
@@ -115,11 +122,22 @@ impl Handle {
                 },
             )
         };
-        let is_taken = found.first()?.is_some();
-        let booked = found.into_iter().flatten().find(is_same)?;
-        Some(Transfer {
-            id: if is_taken { booked.id } else { payment.id },
-            ..booked
-        })
+        let is_taken = *found.first()? != Stored::Missing;
+        let refunded_by = |id| if is_taken { id } else { payment.id };
+        if let Some(booked) = found
+            .iter()
+            .filter_map(|stored| stored.retained())
+            .find(is_same)
+        {
+            return Some(Booked::Same(Transfer {
+                id: refunded_by(booked.id),
+                ..booked
+            }));
+        }
+        let (id, _) = ids
+            .into_iter()
+            .zip(found)
+            .find(|(_, stored)| *stored == Stored::Archived)?;
+        Some(Booked::Archived(refunded_by(id)))
     }
 }

@@ -49,7 +49,7 @@ impl Handle {
             return Err(Error::Busy("this edge runs without --risk"));
         }
         let ids = [fraud, genuine].concat();
-        let found = shared.client.lookup_transfers(&ids).await?;
+        let found = shared.client.lookup_retained(&ids).await?;
         let lessons = found.iter().enumerate().filter_map(|(at, transfer)| {
             let lesson = if at < fraud.len() {
                 Lesson::Fraud
@@ -138,7 +138,7 @@ async fn look(shared: &Shared) -> Result<(), Error> {
     if referred.is_empty() {
         return Ok(());
     }
-    let found = shared.client.lookup_transfers(&referred).await?;
+    let found = shared.client.lookup_retained(&referred).await?;
     learn(shared, |engine| {
         let made = found.iter().flatten().filter_map(|transfer| {
             let (lesson, context) = engine.risk_mut()?.made(transfer)?;

@@ -33,7 +33,7 @@ use crate::error::Error;
 use crate::risk::{PaymentTime, Risk};
 use crate::store::{Lookups, Store, UsedKey, Write, Writer};
 
-pub(crate) use self::keys::Keyed;
+pub(crate) use self::keys::{Booked, Keyed};
 pub use self::lessons::Labelled;
 
 /// Records that an allowance has at most: its terms, verdicts and notes.

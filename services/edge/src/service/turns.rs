@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use farthing_client::archives::Stored;
 use farthing_client::edge::{ALLOWANCE_NAMESPACE, AllowanceId};
 use farthing_client::{
     CreateTransferStatus, Reason, RecordFlags, RecordItem, Request, SectionOutcomes, Transfer,
@@ -300,8 +301,16 @@ async fn send(
     });
     let doubtful = items.doubtful(&outcome);
     if !doubtful.is_empty() {
-        let found = shared.client.lookup_transfers(&doubtful).await?;
-        let found: Vec<Transfer> = found.into_iter().flatten().collect();
+        let stored = shared.client.lookup_stored(&doubtful).await?;
+        let found = doubtful
+            .iter()
+            .zip(stored)
+            .filter_map(|(id, stored)| match stored {
+                // It cannot be compared, so it counts as the one that was sent.
+                Stored::Archived => items.transfers.iter().find(|sent| sent.id == *id).copied(),
+                stored => stored.retained(),
+            });
+        let found: Vec<Transfer> = found.collect();
         outcome = items.decided(outcome, &found);
     }
     if let Outcome::Applied { reserved } = &mut outcome {
@@ -317,7 +326,8 @@ async fn reserved(shared: &Shared, id: AllowanceId) -> Result<u128, farthing_cli
         None => Ok(0),
         Some((_, Some(exact))) => Ok(exact),
         Some((transfer, None)) => {
-            let found = shared.client.lookup_transfers(&[transfer]).await?;
+            // An archived reservation has ended.
+            let found = shared.client.lookup_retained(&[transfer]).await?;
             Ok(found
                 .first()
                 .copied()

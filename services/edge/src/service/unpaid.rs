@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use farthing_client::Reason;
+use farthing_client::archives::Stored;
 use farthing_client::{AccountId, CreateTransferStatus, Transfer, ids};
 use tokio::task::JoinSet;
 
@@ -100,18 +102,34 @@ struct Sent {
 }
 
 async fn send(shared: Arc<Shared>, attempt: Attempt) -> Result<Sent, farthing_client::Error> {
-    let (_, statuses) =
-        turns::submit(&shared, &attempt.directives, &[], &attempt.transfers).await?;
-    let found = if statuses.iter().any(|status| status.is_of_another()) {
-        shared
+    let sent = turns::submit(&shared, &attempt.directives, &[], &attempt.transfers).await;
+    // Only a single claim or void has no directive, and can get these errors.
+    let mut statuses = match sent.as_ref().err().and_then(farthing_client::Error::reason) {
+        Some(Reason::Archived) if attempt.directives.is_empty() => {
+            vec![CreateTransferStatus::Exists]
+        }
+        Some(Reason::OriginalArchived) if attempt.directives.is_empty() => {
+            vec![CreateTransferStatus::PendingTransferExpired]
+        }
+        _ => sent?.1,
+    };
+    // The ledger stops comparing a transfer once it is sealed, but an id that belonged to another transfer still does.
+    let conflict = attempt
+        .conflict
+        .filter(|_| statuses.last() == Some(&CreateTransferStatus::Exists));
+    let mut found = None;
+    if conflict.is_some() || statuses.iter().any(|status| status.is_of_another()) {
+        let stored = shared
             .client
-            .lookup_transfers(&[attempt.payment])
+            .lookup_stored(&[attempt.payment])
             .await?
             .pop()
-            .flatten()
-    } else {
-        None
-    };
+            .filter(|stored| *stored != Stored::Missing);
+        if let (Some(conflict), Some(status), Some(_)) = (conflict, statuses.last_mut(), stored) {
+            *status = conflict;
+        }
+        found = stored.and_then(Stored::retained);
+    }
     Ok(Sent {
         attempt,
         statuses,

@@ -63,6 +63,8 @@ pub struct Attempt {
     pub transfers: Vec<Transfer>,
     /// The id to look up if a status says that it belongs to another transfer.
     pub payment: TransferId,
+    /// The status with which the ledger has already said so.
+    pub(crate) conflict: Option<Status>,
     pub(super) sequence: u64,
     step: Step,
     spare_id: u128,
@@ -173,6 +175,10 @@ impl Entry {
             directives,
             transfers,
             payment: payment.id,
+            conflict: (matches!(step, Step::Book(_))
+                && self.is_conflict()
+                && self.accepted.paid_as.is_none())
+            .then(|| self.status()),
             sequence: self.accepted.sequence,
             step,
             spare_id,

@@ -6,14 +6,16 @@ use std::sync::{Arc, Mutex};
 use farthing_client::places::Places;
 use farthing_client::queries::QueryOptions;
 use farthing_client::{
-    Account, AccountId, Client, Error, Pending, RecordFlags, RecordItem, RecordKey, Request,
-    SectionOutcomes, StoredRecord, Transfer, TransferFilter, TransferId, ids,
+    Account, AccountFilter, AccountId, Client, Error, Pending, RecordFlags, RecordItem, RecordKey,
+    Request, SectionOutcomes, StoredRecord, Transfer, TransferFilter, TransferId, ids,
 };
-use futures::TryStreamExt as _;
 use futures::future::{BoxFuture, ready};
+use futures::{StreamExt as _, TryStreamExt as _};
 
-use super::books::transit_account;
+use super::books::{TRANSIT_CODE, transit_account};
 use super::directory::{self, DIRECTORY_NAMESPACE};
+
+const PAGE_ROWS_MIN: usize = 100;
 
 pub(super) type Call<'a, T> = BoxFuture<'a, Result<T, Error>>;
 
@@ -48,6 +50,73 @@ impl Cluster {
             lists: Mutex::new([(DIRECTORY_NAMESPACE, Arc::clone(&places))].into()),
             places,
         }
+    }
+
+    /// The first `limit` transfers that match the filter and are `wanted`, oldest first.
+    pub(super) async fn list(
+        &self,
+        filter: TransferFilter,
+        limit: usize,
+        wanted: fn(&Transfer) -> bool,
+    ) -> Result<Vec<Transfer>, Error> {
+        let options = QueryOptions {
+            page_size: limit.max(PAGE_ROWS_MIN) as u32,
+            ..QueryOptions::default()
+        };
+        let all = self.client.query_transfers(filter, options);
+        all.try_filter(|transfer| ready(wanted(transfer)))
+            .take(limit)
+            .try_collect()
+            .await
+    }
+
+    /// Up to `limit` such transfers, for a filter without an account or times.
+    ///
+    /// Pruning deletes the user data indexes, but keeps the history of the accounts that mirror banks. If the retained transfers are
+    /// too few, this scans that history for the accounts with these codes.
+    pub(super) async fn search(
+        &self,
+        filter: TransferFilter,
+        limit: usize,
+        wanted: fn(&Transfer) -> bool,
+        codes: &[u16],
+    ) -> Result<Vec<Transfer>, Error> {
+        let error = match self.list(filter, limit, wanted).await {
+            Err(error) if error.is_archived() => error,
+            found => return found,
+        };
+        let until = self.client.newest_archive().await?.ok_or(error)?.until;
+        let retained = TransferFilter {
+            timestamp_min: until,
+            ..filter
+        };
+        let mut found = self.list(retained, limit, wanted).await?;
+        for code in codes {
+            if found.len() >= limit {
+                break;
+            }
+            let with_code = AccountFilter {
+                code: Some(*code),
+                ..AccountFilter::default()
+            };
+            let accounts: Vec<_> = self
+                .client
+                .query_accounts(with_code, QueryOptions::default())
+                .try_collect()
+                .await?;
+            for account in accounts {
+                let kept = TransferFilter {
+                    account_id: Some(account.id),
+                    timestamp_max: Some(until.saturating_sub(1)),
+                    ..filter
+                };
+                found.extend(self.list(kept, limit, wanted).await?);
+            }
+        }
+        found.sort_by_key(|transfer| transfer.timestamp);
+        found.dedup_by_key(|transfer| transfer.id);
+        found.truncate(limit);
+        Ok(found)
     }
 }
 
@@ -91,10 +160,12 @@ impl Store for Cluster {
             user_data_64: Some(order_key),
             ..TransferFilter::default()
         };
-        let all = self.client.query_transfers(filter, QueryOptions::default());
-        let mut ours =
-            Box::pin(all.try_filter(|it| ready(it.debit_account_id == transit_account(it.ledger))));
-        Box::pin(async move { Ok(ours.try_next().await?.map(|it| it.user_data_128)) })
+        let is_ours =
+            |transfer: &Transfer| transfer.debit_account_id == transit_account(transfer.ledger);
+        Box::pin(async move {
+            let found = self.search(filter, 1, is_ours, &[TRANSIT_CODE]).await?;
+            Ok(found.first().map(|transfer| transfer.user_data_128))
+        })
     }
 
     fn free_slot(&self) -> Call<'_, Option<u32>> {

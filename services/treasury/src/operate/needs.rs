@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use farthing_client::queries::{Period, QueryOptions, SumRow};
 use farthing_client::{Account, AccountId, Client, Consistency, Error, TransferFilter};
+use farthing_ledger::archive::keeps_history;
 use tracing::warn;
 
 use super::rules::{Holds, PoolRule};
@@ -155,7 +156,15 @@ async fn outflows(
     unit: u64,
     hour: u64,
 ) -> Result<Vec<i128>, Error> {
-    let first = hour.saturating_sub(PAST_H);
+    let mut first = hour.saturating_sub(PAST_H);
+    if !keeps_history(account.code)
+        && let Some(archive) = client.newest_archive().await?
+    {
+        first = first.max(archive.until.div_ceil(HOUR_NS));
+        if first >= hour {
+            return Ok(Vec::new());
+        }
+    }
     let filter = TransferFilter {
         account_id: Some(account.id),
         timestamp_min: first * HOUR_NS,

@@ -57,7 +57,13 @@ impl Storage for Client {
     }
 
     fn pendings(&self, ids: Vec<TransferId>) -> Call<'_, Vec<Option<Pending>>> {
-        Box::pin(async move { self.lookup_pendings(&ids).await })
+        Box::pin(async move {
+            match self.lookup_pendings(&ids).await {
+                // The legs of a trade end together, and an open hold is never archived.
+                Err(error) if error.is_archived() => Ok(vec![None; ids.len()]),
+                found => found,
+            }
+        })
     }
 
     fn new_id(&self) -> u128 {

@@ -11,6 +11,7 @@ use crate::ach::change::Change;
 use crate::adapter::Now;
 use crate::order::{Order, Party};
 use crate::workflow::Workflow;
+use crate::workflow::books::transit_account;
 use crate::workflow::payout::Payout;
 use crate::workflow::steps::SECOND_NS;
 use crate::workflow::store::Cluster;
@@ -113,7 +114,15 @@ async fn adopt(
         ..TransferFilter::default()
     };
     loop {
-        let transfers = store.transfers(filter, 500).await?;
+        let transfers = match store.transfers(filter, 500).await {
+            // The transit account keeps the payout's hold.
+            Err(error) if error.is_archived() && filter.account_id == Some(payer) => {
+                let ledger = store.account(payer).await?.ok_or(error)?.ledger;
+                filter.account_id = Some(transit_account(ledger));
+                continue;
+            }
+            found => found?,
+        };
         let Some(last) = transfers.last() else {
             return Ok(());
         };

@@ -9,9 +9,10 @@ use farthing_client::{
     Account, AccountFilter, AccountId, Consistency, Ledger, Pending, Transfer, TransferFilter,
     TransferId,
 };
-use farthing_ledger::Balances;
-use futures::{StreamExt as _, TryStreamExt as _};
+use farthing_ledger::{Balances, Order};
+use futures::TryStreamExt as _;
 
+use crate::workflow::books::{OWED_CODE, RAIL_CODE, TRANSIT_CODE};
 use crate::workflow::store::{Call, Cluster, Store};
 use crate::workflow::worker::lock;
 
@@ -103,25 +104,45 @@ impl FileStore for Cluster {
     }
 
     fn transfers(&self, filter: TransferFilter, limit: usize) -> Call<'_, Vec<Transfer>> {
-        let options = QueryOptions {
-            page_size: limit as u32,
-            ..QueryOptions::default()
-        };
-        Box::pin(
-            self.client
-                .query_transfers(filter, options)
-                .take(limit)
-                .try_collect(),
-        )
+        match filter.account_id {
+            Some(_) => Box::pin(self.list(filter, limit, |_| true)),
+            None => Box::pin(self.search(
+                filter,
+                limit,
+                |_| true,
+                &[RAIL_CODE, OWED_CODE, TRANSIT_CODE],
+            )),
+        }
     }
 
     fn balance_at(&self, id: AccountId, timestamp: u64) -> Call<'_, Balances> {
         Box::pin(async move {
-            let (balances, _) = self
+            let asked = self
                 .client
-                .balance_at(id, timestamp, Consistency::Linearizable)
-                .await?;
-            Ok(balances.unwrap_or_default())
+                .balance_at(id, timestamp, Consistency::Linearizable);
+            match asked.await {
+                Err(error) if error.is_archived() => {}
+                found => return Ok(found?.0.unwrap_or_default()),
+            }
+            // A bank account keeps its own history, which has the balances after each change.
+            let options = QueryOptions {
+                order: Order::Reversed,
+                page_size: 1,
+                ..QueryOptions::default()
+            };
+            let mut token = String::new();
+            while let Some(statement) = self
+                .client
+                .account_balances_page(id, 0, timestamp, &options, &token)
+                .await?
+            {
+                match (statement.page.rows.first(), statement.page.next) {
+                    (Some(row), _) => return Ok(row.balances),
+                    (None, Some(next)) => token = next,
+                    (None, None) => break,
+                }
+            }
+            Ok(Balances::default())
         })
     }
 }

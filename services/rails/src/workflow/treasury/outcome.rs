@@ -74,15 +74,23 @@ pub(super) async fn standing(
 }
 
 async fn in_books(store: &dyn MoveStore, id: u128) -> Result<Option<Standing>, MoverError> {
-    match store.look_up(TransferId(id)).await? {
+    let found = match store.look_up(TransferId(id)).await {
+        // Only an applied transfer or an ended hold is archived, so the move is over.
+        Err(error) if error.is_archived() => return Ok(Some(Standing::Done)),
+        found => found?,
+    };
+    match found {
         LookedUpTransfer::Applied(transfer) if transfer.flags.contains(TransferFlags::PENDING) => {}
         LookedUpTransfer::Applied(_) => return Ok(Some(Standing::Done)),
         LookedUpTransfer::Refused => return Ok(Some(Standing::Failed)),
         LookedUpTransfer::Unknown => return Ok(None),
     }
-    let Some(Trade { bought, status, .. }) =
-        Trade::of(&store.pendings(Trade::legs(id).to_vec()).await?)
-    else {
+    // One leg is retained if its pool is a bank account.
+    let legs = match store.pendings(Trade::legs(id).to_vec()).await {
+        Err(error) if error.is_archived() => return Ok(Some(Standing::Done)),
+        legs => legs?,
+    };
+    let Some(Trade { bought, status, .. }) = Trade::of(&legs) else {
         // It is the hold of a payout that another treasurer has just started.
         return Ok(Some(Standing::Waiting));
     };
@@ -158,6 +166,7 @@ fn setback(payout: &Workflow) -> Option<Setback> {
 /// In minor units. A returned payout's record no longer has its fee.
 async fn booked_fees(store: &dyn FileStore, payout: &Workflow) -> Result<u64, Error> {
     let filter = TransferFilter {
+        account_id: Some(fees_account(payout.payment.ledger)),
         user_data_128: Some(payout.id),
         ..TransferFilter::default()
     };
