@@ -83,6 +83,7 @@ mod tests {
     #[test]
     fn alarms_come_before_the_limits() {
         let mut growth = Growth {
+            archive_alarms: vec![],
             files: 100_000,
             namespaces: vec![],
         };

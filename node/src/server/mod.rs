@@ -244,6 +244,7 @@ pub async fn serve(
         ));
     forward::accept(&context, routes.clone());
     let sweep_task = tokio::spawn(billing::keep_sweeping(context.clone()));
+    let freeing_task = tokio::spawn(archives::keep_freeing(context.clone()));
     let growth_task = tokio::spawn(growth::watch(context.clone()));
     let result = listener::server(limits)
         .layer(Weigh {
@@ -256,6 +257,7 @@ pub async fn serve(
         .serve_with_incoming_shutdown(incoming, stop)
         .await;
     context.consensus().serve_forwarded(None);
+    freeing_task.abort();
     growth_task.abort();
     sweep_task.abort();
     health_task.abort();

@@ -146,6 +146,11 @@ impl Handle {
         lock(&self.shared.pruning).failure.clone()
     }
 
+    /// True once after pruning has ended. Its space is free only after the next snapshot.
+    pub(crate) fn take_pruning_end(&self) -> bool {
+        std::mem::take(&mut lock(&self.shared.pruning).has_freed)
+    }
+
     /// Whether the node's directory is marked as a restored archive, whose books must not change.
     pub(crate) fn is_read_only(&self) -> bool {
         self.shared

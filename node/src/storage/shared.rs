@@ -109,6 +109,8 @@ pub(crate) struct Pruning {
     pub(crate) compacting: Option<Arc<Database>>,
     /// Why its last attempt failed.
     pub(crate) failure: Option<String>,
+    /// Whether it has deleted rows whose files the newest snapshot may still hold.
+    pub(crate) has_freed: bool,
 }
 
 /// Plain numbers for gauges.

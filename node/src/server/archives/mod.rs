@@ -7,9 +7,11 @@ use std::time::{Duration, Instant};
 use farthing_ledger::archive::{
     FEATURE_LEVEL, SETTING_ARCHIVED, SETTING_RETENTION, SETTING_SEALED, SETTING_SEALED_TIME,
 };
-use farthing_ledger::{NS_PER_S, SETTING_FEATURE_LEVEL, SectionKind, Setting, VERSION_ANY};
+use farthing_ledger::{
+    NS_PER_S, RecordItem, SETTING_FEATURE_LEVEL, SectionKind, Setting, VERSION_ANY,
+};
 use farthing_proto::access::Verb;
-use farthing_proto::archive::{Archive, LOCATION_BYTES_MAX, NAMESPACE};
+use farthing_proto::archive::{Archive, KEY_PREFIX, LOCATION_BYTES_MAX, NAMESPACE};
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::v1::{self, archives_server::Archives};
@@ -143,6 +145,35 @@ pub(super) fn alarms(storage: &storage::Handle) -> Result<Vec<String>, Error> {
         alarms.push("archiving is overdue: see `farthing archive list`, and the log of `farthing backup follow --archive`".to_owned());
     }
     Ok(alarms)
+}
+
+/// Takes a snapshot after each pruning, because the previous one keeps the deleted files on disk. Never returns.
+pub(super) async fn keep_freeing(context: Context) {
+    loop {
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        if context.storage().take_pruning_end()
+            && let Err(error) = context.consensus().snapshot().await
+        {
+            tracing::warn!(%error, "cannot take a snapshot after pruning");
+        }
+    }
+}
+
+/// Whether a node's own request is one of archiving, which is the remedy for a disk that is nearly full.
+pub(super) fn is_step(sections: &[(SectionKind, usize, &[u8])]) -> bool {
+    match sections {
+        [(SectionKind::Configuration, _, items)] => items
+            .as_chunks()
+            .0
+            .iter()
+            .all(|item| Setting::from_bytes(item).setting != SETTING_FEATURE_LEVEL),
+        [(SectionKind::Records, 1, item)] => {
+            RecordItem::split_from(item).is_some_and(|(item, _)| {
+                item.namespace == NAMESPACE && item.key.starts_with(KEY_PREFIX)
+            })
+        }
+        _ => false,
+    }
 }
 
 impl Service {

@@ -338,7 +338,7 @@ impl Context {
             .iter()
             .all(|(kind, ..)| *kind == SectionKind::Records)
             && namespaces(sections).all(|namespace| namespace == ROLES);
-        let work = match only_governs {
+        let work = match only_governs || (access.is_own() && super::archives::is_step(sections)) {
             true => Priority::Protective,
             false => Priority::of(sections.iter().map(|(kind, _, items)| (*kind, *items))),
         };

@@ -14,7 +14,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use farthing_ledger::archive::{SETTING_ARCHIVED, Seal};
-use rocksdb::CompactOptions;
+use rocksdb::{BottommostLevelCompaction, CompactOptions};
 
 use super::database::Database;
 use super::error::{Error, step};
@@ -144,6 +144,7 @@ impl Pruner<'_> {
             ] {
                 self.compact(&database, name, None)?;
             }
+            lock(&self.shared.pruning).has_freed = true;
             tracing::info!(sequence = last, "pruned archived history");
         }
         Ok(())
@@ -285,6 +286,10 @@ impl Pruner<'_> {
         }
         let mut options = CompactOptions::default();
         options.set_exclusive_manual_compaction(false);
+        if sequences.is_some() {
+            // An automatic compaction during a step keeps the rows that the step's own reader can see, and moves them to the last level.
+            options.set_bottommost_level_compaction(BottommostLevelCompaction::ForceOptimized);
+        }
         let [from, to] = [0, 1].map(|end| sequences.map(|sequences| sequences[end].to_be_bytes()));
         let (db, handle) = (database.db()?, database.family(name)?);
         lock(&self.shared.pruning).compacting = Some(Arc::clone(database));

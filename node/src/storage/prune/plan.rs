@@ -55,6 +55,7 @@ pub(super) fn plan(
         tags,
         audit: BillingAudit::from_sums(pruned.refund_totals),
         pruned,
+        resolved: HashSet::new(),
         edits: Edits::new(),
     };
     changes.iter().for_each(|change| plan.add_change(change));
@@ -64,14 +65,15 @@ pub(super) fn plan(
     for kept in older.iter().flat_map(|unit| &unit.rows) {
         plan.delete(&Kept::key(kept.change.sequence()), &kept.to_bytes());
     }
-    let mut units = older
+    let mut units: Vec<Unit> = older
         .into_iter()
         .chain(units::of_changes(changes))
-        .peekable();
-    while units.peek().is_some() {
-        let mut batch: Vec<Unit> = units.by_ref().take(BATCH).collect();
+        .collect();
+    // Newest first, so that a capture is decided before its hold.
+    units.reverse();
+    for batch in units.chunks_mut(BATCH) {
         batch.iter_mut().for_each(|unit| unit.end(&ended));
-        plan.decide(&batch)?;
+        plan.decide(batch)?;
         pace(0)?;
     }
     plan.finish()
@@ -86,6 +88,8 @@ struct Plan<'a> {
     tags: Vec<u8>,
     audit: BillingAudit,
     pruned: Pruned,
+    /// The holds of kept captures and voids, which show their spender.
+    resolved: HashSet<TransferId>,
     edits: Edits,
 }
 
@@ -237,10 +241,11 @@ impl Plan<'_> {
         })
     }
 
-    /// Whether the seal may not cover the transfer, or a retained refund reads it. An open hold is known from its unit.
+    /// Whether the seal may not cover the transfer, or a transfer that stays reads it. An open hold is known from its unit.
     fn is_needed(&self, transfer: &Transfer, attached: &Attached) -> bool {
         let record = |row: Row<'_>| attached.records.get(&row.key());
         self.has_whole_account(transfer)
+            || self.resolved.contains(&transfer.id)
             || attached
                 .holds
                 .get(&transfer.id)
@@ -262,6 +267,8 @@ impl Plan<'_> {
                     .any(|row| self.is_needed(&row.transfer, &attached))
             {
                 unit.rows.iter().for_each(|kept| self.keep(kept));
+                self.resolved
+                    .extend(unit.legs().map(|row| row.transfer.pending_id));
             } else {
                 unit.legs()
                     .try_for_each(|row| self.delete_attached(&row.transfer, &attached))?;

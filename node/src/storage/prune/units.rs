@@ -1,8 +1,10 @@
 //! A transaction is kept or deleted as a whole, because readers expect its details and all of its legs.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashSet};
+use std::ops::Range;
 
-use farthing_ledger::billing::BillingEvent;
+use farthing_ledger::billing::{BillingEvent, TransactionDetails};
 use farthing_ledger::{TransferFlags, TransferId, TransferRow};
 
 use crate::storage::reader::Change;
@@ -60,7 +62,7 @@ pub(super) fn of_changes(changes: &[Change]) -> impl Iterator<Item = Unit> {
     })
 }
 
-/// The units that earlier steps have kept, and that these changes end or refund.
+/// The units that earlier steps have kept and that these changes end or refund, with the holds that those have ended. Oldest first.
 pub(super) fn referred_to(reader: &Reader, changes: &[Change]) -> Result<Vec<Unit>, Error> {
     let (mut own, mut ids) = (HashSet::new(), Vec::new());
     for change in changes {
@@ -75,36 +77,39 @@ pub(super) fn referred_to(reader: &Reader, changes: &[Change]) -> Result<Vec<Uni
         }
     }
     ids.retain(|id| !own.contains(id));
-    let mut spans = BTreeMap::new();
-    for found in reader.find_ids(&ids)? {
-        let Some(Found::Lead(Lead::Transfer(row))) = found else {
-            continue;
-        };
-        let (first, count) = match reader.transaction_of(row.transfer.id, row.sequence)? {
-            Some((record, leg)) => {
-                let details =
-                    farthing_ledger::billing::TransactionDetails::from_bytes(&record.value)
-                        .unwrap_or_default();
-                (
-                    row.sequence - 1 - leg as u64,
-                    1 + details.refunds.len() as u64,
-                )
+    let mut units = BTreeMap::new();
+    while !ids.is_empty() {
+        for found in reader.find_ids(&std::mem::take(&mut ids))? {
+            let Some(Found::Lead(Lead::Transfer(row))) = found else {
+                continue;
+            };
+            let sequences = sequences_of_unit(reader, &row)?;
+            if let Entry::Vacant(place) = units.entry(sequences.start) {
+                let read = |sequence| {
+                    reader.kept(sequence)?.ok_or_else(|| {
+                        Error::damaged("kept change", format!("{sequence} is missing"))
+                    })
+                };
+                let unit = place.insert(Unit {
+                    rows: sequences.map(read).collect::<Result<_, Error>>()?,
+                });
+                ids.extend(
+                    unit.legs()
+                        .map(|row| row.transfer.pending_id)
+                        .filter(|id| *id != TransferId::ZERO),
+                );
             }
-            None => (row.sequence, 1),
-        };
-        spans.insert(first, count);
+        }
     }
-    let read = |sequence| {
-        reader
-            .kept(sequence)?
-            .ok_or_else(|| Error::damaged("kept change", format!("{sequence} is missing")))
+    Ok(units.into_values().collect())
+}
+
+fn sequences_of_unit(reader: &Reader, row: &TransferRow) -> Result<Range<u64>, Error> {
+    let Some((record, leg)) = reader.transaction_of(row.transfer.id, row.sequence)? else {
+        return Ok(row.sequence..row.sequence + 1);
     };
-    let unit = |(first, count)| {
-        Ok(Unit {
-            rows: (first..first + count)
-                .map(read)
-                .collect::<Result<_, Error>>()?,
-        })
-    };
-    spans.into_iter().map(unit).collect()
+    let legs =
+        TransactionDetails::from_bytes(&record.value).map_or(0, |details| details.refunds.len());
+    let first = row.sequence - leg as u64;
+    Ok(first - 1..first + legs as u64)
 }

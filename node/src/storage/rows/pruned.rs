@@ -154,3 +154,94 @@ impl Opening {
         })
     }
 }
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use farthing_ledger::billing::wallet::{Draw, Part};
+    use farthing_ledger::invariants::BillingAudit;
+    use farthing_ledger::{Transfer, TransferId, TransferRow};
+
+    use super::*;
+
+    fn hex(bytes: &[u8]) -> String {
+        bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    }
+
+    /// A difference is a broken format.
+    #[test]
+    fn the_stored_bytes_are_fixed() {
+        let transfer = Transfer {
+            id: TransferId(7),
+            amount: 3,
+            ..Transfer::default()
+        };
+        let (mut audit, parts) = (
+            BillingAudit::default(),
+            vec![Part {
+                grant: 1,
+                expires_at: 2,
+                amount: 3,
+            }],
+        );
+        audit.draw(
+            &Draw {
+                parts,
+                ..Draw::default()
+            },
+            &transfer,
+        );
+        let replayed = Replayed {
+            sequence: 1,
+            transfers: 2,
+            holds: 3,
+            unindexed_holds: 4,
+            last_transfer_timestamp: 5,
+            last_account_timestamp: 6,
+            balances: 7,
+            open_holds: 8,
+            billing: audit.sums().unwrap(),
+        };
+        let pruned = Pruned {
+            replayed,
+            previous: 9,
+            time: 10,
+            first_transfer: (11, 12),
+            digest: 13,
+            ids: (14, 15),
+            deleted_holds: 16,
+            refund_totals: [17, 18, 19],
+        };
+        let change = Change::Transfer(TransferRow {
+            sequence: 9,
+            transfer,
+            debit_after: Default::default(),
+            credit_after: Default::default(),
+        });
+        let kept = Kept {
+            is_open: true,
+            change: change.clone(),
+        };
+        let opening = Opening {
+            first: 4,
+            is_whole: true,
+            last: change,
+        };
+        let rows = [
+            pruned.to_bytes().unwrap(),
+            kept.to_bytes(),
+            opening.to_bytes(),
+        ];
+        assert_eq!(
+            rows.each_ref().map(|row| hex(row)),
+            [
+                "01010203040506070800fea5093f111e940375082de9ef80f0c64700090a0b0c0d0e0f10111213",
+                "010900000000000000010000004100000007000000000000000300000000000000",
+                "0400000000000000010900000000000000010000004100000007000000000000000300000000000000",
+            ]
+        );
+        assert_eq!(Pruned::from_bytes(&rows[0]), Some(pruned));
+        assert_eq!(Kept::read(&Kept::key(9), &rows[1]), Some(kept));
+        assert_eq!(Opening::read(&rows[2]), Some(opening));
+    }
+}

@@ -32,7 +32,13 @@ pub(super) fn list(
     let filter = query::transfers_from_wire(&filter).map_err(Refused::invalid)?;
     let end = match asked.paging.after {
         Some(mark) => mark.timestamp,
-        None => reader.statement_boundary(filter.timestamp_max)?,
+        // If both ends are archived, the error names the archive of the start, which reaches further.
+        None => reader
+            .statement_boundary(filter.timestamp_max)
+            .or_else(|error| {
+                reader.statement_boundary(filter.timestamp_min.checked_sub(1))?;
+                Err(error)
+            })?,
     };
     if end > reader.applied().clock.sequence {
         return Err(Refused::new(
