@@ -8,7 +8,8 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use farthing_backup::Place;
 use farthing_client::archives::{ArchiveState, ArchivedRange};
-use farthing_client::{Backoff, Client};
+use farthing_client::events::{CURSOR_NAMESPACE, Cursor};
+use farthing_client::{Backoff, Client, RecordFlags, RecordItem, VERSION_ANY, ids};
 use serde::Serialize;
 
 use super::backup::Shown;
@@ -50,6 +51,11 @@ pub(super) enum ArchiveCommand {
         place: String,
         #[command(flatten)]
         check: CheckArgs,
+    },
+    /// Delete the cursor of a consumer that is gone, so that it no longer holds archiving back.
+    ForgetCursor {
+        /// As `archive list` shows it.
+        name: String,
     },
     /// Download an archive into --dir and serve it read-only.
     ///
@@ -127,6 +133,13 @@ impl ArchiveCommand {
                 let state = globals.connect().await?.archives().await;
                 printer.print(&Archives::from(state.map_err(connect::failure)?))?;
             }
+            Self::ForgetCursor { name } => {
+                let client = globals.connect().await?;
+                forget_cursor(&client, &name).await?;
+                printer.print(&Archives::from(
+                    client.archives().await.map_err(connect::failure)?,
+                ))?;
+            }
             Self::Create { place, check } => {
                 super::service::start_logs(Default::default());
                 let client = globals.connect().await?;
@@ -176,6 +189,34 @@ impl ArchiveCommand {
         }
         Ok(ExitCode::SUCCESS)
     }
+}
+
+async fn forget_cursor(client: &Client, name: &str) -> Result<(), Failure> {
+    if !Cursor::open(client, name)
+        .await
+        .map_err(connect::failure)?
+        .exists()
+    {
+        return Err(Failure::new(
+            Code::NotFound,
+            format!("there is no cursor {name:?}"),
+        ));
+    }
+    let key = format!("cursor/{name}");
+    let deletion = RecordItem {
+        operation_id: ids::new(),
+        expected_version: VERSION_ANY,
+        namespace: CURSOR_NAMESPACE,
+        flags: RecordFlags::DELETE,
+        reserved: 0,
+        key: key.as_bytes(),
+        value: &[],
+    };
+    client
+        .write_records(&[deletion])
+        .await
+        .map(drop)
+        .map_err(connect::failure)
 }
 
 fn describe(archive: &ArchivedRange) -> String {
@@ -314,7 +355,7 @@ impl Report for Archives {
         }
         if !self.blocking_cursor.is_empty() {
             notes.push(format!(
-                "Cursor {:?} holds archiving back: let its consumer catch up, or delete it.",
+                "Cursor {:?} holds archiving back: let its consumer catch up, or use `farthing archive forget-cursor`.",
                 self.blocking_cursor
             ));
         }
