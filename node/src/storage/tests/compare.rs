@@ -35,7 +35,7 @@ pub(crate) fn reference_digest(state: &MemoryState) -> Digest {
         .events()
         .iter()
         .for_each(|event| sum.add(digest::event(event)));
-    for namespace in 0..10 {
+    for namespace in 0..32 {
         if let Some(totals) = state.namespace(namespace) {
             sum.add(digest::namespace(namespace, &totals));
         }

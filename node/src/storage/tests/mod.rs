@@ -11,6 +11,7 @@ mod install;
 mod kill;
 mod model;
 mod prefetch;
+mod prune;
 mod queries;
 mod readers;
 mod resume;
