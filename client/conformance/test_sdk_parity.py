@@ -15,7 +15,7 @@ from sdk_proxy import Proxy, Request, channel
 from sdk_shop import Shop
 
 EXEMPT = {
-    "for operators of nodes": "Admin Backups Members Time Imports ImportChecks",
+    "for operators of nodes": "Admin Archives Backups Members Time Imports ImportChecks",
     "for operators of edges": "Edge/Allow Edge/Settle Edge/Release Edge/List Edge/Label Edge/Status Unpaid",
     "for Farthing's own services and verifier": "Events Records Relay Scoring/Describe",
     "for reviews, through the gateway or the CLI": "Scoring/GetAdvice Scoring/Approve",

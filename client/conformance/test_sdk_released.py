@@ -1,10 +1,15 @@
-"""Programs that predate wallets still work on them. `make compat` runs this file with the drivers of db213702."""
+"""Programs that predate wallets and archives still work on them. `make compat` runs this file with released drivers."""
 
+import os
+import time
 from decimal import Decimal
+from pathlib import Path
 
-from sdk_cluster import Books, Cluster, matches
-from sdk_driver import Driver
+from sdk_cluster import SMALL, Books, Cluster, eventually, matches, succeeded
+from sdk_driver import Driver, Json, together
 from sdk_shop import Shop, amounts
+
+RELEASED = bool(os.environ.get("FARTHING_RELEASED_BINARIES"))
 
 
 def test_released_operations_spend_credit_and_obey_limits(
@@ -43,3 +48,49 @@ def test_released_operations_spend_credit_and_obey_limits(
     assert ids[2:] == [charge, hold, capture, refund, plain["id"]]
     # The first two events open the account.
     assert [it["id"] for it in sdk.ok("events", account=shop.wallet, count=9)] == [wallet, wallet, *ids]
+
+
+def test_an_archived_repeat_is_an_error_and_never_a_decline(drivers: dict[str, Driver], tmp_path: Path) -> None:
+    with Cluster(tmp_path / "cluster", SMALL).running("--nodes", "1") as cluster:
+        for sdk in drivers.values():
+            sdk.ok("connect", endpoints=cluster.endpoints, identity=cluster.identity())
+        first = next(iter(drivers.values()))
+        books = Books(first)
+        keyed, plain = books.call("transactions"), books.call("transfers")
+        assert succeeded(first.call(**keyed)) and succeeded(first.call(**plain))
+        for _ in range(3):
+            assert succeeded(first.call(**books.call("transfers", count=200)))
+        cluster.run("archive", "retention", "1s", "--allow-short")
+
+        def is_pruned() -> bool:
+            cluster.run("archive", "create", tmp_path / "backups", check=False)
+            return bool(first.call("lookup_transfers", ids=[plain["items"][0]["id"]]).get("error"))
+
+        eventually(is_pruned)
+        refund = {"key": "late", "legs": [{"kind": "refund", "original": plain["items"][0]["id"], "amount": "0.01"}]}
+
+        def check(response: Json, reason: str, *kinds: str) -> None:
+            assert response.get("error") in kinds and (RELEASED or response["reason"] == reason), response
+
+        def scenario(sdk: Driver) -> None:
+            def among_others(repeat: Json, mode: str) -> tuple[Json, list[Json]]:
+                calls = [repeat if number == 20 else books.call(mode) for number in range(31)]
+                responses = sdk.ok("concurrent", calls=calls)
+                return responses.pop(20), responses
+
+            # Rust has `Error::is_archived`. The other released SDKs pass a key's refusal on, with the node's words.
+            is_rust = sdk.name == "rust"
+            repeat, others = among_others({"op": "transact", "item": keyed["items"][0]}, "transactions")
+            check(repeat, "ARCHIVED", "unknown_outcome", *["refused"] * (is_rust or RELEASED))
+            assert all(map(succeeded, others)), others
+            check(sdk.call("transact", item=refund), "ORIGINAL_ARCHIVED", "refused", "unknown_outcome")
+
+            repeat, others = among_others(plain, "transfers")
+            check(repeat, "ARCHIVED", "unknown_outcome", *["refused"] * is_rust)
+            # A released SDK leaves the other calls of a shared request in doubt.
+            assert all(succeeded(it) or (RELEASED and it["error"] == "unknown_outcome") for it in others), others
+
+        started = time.monotonic()
+        together(drivers.values(), scenario)
+        assert time.monotonic() - started < 100, "an SDK retried until its deadline of two minutes"
+        assert books.received() == 602 + 60 * len(drivers)

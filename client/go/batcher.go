@@ -74,6 +74,7 @@ func (b *batcher[R]) call(ctx context.Context, p part) (results []R, doubt bool,
 	if used := b.client.queued.Add(size); used > b.client.queueBytes && used > size {
 		return nil, false, &Error{Kind: ErrOverloaded, Message: "the client's queue is full (Options.QueueBytes)"}
 	}
+	sharedDoubt := false
 	doubt, err = b.client.retry(ctx, func(ctx context.Context) *failure {
 		for {
 			t := b.enqueue(ctx, p)
@@ -87,9 +88,10 @@ func (b *batcher[R]) call(ctx context.Context, p part) (results []R, doubt bool,
 				return t.failure
 			}
 			p.alone = true
+			sharedDoubt = sharedDoubt || t.failure.doubt
 		}
 	})
-	return results, doubt, err
+	return results, doubt || sharedDoubt, err
 }
 
 func (b *batcher[R]) enqueue(ctx context.Context, p part) *ticket[R] {

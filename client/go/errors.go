@@ -9,7 +9,8 @@ import (
 // the call, the error also matches the context's error, so test for ErrUnknownOutcome first.
 var (
 	// ErrUnknownOutcome is the only error after which a write may have been applied.
-	// Resend it unchanged, with the same ids or keys.
+	// Resend it unchanged, with the same ids or keys, unless Error.Reason is ARCHIVED or
+	// ORIGINAL_ARCHIVED: a retry gets those again.
 	ErrUnknownOutcome error = errorKind("outcome unknown; resend with the same ids or keys")
 	// ErrDeclined means that the ledger declined an item. Error.Reason is its status.
 	ErrDeclined error = errorKind("declined")
@@ -35,7 +36,15 @@ var (
 // That first use may have paid, so look it up instead of retrying with a new key.
 var ErrKeyConflict = errors.New("the key was used with other content, which may have been applied; look up its first result")
 
-const keyConflict = "key_conflict"
+const (
+	keyConflict            = "key_conflict"
+	reasonArchived         = "ARCHIVED"
+	reasonOriginalArchived = "ORIGINAL_ARCHIVED"
+)
+
+func isArchiveReason(reason string) bool {
+	return reason == reasonArchived || reason == reasonOriginalArchived
+}
 
 // errorKind is text, so that JSON shows the kind of an [Error].
 type errorKind string
@@ -58,6 +67,10 @@ type Violation struct{ Field, Description string }
 
 func (e *Error) Error() string {
 	text := "farthing: " + e.Kind.Error()
+	if isArchiveReason(e.Reason) {
+		// The kind would advise a retry.
+		text = "farthing"
+	}
 	for _, part := range []string{e.Reason, e.Message} {
 		if part != "" {
 			text += ": " + part

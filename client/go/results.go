@@ -17,28 +17,32 @@ type Result struct {
 	Refusal  *Refusal // With "refused".
 }
 
-// Refusal says why an item was refused without using its key.
+// Refusal says why this request did not use an item's key. With ARCHIVED, an earlier one applied it.
 type Refusal struct {
-	Reason     string // INVALID_FIELD or PERMISSION_DENIED.
+	Reason     string // INVALID_FIELD, PERMISSION_DENIED, ARCHIVED or ORIGINAL_ARCHIVED.
 	Message    string
 	Violations []Violation
 }
 
 // Err returns nil for "ok", an [ErrInvalid] or [ErrRefused] for "refused", and otherwise an [ErrDeclined].
-// For "key_conflict", that is also an [ErrKeyConflict].
+// For "key_conflict", that is also an [ErrKeyConflict]. A key that was applied and is archived gives
+// [ErrUnknownOutcome] with the reason ARCHIVED, because any other kind would say that no money moved.
 func (r Result) Err() error {
 	switch {
 	case r.Refusal != nil:
 		err := &refusal(r.Refusal.Reason, r.Refusal.Message, 0).Error
 		err.Violations = r.Refusal.Violations
-		return err
+		return inDoubt(err, err.Reason == reasonArchived)
 	case r.Status == "ok":
 		return nil
 	}
 	return declined(r.Status)
 }
 
-func (r Result) refused() bool { return r.Status == "refused" }
+// refused reports whether the node refused the item before it checked the key.
+func (r Result) refused() bool {
+	return r.Status == "refused" && (r.Refusal == nil || !isArchiveReason(r.Refusal.Reason))
+}
 
 // TransactionResult is the result of one transaction.
 type TransactionResult struct {

@@ -28,7 +28,15 @@ export class FarthingError extends Error {
   }
 }
 
-/** The write may have been applied. Resend it with the same ids or keys. */
+/** Whether an item met archived history, so that a retry gets the same error. */
+export function isArchiveReason(reason: string | undefined): boolean {
+  return reason === "ARCHIVED" || reason === "ORIGINAL_ARCHIVED";
+}
+
+/**
+ * The write may have been applied. Resend it with the same ids or keys, unless `reason` is `ARCHIVED` or
+ * `ORIGINAL_ARCHIVED`: a retry gets those again.
+ */
 export class UnknownOutcomeError extends FarthingError {
   override name = "UnknownOutcomeError";
 
@@ -36,8 +44,9 @@ export class UnknownOutcomeError extends FarthingError {
     /** The UUID, key, account name or ledger number of each item. */
     readonly references: readonly string[],
     cause: string,
+    reason?: string,
   ) {
-    super("unknown_outcome", `outcome unknown; resend with the same ids or keys: ${cause}`);
+    super("unknown_outcome", reason ? cause : `outcome unknown; resend with the same ids or keys: ${cause}`, reason);
   }
 }
 
@@ -63,6 +72,8 @@ export function applied<T extends TransactionResult>(result: T): T {
   if (result.status === "key_conflict") throw new KeyConflictError();
   if (!result.refusal) throw new DeclinedError(result);
   const { reason, message } = result.refusal;
+  // The key was applied, and any other kind would say that no money moved.
+  if (reason === "ARCHIVED") throw new UnknownOutcomeError([], message, reason);
   throw new FarthingError(reason === "INVALID_FIELD" ? "invalid" : "refused", message, reason);
 }
 

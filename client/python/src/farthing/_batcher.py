@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import errors
-from ._failure import Failure, lost, unsent
+from ._failure import ARCHIVE_REASONS, Failure, lost, unsent
 from ._headers import TRACEPARENT, merged
 from ._router import Router
 from ._waiting import BLOCKING, Waiter, in_thread, run
@@ -193,6 +193,11 @@ class Batcher:
                     self._bytes += len(call.part.data)
                     self._queue.appendleft(call)
                 return
+            elif len(calls) > 1 and getattr(result.error, "reason", "") in ARCHIVE_REASONS:
+                # The request was applied in part, so each call retries alone and in doubt.
+                shared = lost("an item of a shared request met archived history")
+                for call in calls:
+                    call.part.alone, call.result = True, shared
             else:
                 for call in calls:
                     call.result = result

@@ -10,6 +10,7 @@ from . import _billing_wire as wire
 from . import _wire, errors, ids
 from ._batcher import BYTES_MAX, ITEMS_MAX, Method, Part
 from ._core import Core, check_size
+from ._failure import ARCHIVE_REASONS
 from ._proto import billing_pb2 as pb
 from .billing import (
     AccountRef,
@@ -142,6 +143,6 @@ class BillingCalls(Core):
         results = [convert(it, reply.log_index) for it in messages]
         for result in results:
             # For example, a permission was withdrawn after the first attempt had been applied.
-            if in_doubt and result.refusal:
+            if in_doubt and result.refusal and result.refusal.reason not in ARCHIVE_REASONS:
                 raise unknown(f"a response was lost, and the retry was refused: {result.refusal}")
         return results

@@ -39,6 +39,8 @@ _NOTHING_HAPPENED = (_RETRYABLE - {"OUTCOME_UNKNOWN"}) | {
     "UNAUTHENTICATED",
     "PERMISSION_DENIED",
 }
+# A retry gets these again. The other items of a plain request were processed, so they leave a write in doubt.
+ARCHIVE_REASONS = {"ARCHIVED", "ORIGINAL_ARCHIVED"}
 # What passes by itself is no refusal.
 _PASSES = {
     "DEADLINE": errors.DeadlineExceeded,
@@ -101,7 +103,7 @@ def _refused(
         passes(f"{address}: {message}") if passes else kind(reason, message, violations),
         retryable=reason in _RETRYABLE,
         nothing_happened=reason in _NOTHING_HAPPENED,
-        leaves=reason not in _STAYS,
+        leaves=reason not in _STAYS and reason not in ARCHIVE_REASONS,
         retry_after_s=retry_after_s,
         leader=leader,
     )

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 from . import errors
-from ._failure import Failure
+from ._failure import ARCHIVE_REASONS, Failure
 from ._waiting import ASYNCIO
 
 T = TypeVar("T")
@@ -52,5 +52,8 @@ class Retries:
         else:
             error = errors.Closed("the client was closed")
         if in_doubt and unknown:
-            raise unknown(str(error)) from error
+            outcome = unknown(str(error))
+            if isinstance(error, errors.Refused) and error.reason in ARCHIVE_REASONS:
+                outcome.reason = error.reason
+            raise outcome from error
         raise error

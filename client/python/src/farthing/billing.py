@@ -9,7 +9,7 @@ from typing import Literal, TypedDict
 
 from typing_extensions import Self, Unpack
 
-from .errors import FarthingError, Refused, declined
+from .errors import FarthingError, Refused, UnknownOutcome, declined
 from .ids import Id
 from .types import Account, AccountFlag, Transfer
 
@@ -176,7 +176,15 @@ class Result:
         return self.status == "ok"
 
     def check(self) -> Self:
-        """Returns the result if it is ``ok``. Otherwise raises Refused, KeyConflict or Declined."""
+        """Returns the result if it is ``ok``. Otherwise raises Refused, KeyConflict or Declined.
+
+        For a key that was applied and is archived, it raises UnknownOutcome with the reason ``ARCHIVED``.
+        """
+        if self.refusal and self.refusal.reason == "ARCHIVED":
+            # Any other error would say that no money moved.
+            outcome = UnknownOutcome([], str(self.refusal))
+            outcome.reason = self.refusal.reason
+            raise outcome
         if not self:
             raise self.refusal or self._decline()
         return self

@@ -23,6 +23,9 @@ class UnknownOutcome(FarthingError):
     Send the same items again, with the same ids or keys. What was applied is not applied twice.
     """
 
+    reason: str | None = None
+    """``ARCHIVED`` or ``ORIGINAL_ARCHIVED`` if an item met archived history, so that a retry gets the same error."""
+
     def __init__(self, ids: list[int], cause: str, keys: list[str] | None = None) -> None:
         # Every argument: an error that cannot be read again hangs a pool of processes.
         super().__init__(ids, cause)
@@ -32,6 +35,8 @@ class UnknownOutcome(FarthingError):
         """In a billing call: the idempotency keys, or the names of new accounts."""
 
     def __str__(self) -> str:
+        if self.reason:
+            return str(self.args[1])
         advice = f": retry with the same {'keys' if self.keys else 'ids'}" if self.keys or self.ids else ""
         return f"the outcome is unknown ({self.args[1]}){advice}"
 
@@ -63,7 +68,10 @@ class FieldViolation:
 
 
 class Refused(FarthingError):
-    """The server refused the call as a whole; nothing was applied."""
+    """The server refused the call as a whole; nothing was applied.
+
+    As the ``refusal`` of a result, the reason ``ARCHIVED`` means that an earlier call applied the key.
+    """
 
     def __init__(self, reason: str, message: str, violations: list[FieldViolation] | None = None) -> None:
         super().__init__(reason, message, violations)

@@ -1,6 +1,7 @@
 /** The remote calls of the Billing service, and the decoding of their responses. */
 
 import { counted, present } from "../checks.js";
+import { isArchiveReason } from "../errors.js";
 import { serialisable } from "../json.js";
 import { flagsOf } from "../ledger/methods.js";
 import { nameOf } from "../ledger/outcomes.js";
@@ -113,7 +114,9 @@ export function write<Request, Item extends Pick<wire.TransactionResult, "status
       results.slice(first, first + part.count).map((item) => {
         if (!item.status) throw lost("a result has no status");
         // A refusal covers only this attempt: permissions may have changed since the lost one.
-        if (doubt && item.status === "refused") throw lost(`a retry was refused: ${item.refusal?.message}`);
+        if (doubt && item.status === "refused" && !isArchiveReason(item.refusal?.reason)) {
+          throw lost(`a retry was refused: ${item.refusal?.message}`);
+        }
         return convert(item, logIndex);
       }),
     references: (bytes) => references(request.decode(bytes)),

@@ -1,5 +1,5 @@
 import { integer } from "../checks.js";
-import { checkSignal, FarthingError, invalid, UnknownOutcomeError } from "../errors.js";
+import { checkSignal, FarthingError, invalid, isArchiveReason, UnknownOutcomeError } from "../errors.js";
 import type { CallOptions } from "../options.js";
 import type { Connection, Headers } from "./connection.js";
 import { asFailure, Failure } from "./failure.js";
@@ -279,7 +279,11 @@ export class Batcher<Reply, Result, Via extends { retire(): void; verify?(): voi
 
   #reject(call: Call<Result>, { kind, message, reason }: Failure): void {
     const references = (call.doubt || call.state === "sent") && this.method.references?.(call.part.bytes);
-    call.reject(references ? new UnknownOutcomeError(references, message) : new FarthingError(kind, message, reason));
+    call.reject(
+      references
+        ? new UnknownOutcomeError(references, message, isArchiveReason(reason) ? reason : undefined)
+        : new FarthingError(kind, message, reason),
+    );
     this.#queue.delete(call);
     this.#finish(call);
   }

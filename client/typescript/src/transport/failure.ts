@@ -37,6 +37,9 @@ const REASONS = new Map<string, [ErrorKind, Partial<Failure>]>([
   ["TOO_LARGE", ["invalid", { split: true }]],
   ["INVALID_FIELD", ["invalid", { split: true }]],
   ["PERMISSION_DENIED", ["refused", { split: true }]],
+  // The other items of the request were processed.
+  ["ARCHIVED", ["refused", { split: true, doubt: true }]],
+  ["ORIGINAL_ARCHIVED", ["refused", { split: true, doubt: true }]],
   ["CLUSTER_ID_MISMATCH", ["cluster_mismatch", { leave: true }]],
   ["UNAUTHENTICATED", ["refused", { leave: true }]],
   ["UNSUPPORTED", ["refused", {}]],

@@ -130,7 +130,7 @@ final class Batcher<R> {
     for (Entry<?> entry : batch) {
       if (batch.size() > 1 && failure.has(Failure.Effect.SEPARATE)) {
         entry.alone = true;
-        entry.retry();
+        entry.retryAtOnce(failure);
       } else {
         entry.failed(failure);
       }

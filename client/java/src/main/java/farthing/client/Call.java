@@ -134,6 +134,12 @@ abstract class Call<R, T> {
     }
   }
 
+  /** Tries again without a pause, and keeps the doubt of the failed attempt. */
+  final void retryAtOnce(Failure failure) {
+    doubt |= failure.has(Failure.Effect.DOUBT);
+    retry();
+  }
+
   /** Tries again after an attempt whose failure is accounted for. */
   final void retry() {
     inFlight = false;
@@ -164,7 +170,7 @@ abstract class Call<R, T> {
     FarthingException error = failure.toException();
     future.completeExceptionally(
         mayBeApplied && spec.references != null
-            ? new UnknownOutcomeException(error.getMessage(), spec.references.get())
+            ? UnknownOutcomeException.after(error, spec.references.get())
             : error);
   }
 }

@@ -52,6 +52,9 @@ record Failure(
           case "INVALID_FIELD", "TOO_LARGE" -> of(Kind.INVALID, message, Effect.SEPARATE);
           case "PERMISSION_DENIED" -> of(Kind.REFUSED, message, Effect.SEPARATE);
           case "DISK_FULL" -> of(Kind.REFUSED, message, Effect.SEPARATE, Effect.RETRY);
+          // The other items of the request were processed.
+          case "ARCHIVED", "ORIGINAL_ARCHIVED" ->
+              of(Kind.REFUSED, message, Effect.SEPARATE, Effect.DOUBT);
           case "INDEX_NOT_REACHED" -> of(Kind.REFUSED, message, Effect.RETRY);
           case "CLUSTER_ID_MISMATCH" -> of(Kind.CLUSTER_MISMATCH, message, Effect.RECONNECT);
           case "UNSUPPORTED", "UNAUTHENTICATED" -> of(Kind.REFUSED, message, Effect.RECONNECT);

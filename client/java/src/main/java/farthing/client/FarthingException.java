@@ -50,6 +50,11 @@ public sealed class FarthingException extends RuntimeException
     return reason;
   }
 
+  /** Whether an item met archived history, so that a retry gets the same error. */
+  boolean metArchive() {
+    return reason.equals("ARCHIVED") || reason.equals("ORIGINAL_ARCHIVED");
+  }
+
   static FarthingException declined(String status, String detail) {
     if (status.equals("key_conflict")) {
       return new KeyConflictException(status);

@@ -16,7 +16,7 @@ import java.util.UUID;
  * @param status "ok", "refused" or why it was declined, such as "exceeds_credits" or "key_conflict"
  * @param replayed the result is that of an earlier request, which may be a lost attempt of this
  *     call
- * @param refusal with "refused": what is invalid or not permitted
+ * @param refusal with "refused": what is invalid, not permitted or archived
  * @param failedLeg the index of the declined leg
  * @param transferIds with "ok": one for each leg, followed by those of its fallback accounts or its
  *     overrun. A refund of sold credit has two
@@ -39,7 +39,11 @@ public record TransactionResult(
   public TransactionResult orThrow() {
     if (!ok()) {
       String leg = failedLeg.isPresent() ? " in leg " + failedLeg.getAsInt() : "";
-      throw refusal.orElseGet(() -> FarthingException.declined(status, leg));
+      FarthingException error = refusal.orElseGet(() -> FarthingException.declined(status, leg));
+      // An archived key was applied, and any other kind would say that no money moved.
+      throw error.reason().equals("ARCHIVED")
+          ? UnknownOutcomeException.after(error, List.of())
+          : error;
     }
     return this;
   }

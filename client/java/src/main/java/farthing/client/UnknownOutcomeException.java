@@ -3,7 +3,10 @@ package farthing.client;
 import farthing.client.FarthingException.Kind;
 import java.util.List;
 
-/** A write may have been applied. Resend it unchanged, with the same ids or keys. */
+/**
+ * A write may have been applied. Resend it unchanged, with the same ids or keys, unless the reason
+ * is ARCHIVED or ORIGINAL_ARCHIVED: a retry gets those again.
+ */
 public final class UnknownOutcomeException extends FarthingException {
   private static final long serialVersionUID = 1;
 
@@ -14,11 +17,19 @@ public final class UnknownOutcomeException extends FarthingException {
    * applied.
    */
   UnknownOutcomeException(String lastFailure, List<?> references) {
-    super(
-        Kind.UNKNOWN_OUTCOME,
-        "",
-        "outcome unknown, resend with the same ids or keys: " + lastFailure);
+    this("", "outcome unknown, resend with the same ids or keys: " + lastFailure, references);
+  }
+
+  private UnknownOutcomeException(String reason, String message, List<?> references) {
+    super(Kind.UNKNOWN_OUTCOME, reason, message);
     this.references = references.stream().map(Object::toString).toArray(String[]::new);
+  }
+
+  /** Keeps the reason of the last failure only if a retry is useless. */
+  static UnknownOutcomeException after(FarthingException last, List<?> references) {
+    return last.metArchive()
+        ? new UnknownOutcomeException(last.reason(), last.getMessage(), references)
+        : new UnknownOutcomeException(last.getMessage(), references);
   }
 
   /** Returns the ids, keys or names of the call's items. */

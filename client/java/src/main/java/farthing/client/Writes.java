@@ -174,7 +174,7 @@ final class Writes {
             // A node refuses an item before it checks the key, so a lost attempt may have been
             // applied.
             Optional<FarthingException> refusal = refusalOf.apply(result);
-            if (doubt && refusal.isPresent()) {
+            if (doubt && refusal.isPresent() && !refusal.get().metArchive()) {
               throw new UnknownOutcomeException(refusal.get().getMessage(), references);
             }
           }
