@@ -71,6 +71,8 @@ impl Decoded {
         {
             // The runner waits out an outage.
             Ok(_) | Err(Error::Transient { .. }) => {}
+            // The selection is valid. Whether the sink needs archived events depends on its position.
+            Err(Error::Client(error)) if error.is_archived() => {}
             Err(error) => return Err(error),
         }
         let newest = Arc::default();

@@ -24,6 +24,9 @@ pub(in crate::cli) struct RunFlags {
         value_name = "PREFIX"
     )]
     name_prefix: Vec<String>,
+    /// The first sequence for an empty destination. With --decoded, a sink that is further behind also skips to it.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..), value_name = "SEQUENCE")]
+    pub(super) from: u64,
     /// Exit after this sequence [default: follow until stopped].
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..), value_name = "SEQUENCE")]
     pub(super) until: Option<u64>,

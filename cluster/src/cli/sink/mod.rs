@@ -4,6 +4,7 @@ mod file;
 mod flags;
 mod kafka;
 mod nats;
+mod start;
 mod webhook;
 
 use std::process::ExitCode;
@@ -13,6 +14,7 @@ use clap::Subcommand;
 use farthing_sinks::{Decoded, Error, Events, Origin, Progress, Sink, run};
 
 use self::flags::RunFlags;
+use self::start::StartingLater;
 use super::globals::Globals;
 use crate::cli::metrics::SinkMetrics;
 use crate::connect::failure;
@@ -76,6 +78,9 @@ impl SinkCommand {
             Self::Replay(flags) => return flags.run(printer).await,
         };
         let flags = kind.flags();
+        if flags.until.is_some_and(|until| until < flags.from) {
+            return Err(Failure::new(Code::Usage, "--until is before --from"));
+        }
         let (client, _position) = flags.state.connect(globals).await?;
         let (origin, decoded) = match flags.selection() {
             Some(selection) => {
@@ -142,9 +147,13 @@ impl With {
             }
         };
         let ended = match self.decoded {
-            Some(mut source) => run(&mut source, sink, &options, report, &stop).await,
+            Some(source) => {
+                let mut source = StartingLater::new(source, flags.from, true);
+                run(&mut source, sink, &options, report, &stop).await
+            }
             None => {
-                let mut source = Events::new(&self.client, flags.until);
+                let source = Events::new(&self.client, flags.until);
+                let mut source = StartingLater::new(source, flags.from, false);
                 run(&mut source, sink, &options, report, &stop).await
             }
         };
@@ -181,6 +190,11 @@ fn sink_failure(error: Error) -> Failure {
             .advise("leave the other sink running, or give this one its own name and destination"),
         Error::Permanent { message, advice } => {
             Failure::new(Code::SinkFailed, message).advise(advice)
+        }
+        Error::Client(error) if error.is_archived() => {
+            Failure::new(Code::SinkFailed, "the sink's next event is archived")
+                .because(error)
+                .advise("to start a new sink at that change, pass it as --from. To catch up, see \"Archived events\" in docs/services/sinks.md")
         }
         Error::Client(error) => failure(error),
     }
