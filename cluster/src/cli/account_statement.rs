@@ -13,12 +13,11 @@ use serde::Serialize;
 
 use super::account_ref::AccountRef;
 use super::items::Freshness;
-use super::listing::Range;
+use super::listing::{Range, range_failure};
 use super::report::{By, Groups, Usage};
 use super::values::{end_moment, moment, moment_text};
 use super::views::{padded, unreadable};
 use super::wallet::Draw;
-use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Align, Printer, Report, Table, scaled, uuid};
 
@@ -126,7 +125,7 @@ impl AccountStatement {
                 .billing(client)
                 .page(request)
                 .await
-                .map_err(failure)?;
+                .map_err(range_failure)?;
             for change in page.rows {
                 lines.push(Line::new(account, change)?);
             }

@@ -6,14 +6,13 @@ use clap::{Args, Parser};
 use farthing_client::{ChainOutcome, Client};
 use farthing_ledger::billing::LEGS_MAX;
 
-use super::keyed::Charge;
+use super::keyed::{Charge, write_failure};
 use super::original::Original;
 use super::prompt::words;
 use super::refund::RefundTerms;
 use super::transfer::{Create, show};
 use super::wallet::cause;
 use crate::cli::new_id::chosen_id;
-use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::Printer;
 
@@ -101,7 +100,7 @@ impl Chain {
         match client
             .create_chain(transfers.clone())
             .await
-            .map_err(failure)?
+            .map_err(write_failure)?
         {
             ChainOutcome::Created => {}
             ChainOutcome::AlreadyApplied => {

@@ -284,6 +284,25 @@ pub(super) fn keyed_failure(what: &str, key: &str, error: Error) -> Failure {
             "run the command again with --key='{}'; with any other key or identity it could be applied twice",
             output::printable(key).replace('\'', r"'\''")
         )),
+        _ => write_failure(error),
+    }
+}
+
+/// The failure of a write. One that met archived history fails in the same way whenever it is repeated.
+pub(super) fn write_failure(error: Error) -> Failure {
+    match error.reason() {
+        // A script takes any other code to mean that no money moved.
+        Some(Reason::Archived) => Failure::new(
+            Code::OutcomeUnknown,
+            "an earlier request applied this key or id, and its result is archived",
+        )
+        .because(error)
+        .advise(
+            "do not repeat it under a new key or id; `farthing archive serve` shows what it booked",
+        ),
+        Some(Reason::OriginalArchived) => {
+            failure(error).advise("see `farthing explain ORIGINAL_ARCHIVED`")
+        }
         _ => failure(error),
     }
 }

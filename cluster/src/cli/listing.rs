@@ -7,7 +7,7 @@ use farthing_client::billing::{ListAccountsRequest, PageRequest};
 use farthing_client::queries::QueryOptions;
 use farthing_client::{AccountFilter, Client, Order, Sides, TransferFilter, convert};
 use farthing_ledger::{Account, AccountId};
-use futures::{Stream, StreamExt, TryStreamExt};
+use futures::{Stream, StreamExt};
 
 use super::account_rows::Accounts;
 use super::items::Freshness;
@@ -19,6 +19,9 @@ use crate::output::{self, Printer};
 
 /// Rows of one page that is fetched.
 const PAGE_ROWS_MAX: u64 = 1_000;
+/// Follows the node's message, which says when the retained history starts.
+const START_LATER: &str =
+    "pass that time as --from, or read older rows with `farthing archive serve`";
 
 /// What an item carries, as flags.
 #[derive(Debug, Args)]
@@ -131,17 +134,59 @@ impl Extent {
         &self,
         stream: impl Stream<Item = Result<T, farthing_client::Error>>,
     ) -> Result<Vec<T>, farthing_client::Error> {
+        let history = self.history(stream).await?;
+        history.archived.map_or(Ok(history.rows), Err)
+    }
+
+    /// The same for a list that can continue into archived history.
+    pub(super) async fn history<T>(
+        &self,
+        stream: impl Stream<Item = Result<T, farthing_client::Error>>,
+    ) -> Result<History<T>, farthing_client::Error> {
         let most = match self.limit {
             0 => usize::MAX,
             limit => usize::try_from(limit).unwrap_or(usize::MAX),
         };
-        let wanted = stream.take(most.saturating_add(1));
-        let mut rows: Vec<T> = wanted.try_collect().await?;
-        if rows.len() > most {
-            rows.truncate(most);
-            output::tell(format!("Output truncated to {most}: see --limit."));
-        }
-        Ok(rows)
+        let (mut stream, mut rows) = (std::pin::pin!(stream), Vec::new());
+        let archived = loop {
+            match stream.next().await {
+                None => break None,
+                Some(Err(error)) if rows.is_empty() || !error.is_archived() => return Err(error),
+                Some(_) if rows.len() == most => {
+                    output::tell(format!("Output truncated to {most}: see --limit."));
+                    break None;
+                }
+                Some(Err(error)) => break Some(error),
+                Some(Ok(row)) => rows.push(row),
+            }
+        };
+        Ok(History { rows, archived })
+    }
+}
+
+/// The retained rows of a list.
+pub(super) struct History<T> {
+    pub(super) rows: Vec<T>,
+    /// Why the rest is missing, if it is.
+    pub(super) archived: Option<farthing_client::Error>,
+}
+
+/// Ends a command that has printed its rows. It fails if some are archived, so that no script takes a part for the whole.
+pub(super) fn conclude(archived: Option<farthing_client::Error>) -> Result<ExitCode, Failure> {
+    let Some(error) = archived else {
+        return Ok(ExitCode::SUCCESS);
+    };
+    let what = "the list is incomplete: older rows are archived";
+    Err(Failure::new(Code::RequestRefused, what)
+        .because(error)
+        .advise(START_LATER))
+}
+
+/// The failure of a list or sum over a time range.
+pub(super) fn range_failure(error: farthing_client::Error) -> Failure {
+    match error.is_archived() {
+        true => failure(error).advise(START_LATER),
+        false => failure(error),
     }
 }
 

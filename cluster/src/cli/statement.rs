@@ -11,7 +11,7 @@ use futures::TryStreamExt;
 
 use super::account_ref::AccountRef;
 use super::items::{Freshness, scales_at};
-use super::listing::{Carries, Extent, Side};
+use super::listing::{Carries, Extent, Side, conclude, range_failure};
 use super::notes::MetadataFilter;
 use super::past_rows::{BalanceRows, SumRows};
 use super::values::{duration, moment};
@@ -94,22 +94,23 @@ impl Statement {
                     .is_some_and(|view| view.metadata.get(key) == Some(value))
             }))
         });
-        let rows = match self.extent.rows(changes).await {
+        let (rows, archived) = match self.extent.history(changes).await {
             Err(error)
                 if is_unsupported(&error) && filter == by_time_only && metadata.is_empty() =>
             {
                 let (from, to) = (filter.timestamp_min, filter.timestamp_max.unwrap_or(0));
                 let found = client.account_balances(account, from, to, self.extent.options());
-                BalanceRows::of(
-                    account,
-                    &self.extent.rows(found).await.map_err(failure)?,
-                    scale,
-                )
+                let found = self.extent.rows(found).await.map_err(failure)?;
+                (BalanceRows::of(account, &found, scale), None)
             }
-            changes => BalanceRows::from_changes(account, changes.map_err(failure)?, scale)?,
+            changes => {
+                let found = changes.map_err(range_failure)?;
+                let rows = BalanceRows::from_changes(account, found.rows, scale)?;
+                (rows, found.archived)
+            }
         };
         printer.print(&rows)?;
-        Ok(ExitCode::SUCCESS)
+        conclude(archived)
     }
 }
 
@@ -150,7 +151,7 @@ impl Sums {
             ..QueryOptions::default()
         };
         let sums = client.sum_transfers(&filter, self.by_code, period, &options);
-        let rows = sums.await.map_err(failure)?;
+        let rows = sums.await.map_err(range_failure)?;
         printer.print(&SumRows::new(&rows, scale))?;
         Ok(ExitCode::SUCCESS)
     }

@@ -7,7 +7,7 @@ use super::account_ref::{AccountRef, resolve_optional};
 use super::chain::Chain;
 use super::globals::Globals;
 use super::items::{Freshness, UserData, created_or_refused, missing, missing_is_failure, scales};
-use super::keyed::{Charge, show_key};
+use super::keyed::{Charge, show_key, write_failure};
 use super::original::Original;
 use super::refund::Refund;
 use super::statement::existing;
@@ -261,7 +261,7 @@ impl Create {
             Err(error)
                 if matches!(
                     error.reason(),
-                    Some(Reason::Unsupported | Reason::PermissionDenied)
+                    Some(Reason::Unsupported | Reason::PermissionDenied | Reason::Archived)
                 ) =>
             {
                 Ok(false)
@@ -355,7 +355,7 @@ impl TransferCommand {
                 let outcomes = client
                     .create_transfers(vec![transfer])
                     .await
-                    .map_err(failure)?;
+                    .map_err(write_failure)?;
                 let answer = outcomes.first().map(|outcome| outcome.status.into());
                 let cause = match outcomes.first() {
                     Some(outcome) => {

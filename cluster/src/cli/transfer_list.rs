@@ -7,7 +7,7 @@ use farthing_client::billing::{ListHoldsRequest, ListTransfersRequest};
 use farthing_client::{Client, convert};
 
 use super::account_ref::AccountRef;
-use super::listing::{Carries, Extent, Side};
+use super::listing::{Carries, Extent, Side, conclude, range_failure};
 use super::notes::MetadataFilter;
 use super::statement::existing;
 use super::transfer_rows::{Listed, Transfers};
@@ -55,10 +55,11 @@ impl TransferList {
             ));
         }
         let filter = self.carries.transfers(account, self.side);
-        let transfers = if self.refund_of.is_none() && metadata.is_empty() {
+        let (transfers, archived) = if self.refund_of.is_none() && metadata.is_empty() {
             let found = client.query_transfers(filter, self.extent.options());
-            let transfers = self.extent.rows(found).await.map_err(failure)?;
-            Transfers::describe(client, &transfers, freshness).await?
+            let found = self.extent.history(found).await.map_err(range_failure)?;
+            let transfers = Transfers::describe(client, &found.rows, freshness).await?;
+            (transfers, found.archived)
         } else {
             let found = freshness.billing(client).stream(ListTransfersRequest {
                 filter: Some(convert::query::transfers_to_wire(&filter)),
@@ -67,10 +68,11 @@ impl TransferList {
                 page: Some(self.extent.page()),
                 consistency: None,
             });
-            Transfers::from_views(self.extent.rows(found).await.map_err(failure)?)?
+            let found = self.extent.history(found).await.map_err(range_failure)?;
+            (Transfers::from_views(found.rows)?, found.archived)
         };
         printer.print(&Listed(transfers))?;
-        Ok(ExitCode::SUCCESS)
+        conclude(archived)
     }
 }
 

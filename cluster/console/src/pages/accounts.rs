@@ -13,7 +13,7 @@ use serde::Deserialize;
 use super::super::text::{account_path, id, moment_in, money};
 use super::customer::{Customer, Form};
 use super::details::{self, account_link, amount};
-use super::transfers::table;
+use super::transfers::Newest;
 use super::{Asked, Console, Failed, ROWS, document, head, more, section};
 
 /// Changes drawn on an account's page.
@@ -120,14 +120,19 @@ pub(in super::super) async fn one(
     let scale = ledgers
         .get(&account.ledger)
         .map_or(0, |ledger| ledger.scale);
-    let newest_first = |page_size| QueryOptions {
+    let newest_first = QueryOptions {
         order: Order::Reversed,
-        page_size,
+        page_size: CHANGES,
         ..QueryOptions::default()
     };
     let statement = client
-        .account_balances_page(sought, start, end.unwrap_or(0), &newest_first(CHANGES), "")
-        .await?;
+        .account_balances_page(sought, start, end.unwrap_or(0), &newest_first, "")
+        .await;
+    let statement = match statement {
+        // The list below the chart says so.
+        Err(error) if error.is_archived() => None,
+        statement => statement?,
+    };
     let changes = statement
         .map(|statement| statement.page.rows)
         .unwrap_or_default();
@@ -146,10 +151,7 @@ pub(in super::super) async fn one(
         timestamp_max: end,
         ..TransferFilter::default()
     };
-    let transfers = client
-        .query_transfers_page(&filter, &newest_first(ROWS), &form.page)
-        .await?;
-    let rows = details::transfers(&shared, &transfers.rows).await?;
+    let transfers = Newest::read(&shared, &filter, &form.page).await?;
     let title = if view.name.is_empty() {
         id(sought.0)
     } else {
@@ -158,7 +160,7 @@ pub(in super::super) async fn one(
     let query = form
         .query()
         .map(|(name, value)| (name, Some(value.clone())));
-    let more = more(&account_path(sought), &query, transfers.next);
+    let more = more(&account_path(sought), &query, transfers.next.clone());
     let wallet = section(super::wallet::section(client, sought).await);
     let funds = match account
         .flags
@@ -195,7 +197,7 @@ pub(in super::super) async fn one(
                 figure { figcaption { "Credits minus debits, over the last " (times.len()) " changes" }
                     div #chart-balance role="img" aria-label="Balance over time" data-points=(drawn) {} }
             }
-            (table(&rows, &ledgers, Some(sought), customer.dates.zone))
+            (transfers.table(&ledgers, Some(sought), customer.dates.zone))
             (more)
         },
     ))

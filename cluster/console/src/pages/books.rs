@@ -96,7 +96,14 @@ pub(crate) async fn page(
             )),
         };
     }
-    let (sheet, chart) = report.read(kind, Budget::REPORT).await?;
+    let (sheet, chart) = match report.read(kind, Budget::REPORT).await {
+        Err(Failed::Client(error)) if error.is_archived() => {
+            let contents =
+                html! { (reports::tabs()) (report.form(kind)) (super::section(Err(error))) };
+            return Ok(document(title, &contents).into_response());
+        }
+        read => read?,
+    };
     let query = query.unwrap_or_default();
     let contents = html! {
         (reports::tabs())

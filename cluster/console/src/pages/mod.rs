@@ -75,6 +75,9 @@ impl IntoResponse for Failed {
                 "Permission denied",
                 error.to_string(),
             ),
+            Self::Client(error) if error.is_archived() => {
+                (StatusCode::GONE, "Archived", error.to_string())
+            }
             Self::TooLarge => (
                 StatusCode::UNPROCESSABLE_ENTITY,
                 "Export too large",
@@ -103,8 +106,21 @@ fn section(contents: Result<Markup, Error>) -> Markup {
         Some(Reason::PermissionDenied) => {
             html! { p.withheld { "Your role may not read this. " small { (error) } } }
         }
+        Some(Reason::Archived) => {
+            archived("This needs archived history. Choose later days.", &error)
+        }
         _ => html! { p.alarm { "This section is unavailable: " (error) } },
     })
+}
+
+/// Says what is missing. The node's message names the archive, and where the retained history starts.
+fn archived(what: &str, error: &Error) -> Markup {
+    html! { p.banner.archived role="status" { (what) " " small { (error) } } }
+}
+
+/// The end of a newest-first list whose retained rows have been shown.
+fn older_rows_archived(error: &Error) -> Markup {
+    archived("Any older rows are archived.", error)
 }
 
 /// A labelled choice of a form.

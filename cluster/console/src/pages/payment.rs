@@ -3,8 +3,7 @@
 use axum::Extension;
 use axum::extract::Path;
 use chrono_tz::Tz;
-use farthing_client::queries::QueryOptions;
-use farthing_client::{Error, Order, TransferFilter};
+use farthing_client::{Error, TransferFilter};
 use farthing_rails::workflow::heal::Adjustment;
 use farthing_rails::workflow::{Attempt, Desk, Note, Phase, Workflow, workflow_key};
 use maud::{Markup, html};
@@ -12,9 +11,10 @@ use maud::{Markup, html};
 use super::super::payments::{Need, need};
 use super::super::shared::Shared;
 use super::super::text::{id, minor, moment};
-use super::details::{self, Names};
+use super::details::Names;
 use super::payments::{next, stands};
-use super::{Console, Failed, ROWS, document, id_of, payouts, transfers};
+use super::transfers::Newest;
+use super::{Console, Failed, ROWS, document, id_of, payouts};
 use crate::viewer::is_denied;
 
 /// The path of a payment's page.
@@ -62,20 +62,18 @@ pub(in super::super) async fn page(
         ledger: Some(ledger),
         ..TransferFilter::default()
     };
-    let options = QueryOptions {
-        order: Order::Reversed,
-        page_size: ROWS,
-        ..QueryOptions::default()
-    };
-    let page = client.query_transfers_page(&filter, &options, "").await?;
-    let rows = details::transfers(&shared, &page.rows).await?;
+    let mut page = Newest::read(&shared, &filter, "").await?;
+    // A payout's first hold has the payout's id, so nothing is older.
+    if page.rows.iter().any(|(row, _)| row.id.0 == sought) {
+        page.archived = None;
+    }
     let ledgers = shared.ledgers([ledger]).await?;
     Ok(document(
         &format!("Payout {}", id(sought)),
         &html! {
             (summary)
             h2 { "Transfers" }
-            div #transfers { (transfers::table(&rows, &ledgers, None, Tz::UTC)) }
+            div #transfers { (page.table(&ledgers, None, Tz::UTC)) }
             @if page.next.is_some() { p { "Showing the newest " (ROWS) "." } }
         },
     ))

@@ -150,6 +150,10 @@ pub(crate) async fn page(
                 &html! { (form.render()) p.banner role="alert" { (advice) } },
             ));
         }
+        Err(error) if error.is_archived() => {
+            let contents = html! { (form.render()) (super::section(Err(error))) };
+            return Ok(document("Reports", &contents));
+        }
         found => found?,
     };
     let next = next_page(report.next_page_token);

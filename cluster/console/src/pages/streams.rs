@@ -11,7 +11,8 @@ use maud::{Markup, html};
 
 use super::accounts::Turn;
 use super::details::{self, Names, amount};
-use super::{Console, Failed, ROWS, document, head, id_of, more, no_results, transfers};
+use super::transfers::Newest;
+use super::{Console, Failed, ROWS, document, head, id_of, more, no_results};
 use crate::text::{id, moment, short_id};
 
 fn newest_first() -> QueryOptions {
@@ -95,10 +96,7 @@ pub(crate) async fn one(
         account_id: Some(escrow),
         ..TransferFilter::default()
     };
-    let page = client
-        .query_transfers_page(&filter, &newest_first(), &turn.page)
-        .await?;
-    let rows = details::transfers(&shared, &page.rows).await?;
+    let page = Newest::read(&shared, &filter, &turn.page).await?;
     let ledgers = shared.ledgers([stream.ledger]).await?;
     let figures = [
         ("Per second", &stream.rate),
@@ -119,7 +117,7 @@ pub(crate) async fn one(
             @if let Some(time) = stream.runs_dry_at { div { dt { "Runs dry" } dd { (moment(time)) } } }
         }
         h2 { "Transfers" }
-        (transfers::table(&rows, &ledgers, None, Tz::UTC))
+        (page.table(&ledgers, None, Tz::UTC))
         (more(&format!("/streams/{}", stream.id), &[], page.next))
     };
     Ok(document(&format!("Stream {}", stream.id), &contents))

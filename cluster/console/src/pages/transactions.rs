@@ -11,7 +11,10 @@ use maud::{Markup, html};
 use serde::Deserialize;
 
 use super::details::{self, account_link, amount};
-use super::{Console, Failed, ROWS, document, head, more, next_page, no_results, transfers};
+use super::{
+    Console, Failed, ROWS, document, head, more, next_page, no_results, older_rows_archived,
+    transfers,
+};
 use crate::shared::Shared;
 use crate::text::{id, moment};
 
@@ -69,17 +72,38 @@ pub(super) async fn legs_around(shared: &Shared, transfer: u128) -> Result<Vec<L
     let ids: Vec<_> = (0..LEGS_MAX as u128)
         .map(|number| id(first_id(transfer) + number))
         .collect();
-    let views = shared.client().billing().transfers(&ids).await?;
-    let legs: Vec<_> = views.into_iter().flatten().filter_map(leg).collect();
+    let billing = shared.client().billing();
+    let (mut parts, mut legs, mut archived) = (vec![&ids[..]], Vec::new(), None);
+    while let Some(part) = parts.pop() {
+        match billing.transfers(part).await {
+            Ok(views) => legs.extend(views.into_iter().flatten().filter_map(leg)),
+            Err(error) if !error.is_archived() => return Err(error),
+            // A neighbouring id can be that of an unrelated, archived transfer, which fails a whole lookup.
+            Err(_) if part.len() > 1 => parts.extend(part.chunks(part.len().div_ceil(2)).rev()),
+            Err(error) => archived = Some(error),
+        }
+    }
     let found = legs
         .chunk_by(continues)
-        .find(|legs| legs.iter().any(|(leg, _)| leg.id.0 == transfer));
-    Ok(found.unwrap_or_default().to_vec())
+        .find(|legs| legs.iter().any(|(leg, _)| leg.id.0 == transfer))
+        .unwrap_or_default();
+    if let Some(error) = archived {
+        // The other legs of an old transfer, such as an open hold, may be the archived ones.
+        let state = shared.client().archives().await?;
+        let retained_since = state.archives.last().map_or(0, |archive| archive.until);
+        if found
+            .first()
+            .is_none_or(|(leg, _)| leg.timestamp < retained_since)
+        {
+            return Err(error);
+        }
+    }
+    Ok(found.to_vec())
 }
 
 /// One page of whole transactions, newest first.
 pub(super) async fn table(shared: &Shared, search: &Search) -> Result<Markup, Error> {
-    let request = ListTransfersRequest {
+    let request = |token: &str| ListTransfersRequest {
         filter: Some(TransferFilter {
             timestamp_max: search.until,
             ..Default::default()
@@ -87,14 +111,28 @@ pub(super) async fn table(shared: &Shared, search: &Search) -> Result<Markup, Er
         metadata: search.metadata(),
         page: Some(PageRequest {
             size: ROWS,
-            token: search.page.clone(),
+            token: token.to_owned(),
             reversed: true,
         }),
         ..Default::default()
     };
-    let page = shared.client().billing().page(request).await?;
+    let billing = shared.client().billing();
+    let page = match billing.page(request(&search.page)).await {
+        Err(error) if error.is_archived() => return Ok(older_rows_archived(&error)),
+        page => page?,
+    };
     let mut legs: Vec<_> = page.transfers.into_iter().rev().filter_map(leg).collect();
     let (mut until, mut next) = (search.until, next_page(page.next_page_token));
+    // A page ends early where the retained history does.
+    let mut archived = None;
+    if let Some(token) = next.as_deref().filter(|_| legs.len() < ROWS as usize) {
+        archived = billing
+            .page(request(token))
+            .await
+            .err()
+            .filter(Error::is_archived);
+    }
+    next.take_if(|_| archived.is_some());
     // The node's page may end within a transaction. Complete it, and continue before it.
     if next.is_some()
         && let Some(&(oldest, _)) = legs.first()
@@ -106,12 +144,13 @@ pub(super) async fn table(shared: &Shared, search: &Search) -> Result<Markup, Er
         next = (until > 0).then(String::new);
     }
     Ok(html! {
-        @if legs.is_empty() { (no_results(next.is_some())) } @else {
+        @if legs.is_empty() { @if archived.is_none() { (no_results(next.is_some())) } } @else {
             div.wide { table #transactions {
                 (head(&["Time", "Key", "Description", "Amount", "Debits", "Credits", "Type"], &["Amount"]))
                 @for legs in legs.chunk_by(continues).rev() { (rows(legs)) }
             } }
         }
+        @if let Some(error) = &archived { (older_rows_archived(error)) }
         (search.more("/transactions", until, next))
     })
 }

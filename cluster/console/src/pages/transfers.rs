@@ -8,13 +8,14 @@ use chrono_tz::Tz;
 use farthing_client::billing::{HoldState, LegKind, TransferView};
 use farthing_client::queries::QueryOptions;
 use farthing_client::{
-    AccountId, Ledger, Order, Transfer, TransferFilter, TransferFlags, TransferId,
+    AccountId, Error, Ledger, Order, Transfer, TransferFilter, TransferFlags, TransferId,
 };
 use maud::{Markup, html};
 
 use super::super::text::{id, moment, moment_in, money};
 use super::details::{self, account_link, amount};
-use super::{Asked, Console, Failed, ROWS, document, head, id_of};
+use super::{Asked, Console, Failed, ROWS, document, head, id_of, older_rows_archived};
+use crate::shared::Shared;
 
 /// Transfers, newest first.
 pub(in super::super) async fn list(
@@ -26,31 +27,80 @@ pub(in super::super) async fn list(
         code: asked.code(),
         ..TransferFilter::default()
     };
-    let options = QueryOptions {
-        order: Order::Reversed,
-        page_size: ROWS,
-        ..QueryOptions::default()
-    };
-    let client = shared.client();
-    let found = client
-        .query_transfers_page(&filter, &options, &asked.page)
-        .await?;
-    let ledgers = found.rows.iter().map(|transfer| transfer.ledger);
-    let ledgers = shared.ledgers(ledgers).await?;
-    let rows = details::transfers(&shared, &found.rows).await?;
-    let more = asked.more("/transfers", found.next);
+    let found = Newest::read(&shared, &filter, &asked.page).await?;
+    let ledgers = found.rows.iter().map(|(transfer, _)| transfer.ledger);
+    let ledgers = shared.ledgers(ledgers.collect::<Vec<_>>()).await?;
+    let more = asked.more("/transfers", found.next.clone());
     Ok(document(
         "Transfers",
         &html! {
             (asked.form())
-            (table(&rows, &ledgers, None, Tz::UTC))
+            (found.table(&ledgers, None, Tz::UTC))
             (more)
         },
     ))
 }
 
+/// One page of transfers, newest first.
+#[derive(Default)]
+pub(super) struct Newest {
+    pub(super) rows: Vec<(Transfer, TransferView)>,
+    pub(super) next: Option<String>,
+    /// Set if the list continues in an archive.
+    pub(super) archived: Option<Error>,
+}
+
+impl Newest {
+    pub(super) async fn read(
+        shared: &Shared,
+        filter: &TransferFilter,
+        token: &str,
+    ) -> Result<Self, Error> {
+        let options = QueryOptions {
+            order: Order::Reversed,
+            page_size: ROWS,
+            ..QueryOptions::default()
+        };
+        let client = shared.client();
+        let page = match client.query_transfers_page(filter, &options, token).await {
+            Err(error) if error.is_archived() => {
+                return Ok(Self {
+                    archived: Some(error),
+                    ..Self::default()
+                });
+            }
+            page => page?,
+        };
+        // A page ends early where the retained history does.
+        let archived = match &page.next {
+            Some(next) if page.rows.len() < ROWS as usize => {
+                let following = client.query_transfers_page(filter, &options, next).await;
+                following.err().filter(Error::is_archived)
+            }
+            _ => None,
+        };
+        Ok(Self {
+            rows: details::transfers(shared, &page.rows).await?,
+            next: page.next.filter(|_| archived.is_none()),
+            archived,
+        })
+    }
+
+    pub(super) fn table(
+        &self,
+        ledgers: &BTreeMap<u32, Ledger>,
+        of: Option<AccountId>,
+        zone: Tz,
+    ) -> Markup {
+        html! {
+            @if self.archived.is_none() || !self.rows.is_empty() { (table(&self.rows, ledgers, of, zone)) }
+            @if let Some(error) = &self.archived { (older_rows_archived(error)) }
+        }
+    }
+}
+
 /// A table of transfers; of the account whose page it is on only the other side is linked.
-pub(super) fn table(
+fn table(
     transfers: &[(Transfer, TransferView)],
     ledgers: &BTreeMap<u32, Ledger>,
     of: Option<AccountId>,

@@ -4,9 +4,9 @@ use farthing_client::Client;
 use farthing_client::billing::{DecodedEvent, PollDecodedEventsRequest};
 use serde_json::Value;
 
-use super::tail::write;
+use super::tail::{read_failure, write};
 use crate::cli::values::moment_text;
-use crate::connect::{failure, may_pass};
+use crate::connect::may_pass;
 use crate::failure::{Code, Failure};
 use crate::output::{self, Format, Printer};
 
@@ -28,7 +28,7 @@ pub(super) async fn follow(
                 output::tell(format!("no node is serving events, retrying: {error}"));
                 continue;
             }
-            Err(error) => return Err(failure(error)),
+            Err(error) => return Err(read_failure(error)),
         };
         if !write(&(line + "\n"))? {
             return Ok(());

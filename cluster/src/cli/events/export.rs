@@ -12,7 +12,7 @@ use farthing_client::events::EventsOptions;
 use farthing_proofs::export::{WriteError, Writer};
 use farthing_proofs::{Frontier, Hash, Note};
 
-use super::prove::{note_of, patiently};
+use super::prove::{note_of, patiently, require_provable};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{self, Printer};
@@ -60,6 +60,7 @@ impl Export {
             );
             return Err(Failure::new(Code::NotFound, what));
         }
+        require_provable(client, self.from, "export").await?;
         let before = self.before(client).await?;
         let options = EventsOptions {
             from: self.from,

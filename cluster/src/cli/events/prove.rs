@@ -17,6 +17,35 @@ use crate::output::{Printer, Report, Table};
 
 /// A node that serves is behind the others for no longer.
 const BEHIND_MAX: Duration = Duration::from_secs(3);
+/// Nodes store one hash for this many events, so a proof needs all events of such a group.
+const SUBTREE_EVENTS: u64 = 256;
+
+/// Refuses an event whose proof needs archived events, which is also true of the first few retained ones.
+pub(super) async fn require_provable(
+    client: &Client,
+    sequence: u64,
+    command: &str,
+) -> Result<(), Failure> {
+    // Without this answer, the node refuses the proof by itself.
+    let Ok(state) = client.archives().await else {
+        return Ok(());
+    };
+    let last_needed = |last_sequence: u64| last_sequence.next_multiple_of(SUBTREE_EVENTS);
+    let first = last_needed(state.pruned_sequence) + 1;
+    let mut archives = state.archives.iter();
+    match archives.find(|archive| sequence <= last_needed(archive.last_sequence)) {
+        Some(archive) if sequence < first => {
+            let what = format!("ARCHIVED: the proof of event {sequence} needs archived history");
+            Err(Failure::new(Code::RequestRefused, what)
+                .because(format!("this cluster can {command} from change {first}"))
+                .advise(format!(
+                    "start there, or {command} it with `farthing archive serve {}`",
+                    archive.location
+                )))
+        }
+        _ => Ok(()),
+    }
+}
 
 /// Prints the newest checkpoint of a node.
 pub(super) async fn checkpoint(client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
@@ -105,6 +134,7 @@ async fn inclusion(client: &Client, sequence: u64, checkpoint: Note) -> Result<P
         return Err(Failure::new(Code::NotFound, what)
             .advise("a checkpoint includes an event after about a second"));
     }
+    require_provable(client, sequence, "prove").await?;
     let proof = patiently(|| client.prove_inclusion(sequence, size)).await?;
     let event = Change::from_bytes(&proof.event)
         .ok_or_else(|| Failure::new(Code::Internal, "the node returned an invalid event"))?;

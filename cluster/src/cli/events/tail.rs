@@ -6,9 +6,9 @@ use std::process::ExitCode;
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
-use farthing_client::Client;
 use farthing_client::billing::{DecodedKind, PollDecodedEventsRequest};
 use farthing_client::events::{EventFilter, EventKind, EventsOptions, Subscription};
+use farthing_client::{Client, Error};
 
 use super::line::{Line, text};
 use crate::cli::account_ref::{AccountRef, expand_bank};
@@ -75,6 +75,24 @@ fn raw_kind(name: &str) -> Result<EventKind, Failure> {
         .ok_or_else(|| Failure::new(Code::Usage, format!("--kind {name} needs --decoded")))
 }
 
+/// Every page has it, also for a client that may follow only some accounts.
+async fn newest_sequence(client: &Client) -> Result<u64, Error> {
+    let billing = client.billing();
+    let only = |sequence: u64| PollDecodedEventsRequest {
+        after_sequence: sequence.saturating_sub(1),
+        until_sequence: sequence,
+        ..Default::default()
+    };
+    let page = match billing.poll_decoded_events(only(1)).await {
+        Err(error) if error.is_archived() => {
+            let signed = client.checkpoint().await?.size()?;
+            billing.poll_decoded_events(only(signed.max(1))).await
+        }
+        page => page,
+    };
+    Ok(page?.newest_sequence)
+}
+
 impl Tail {
     async fn decoded_request(self, client: &Client) -> Result<PollDecodedEventsRequest, Failure> {
         if self.account.len() > 1 {
@@ -86,16 +104,7 @@ impl Tail {
         }
         let mut after_sequence = self.from.saturating_sub(1);
         if self.from_now {
-            let first = PollDecodedEventsRequest {
-                until_sequence: 1,
-                ..Default::default()
-            };
-            after_sequence = client
-                .billing()
-                .poll_decoded_events(first)
-                .await
-                .map_err(failure)?
-                .newest_sequence;
+            after_sequence = newest_sequence(client).await.map_err(failure)?;
         }
         let mut account = self
             .account
@@ -175,7 +184,7 @@ async fn follow(events: &mut Subscription, printer: Printer) -> Result<(), Failu
                 output::tell(format!("no node is serving events, retrying: {error}"));
                 continue;
             }
-            Err(error) => return Err(failure(error)),
+            Err(error) => return Err(read_failure(error)),
         };
         let mut lines = String::new();
         for event in &batch.events {
@@ -188,6 +197,16 @@ async fn follow(events: &mut Subscription, printer: Printer) -> Result<(), Failu
         if !write(&lines)? {
             return Ok(());
         }
+    }
+}
+
+/// The node's message names the first retained change if the events are archived.
+pub(super) fn read_failure(error: Error) -> Failure {
+    match error.is_archived() {
+        true => failure(error).advise(
+            "pass that change as --from, or read older events with `farthing archive serve`",
+        ),
+        false => failure(error),
     }
 }
 
