@@ -91,6 +91,7 @@ impl Api {
                 .observer
                 .begin(id.unwrap_or_default(), &parts.headers);
             let trace = observed.trace.clone();
+            let is_keyed = parts.headers.contains_key("idempotency-key");
             let respond = std::pin::pin!(async {
                 let session = gateway.authenticate(&parts.headers).await?;
                 observed.session.get_or_init(|| Arc::clone(&session));
@@ -101,7 +102,10 @@ impl Api {
                 let input = Received::new(parts, body, I::IS_BULK, gateway.client_timeout)
                     .await?
                     .parse::<I>()?;
-                handler(Arc::clone(&session), input).await.map(O::respond)
+                match handler(Arc::clone(&session), input).await {
+                    Err(problem) if is_keyed => Err(problem.of_keyed_write()),
+                    result => result.map(O::respond),
+                }
             });
             let response = match trace {
                 Some(trace) => trace.scope(respond).await,

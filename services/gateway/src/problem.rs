@@ -14,7 +14,7 @@ pub(crate) const MEDIA_TYPE: &str = "application/problem+json";
 /// Parser errors quote their input.
 const DETAIL_CHARACTERS_MAX: usize = 800;
 
-pub(crate) const STATUSES: [(&str, &str); 11] = [
+pub(crate) const STATUSES: [(&str, &str); 12] = [
     ("400", "The request does not match this document."),
     ("401", "The API key is missing, unknown or revoked."),
     ("403", "The key's roles do not allow this."),
@@ -23,6 +23,10 @@ pub(crate) const STATUSES: [(&str, &str); 11] = [
     (
         "409",
         "The ledger declined the request, or it conflicts with an earlier one.",
+    ),
+    (
+        "410",
+        "`archived`: a read needs archived history, or a write repeats a key that was applied there, so never send it under a new Idempotency-Key. `original_archived`: the transfer to capture, settle, void or refund is archived, and nothing was booked.",
     ),
     ("413", "The body exceeds 128 KiB, or 2 MiB in bulk."),
     ("415", "The body is not application/json."),
@@ -97,6 +101,18 @@ impl Problem {
             "not_found",
             format!("{what} not found"),
         )
+    }
+
+    /// For a request with an Idempotency-Key. A node words some archived repeats as failed reads.
+    pub(crate) fn of_keyed_write(self) -> Self {
+        if self.code != "archived" {
+            return self;
+        }
+        let detail = format!(
+            "never repeat this under a new Idempotency-Key: {}",
+            self.detail
+        );
+        Self::new(StatusCode::GONE, &self.code, detail)
     }
 
     pub(crate) fn declined(code: &str) -> Self {
@@ -185,6 +201,8 @@ impl From<Error> for Problem {
             Some(Reason::InvalidField | Reason::TooLarge) => StatusCode::UNPROCESSABLE_ENTITY,
             Some(Reason::Overloaded) => StatusCode::TOO_MANY_REQUESTS,
             Some(Reason::Unsupported) => StatusCode::NOT_IMPLEMENTED,
+            // A 5xx would invite endless retries, and a 409 a new key.
+            Some(Reason::Archived | Reason::OriginalArchived) => StatusCode::GONE,
             _ => return cluster_failure(&error),
         };
         match &error {

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use farthing_client::Reason;
 use farthing_client::billing::{Decision, LegKind, TransactionResult, wire};
 use farthing_client::edge::NamedPayment;
 
@@ -85,7 +86,10 @@ pub(super) async fn score_round(session: &Session, orders: &mut [Order]) -> usiz
 
 /// Whether a transaction has used the key of this lookup. A lookup also finds edge payments, whose keys are separate.
 pub(super) fn is_used(result: Option<TransactionResult>) -> bool {
-    result.is_some_and(|result| result.refusal.is_none() && !result.is_edge_payment)
+    result.is_some_and(|result| match result.refusal {
+        Some(refusal) => refusal.reason == Reason::Archived.as_str(),
+        None => !result.is_edge_payment,
+    })
 }
 
 /// A used key books nothing more, so the nodes may compare the content and repeat its result.
