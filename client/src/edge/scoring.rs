@@ -92,9 +92,18 @@ pub async fn describe(
         let views = billing.accounts(accounts).await?.into_iter().flatten();
         reply.accounts.extend(views.filter_map(account_facts));
     }
-    if !transfer_ids.is_empty() {
-        let views = billing.transfers(transfer_ids).await?.into_iter().flatten();
-        reply.transfers.extend(views.filter_map(transfer_facts));
+    let mut parts = Vec::from_iter(Some(transfer_ids).filter(|ids| !ids.is_empty()));
+    while let Some(part) = parts.pop() {
+        match billing.transfers(part).await {
+            Ok(views) => {
+                let views = views.into_iter().flatten();
+                reply.transfers.extend(views.filter_map(transfer_facts));
+            }
+            Err(error) if !error.is_archived() => return Err(error),
+            // One archived transfer fails a whole lookup. It is left out, and the nodes refuse it as an original.
+            Err(_) if part.len() > 1 => parts.extend(part.chunks(part.len().div_ceil(2)).rev()),
+            Err(_) => {}
+        }
     }
     Ok(reply)
 }
