@@ -72,7 +72,7 @@ impl Seal {
 
     /// Whether the state machine treats this transfer as archived. Once true, it stays true.
     ///
-    /// It never covers a hold that was open at the seal, a credit grant, or a transfer of an account that [keeps its
+    /// It never covers a hold that could still be resolved at the seal, a credit grant, or a transfer of an account that [keeps its
     /// history](keeps_history).
     ///
     /// # Errors

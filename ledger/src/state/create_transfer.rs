@@ -76,13 +76,12 @@ pub(super) fn create_transfer<V: View>(
     };
     match overlay.seen(item.id) {
         None => {}
+        Some(_) if planted("archived-id-forgotten") && overlay.is_archived(item.id) => {}
         Some(_) if overlay.is_archived(item.id) => {
-            if !planted("archived-id-forgotten") {
-                return Ok(LegResult {
-                    status: crate::archive::ARCHIVED,
-                    ..LegResult::default()
-                });
-            }
+            return Ok(LegResult {
+                status: crate::archive::ARCHIVED,
+                ..LegResult::default()
+            });
         }
         Some(Seen::Refused) => return Ok(Status::IdAlreadyFailed.into()),
         Some(Seen::Applied {

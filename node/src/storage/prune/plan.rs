@@ -16,10 +16,12 @@ use crate::storage::rows::current;
 use crate::storage::rows::pruned::{Kept, Opening, Pruned, event_term, is_permanent, term};
 use crate::storage::{Error, Pace, Reader, digest, verify};
 
+type RowOf = fn(TransferId) -> Row<'static>;
+
 /// Units or accounts whose rows are read together.
 const BATCH: usize = 1_024;
 /// The rows that belong to a transfer, with their tags, and whether only a hold has them.
-const ROWS: [(u8, fn(TransferId) -> Row<'static>, bool); 4] = [
+const ROWS: [(u8, RowOf, bool); 4] = [
     (b'u', Row::Draw, false),
     (b'r', Row::Refunds, false),
     (b'h', Row::HoldControl, true),
