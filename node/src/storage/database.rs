@@ -178,9 +178,12 @@ impl Database {
         options.set_allow_global_seqno(true);
         options.set_allow_blocking_flush(true);
         let _in_flight = crate::disk::InFlight::begin();
-
-        self.db()?
-            .ingest_external_file_cf_opts(self.family(family)?, &options, files.to_vec())
+        let db = self.db()?;
+        // Compaction drops deleted rows that a snapshot at sequence number 0 can still see. With a snapshot open, the first commit
+        // gets the number 1.
+        let _snapshot =
+            (family == family::CURRENT && db.latest_sequence_number() == 0).then(|| db.snapshot());
+        db.ingest_external_file_cf_opts(self.family(family)?, &options, files.to_vec())
             .map_err(Error::database("ingest run files"))
     }
 

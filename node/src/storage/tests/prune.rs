@@ -61,6 +61,11 @@ fn pruning_log(seed: u64, confirmation: u32) -> Vec<Entry> {
                 code: custody::RAIL_CODE,
                 ..Account::default()
             };
+            let wallet = Account {
+                id: AccountId(1),
+                code: 1,
+                ..rail
+            };
             let deposit = Transfer {
                 id: TransferId(1 << 40 | index as u128),
                 debit_account_id: RAIL,
@@ -70,13 +75,13 @@ fn pruning_log(seed: u64, confirmation: u32) -> Vec<Entry> {
                 code: 1,
                 user_data_32: 1,
                 flags: [TransferFlags::PENDING, TransferFlags::default()][index % 2],
-                // One hold from before the index of holds stays open.
-                timeout: [3, 0][usize::from(index % 2 == 1 || index == 20)],
+                // Some holds from before the index of holds stay open.
+                timeout: [3, 0][usize::from(index % 2 == 1 || index < 10)],
                 ..Transfer::default()
             };
             let mut requests = vec![
                 RequestBuilder::new(b"")
-                    .accounts(&[rail])
+                    .accounts(&[rail, wallet])
                     .transfers(&[deposit]),
             ];
             if index >= 2 * PERIOD {
@@ -371,6 +376,7 @@ fn a_pruning_state_applies_and_reads_as_its_twin() {
         });
         assert!(count(ARCHIVED) > 10 && count(ORIGINAL_ARCHIVED) > 10 && archived_reads > 50);
         assert!(reader.pruned().deleted_holds > 20);
+        assert!(state.account(RAIL).unwrap().debits_posted > 100);
         assert!(reader.pruned().replayed.unindexed_holds > 0);
         reader
             .each_history_on_disk(&mut |_| Ok(()), |account, _, rows| {
@@ -379,6 +385,26 @@ fn a_pruning_state_applies_and_reads_as_its_twin() {
             .unwrap();
         assert_eq!(twin.reader().unwrap().pruned_sequence(), 0);
     }
+}
+
+#[test]
+fn a_reader_of_the_first_run_keeps_its_rows() {
+    let (log, dir) = (
+        pruning_log(3, SETTING_ARCHIVED),
+        tempfile::tempdir().unwrap(),
+    );
+    let (mut writer, handle) = open(config(dir.path(), 100_000));
+    replay(&mut writer, &log[..2 * PERIOD]).unwrap();
+    drop(handle.build_checkpoint(&writer.seal().unwrap()).unwrap());
+    let reader = handle.reader().unwrap();
+    replay(&mut writer, &log[..3 * PERIOD]).unwrap();
+    wait_for_pruning(&mut writer, &handle);
+    let began = Instant::now();
+    while !handle.take_pruning_end() {
+        assert!(began.elapsed() < Duration::from_secs(60), "no compaction");
+        std::thread::sleep(Duration::from_millis(5));
+    }
+    super::compare::assert_equal(&reader, &reference(&log, 2 * PERIOD));
 }
 
 #[test]
