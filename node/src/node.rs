@@ -279,7 +279,7 @@ pub async fn run_with_log_dir(
         term_at_start,
     };
     let layers = Layers {
-        admission: match storage.is_read_only() {
+        admission: match server::is_read_only(&storage) {
             true => admission::start_without_expiry(&door, raft.handle.clone()),
             false => admission::start(&door, raft.handle.clone()),
         },

@@ -1,43 +1,4 @@
-//! What nodes and tools store about archives.
+//! What nodes and tools agree on about a restored archive.
 
-use serde::{Deserialize, Serialize};
-
-/// The record namespace that only nodes write.
-pub const NAMESPACE: u32 = 2;
-/// An archive's record has this key, followed by its last sequence as `u64` BE.
-pub const KEY_PREFIX: &[u8] = b"archive/";
 /// With this file in its directory, a node refuses its clients' writes and expires nothing.
 pub const READ_ONLY_FILE: &str = "READ_ONLY";
-/// Bytes of a location. It must fit a record and an error message.
-pub const LOCATION_BYTES_MAX: usize = 512;
-
-/// The value of an archive's record, as JSON.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Archive {
-    /// The last change that it stands for. It follows the previous archive.
-    pub last_sequence: u64,
-    /// ns. A time after each transfer up to that change.
-    pub until: u64,
-    /// A directory or URL.
-    pub location: String,
-}
-
-impl Archive {
-    /// The key of its record.
-    #[must_use]
-    pub fn key(&self) -> Vec<u8> {
-        [KEY_PREFIX, &self.last_sequence.to_be_bytes()].concat()
-    }
-
-    /// The value of its record.
-    #[must_use]
-    pub fn to_bytes(&self) -> Vec<u8> {
-        serde_json::to_vec(self).unwrap_or_default()
-    }
-
-    /// Reads [`Archive::to_bytes`].
-    #[must_use]
-    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        serde_json::from_slice(bytes).ok()
-    }
-}

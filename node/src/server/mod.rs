@@ -44,6 +44,7 @@ use tonic::{Request, Status};
 
 #[cfg(test)]
 pub(crate) use self::access::needed;
+pub(crate) use self::archives::is_read_only;
 pub use self::context::{Context, Doors, Identity, Layers};
 pub(crate) use self::ledgers::parse_token as parse_page_token;
 pub(crate) use self::members::LAST_NODE_ID;

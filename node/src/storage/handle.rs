@@ -151,13 +151,9 @@ impl Handle {
         std::mem::take(&mut lock(&self.shared.pruning).has_freed)
     }
 
-    /// Whether the node's directory is marked as a restored archive, whose books must not change.
-    pub(crate) fn is_read_only(&self) -> bool {
-        self.shared
-            .config
-            .dir
-            .join(farthing_proto::archive::READ_ONLY_FILE)
-            .exists()
+    /// The node's directory.
+    pub(crate) fn dir(&self) -> &std::path::Path {
+        &self.shared.config.dir
     }
 
     /// Numbers for telemetry and admission.

@@ -73,6 +73,7 @@ pub(crate) use lookup::Found;
 pub use lookup::Lead;
 pub use prefetch::Prefetched;
 pub use reader::Reader;
+pub(crate) use rows::archive;
 pub use scrub::Pace;
 pub use shared::DurableLog;
 pub use snapshot::{

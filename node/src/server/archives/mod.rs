@@ -11,7 +11,7 @@ use farthing_ledger::{
     NS_PER_S, RecordItem, SETTING_FEATURE_LEVEL, SectionKind, Setting, VERSION_ANY,
 };
 use farthing_proto::access::Verb;
-use farthing_proto::archive::{Archive, KEY_PREFIX, LOCATION_BYTES_MAX, NAMESPACE};
+use farthing_proto::archive::READ_ONLY_FILE;
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::v1::{self, archives_server::Archives};
@@ -21,7 +21,13 @@ pub(super) use self::errors::{check_results, of_original, of_read, of_repeat};
 use super::access::{Access, CURSORS};
 use super::context::{Context, deadline, storage_failed};
 use super::{forward, own_records};
+use crate::storage::archive::{Archive, KEY_PREFIX, LOCATION_BYTES_MAX, NAMESPACE};
 use crate::storage::{self, Error, Reader};
+
+/// Whether the node's directory is marked as a restored archive, whose books must not change.
+pub(crate) fn is_read_only(storage: &storage::Handle) -> bool {
+    storage.dir().join(READ_ONLY_FILE).exists()
+}
 
 /// Keeps a response within a message.
 const LISTED_MAX: usize = 4_096;
@@ -138,7 +144,7 @@ pub(super) fn alarms(storage: &storage::Handle) -> Result<Vec<String>, Error> {
     );
     let reader = storage.reader()?;
     let (settings, now) = (Settings::read(&reader)?, reader.applied().clock.timestamp);
-    if !storage.is_read_only()
+    if !is_read_only(storage)
         && let Some((_, until)) = settings.cut(&reader, now, u64::MAX)?
         && span(&reader, until)? > Duration::from_nanos(settings.retention_ns) + GRACE
     {

@@ -136,7 +136,7 @@ impl Context {
         let inner = Inner {
             names: Arc::new(Names::new(storage.clone())),
             secret: OnceLock::new(),
-            is_read_only: storage.is_read_only(),
+            is_read_only: super::is_read_only(&storage),
             identity,
             doors,
             admission,

@@ -3,9 +3,9 @@
 use farthing_ledger::archive::{Holds, keeps_history};
 use farthing_ledger::billing::wallet::SERVICE_CODES_FROM;
 use farthing_ledger::{AccountId, Order, Pending, TransferId};
-use farthing_proto::archive::{self, Archive};
 
 use super::list::List;
+use crate::storage::rows::archive::{self, Archive};
 use crate::storage::rows::transfers::Block;
 use crate::storage::rows::user_data::{Field, Of};
 use crate::storage::rows::{family, log_index, u64_key};

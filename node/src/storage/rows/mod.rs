@@ -6,6 +6,7 @@
 //! Where lists are cut depends on the runs as well; `run` says what becomes of their leftovers. `docs/internals/disk.md` is the contract.
 
 pub(crate) mod account_times;
+pub(crate) mod archive;
 pub(crate) mod billing;
 pub(crate) mod catalog;
 pub(crate) mod commit;
