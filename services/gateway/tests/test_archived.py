@@ -111,6 +111,7 @@ def test_required_scoring_does_not_decline_an_archived_repeat(pruned):
         api = Api(url, pruned.api.token)
         # Without a context, the gateway would refuse an unused key.
         assert api.post("transfers", books.charge("1"), 410, key="old")["code"] == "archived"
+        assert api.post(f"holds/{pruned.old_id}/settle", {"amount": "1"}, 410)["code"] == "original_archived"
 
 
 def test_reads_never_look_complete(pruned):
