@@ -90,8 +90,8 @@ test-fresh: ## run `make up` and `make test` in a minimal Debian root (needs roo
 test-systemd: dev $(PYTHON_ENV)/installed ## deploy, reboot, upgrade and restore under real systemd (needs root; installs debootstrap and systemd-container; FROM=DIR has a release's binaries)
 	FARTHING_UPGRADE_FROM="$(FROM)" $(PYTEST) deploy/tests/real_systemd.py
 
-test-s3: dev $(PYTHON_ENV)/installed ## damage each object of a backup in a real S3 server (SeaweedFS, from conda-forge)
-	deploy/test-s3 env $(PYTEST) deploy/test_backup_damage.py
+test-s3: dev $(PYTHON_ENV)/installed ## damage backups and interrupt archiving in a real S3 server (SeaweedFS, from conda-forge)
+	deploy/test-s3 env $(PYTEST) deploy/test_backup_damage.py deploy/test_archive_faults.py
 
 test-deps: deps sdk-tools
 
