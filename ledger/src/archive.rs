@@ -24,13 +24,17 @@ pub const ARCHIVED: u32 = 2000;
 /// The status of a capture, void or refund of a sealed transfer. It leaves its id or key unused. Clients get an error instead.
 pub const ORIGINAL_ARCHIVED: u32 = 2001;
 
+/// The account code of the treasury's currency positions.
+const POSITION_CODE: u16 = 60_010;
+
 pub(crate) fn is_setting(setting: u32) -> bool {
     (SETTING_RETENTION..=SETTING_ARCHIVED).contains(&setting)
 }
 
-/// Whether accounts with this code keep their whole history. They mirror bank accounts, whose returns can arrive at any time.
+/// Whether accounts with this code keep their whole history. They mirror bank accounts, whose returns can arrive at any time, or are
+/// the treasury's currency positions, whose trades it may read after any pause.
 pub fn keeps_history(code: u16) -> bool {
-    (TRANSIT_CODE..=OWED_CODE).contains(&code)
+    (TRANSIT_CODE..=OWED_CODE).contains(&code) || code == POSITION_CODE
 }
 
 /// The lookups that [`Seal::covers`] needs beside [`Rows`].

@@ -2,7 +2,7 @@
 
 use farthing_client::{Account, AccountId, SectionOutcomes, Transfer, TransferFlags, TransferId};
 use farthing_treasury::fx::{Leg, position_account, transfers};
-use farthing_treasury::operate::{Holds, MoverError, PoolRule};
+use farthing_treasury::operate::{Holds, MOVES_CODE, MoverError, PoolRule};
 use farthing_treasury::plan::Move;
 
 use super::BankMover;
@@ -92,7 +92,8 @@ impl BankMover {
         let positions = [from, to].map(|pool| Account {
             id: position_account(pool.account.ledger),
             ledger: pool.account.ledger,
-            code: self.code,
+            // Accounts with this code are never archived.
+            code: MOVES_CODE,
             ..Account::default()
         });
         self.store.open(positions.to_vec()).await?;

@@ -75,7 +75,7 @@ pub(super) async fn standing(
 
 async fn in_books(store: &dyn MoveStore, id: u128) -> Result<Option<Standing>, MoverError> {
     let found = match store.look_up(TransferId(id)).await {
-        // Only an applied transfer or an ended hold is archived, so the move is over.
+        // A trade is never archived, so this is a transfer that was applied.
         Err(error) if error.is_archived() => return Ok(Some(Standing::Done)),
         found => found?,
     };
@@ -85,7 +85,7 @@ async fn in_books(store: &dyn MoveStore, id: u128) -> Result<Option<Standing>, M
         LookedUpTransfer::Refused => return Ok(Some(Standing::Failed)),
         LookedUpTransfer::Unknown => return Ok(None),
     }
-    // One leg is retained if its pool is a bank account.
+    // Only a trade on a position account with another code can be archived. It has ended, and the pools show how.
     let legs = match store.pendings(Trade::legs(id).to_vec()).await {
         Err(error) if error.is_archived() => return Ok(Some(Standing::Done)),
         legs => legs?,
