@@ -128,6 +128,7 @@ impl EdgeClient {
     ///
     /// # Errors
     /// [`Error::UnknownOutcome`]: repeat the call. After any other error, this call paid nothing.
+    /// With [`Error::is_archived`], an earlier payment used the key.
     pub async fn pay_keyed(&self, key: &str, payment: &Payment) -> Result<Receipt, Error> {
         let request = PayRequest {
             key: key.to_owned(),
@@ -244,7 +245,9 @@ impl EdgeClient {
         } else if reply.fall_back {
             match Box::pin(self.book(key, payment, transfer)).await {
                 // The fallback of an earlier call may have been applied.
-                Err(error) if reply.replayed && !error.is_unknown_outcome() => {
+                Err(error)
+                    if reply.replayed && !error.is_unknown_outcome() && !error.is_archived() =>
+                {
                     return Err(Error::UnknownOutcome {
                         ids: vec![transfer.id.0],
                         cause: error.to_string(),

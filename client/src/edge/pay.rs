@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferFlags};
 use farthing_proto::edge::v1::{Answer, PaymentContext};
+use farthing_proto::error::{ARCHIVED_KEY, Refused};
 
 use super::client::{Decision, EdgeClient};
 use super::{caps_key, second_id};
@@ -72,7 +73,7 @@ impl EdgeClient {
             Ok(Paid::ByTheLedger(outcome)) if !outcome.is_success_or_exists() => {
                 format!("the ledger returned {}", outcome.status)
             }
-            Err(error) if !error.is_unknown_outcome() => error.to_string(),
+            Err(error) if !error.is_unknown_outcome() && !error.is_archived() => error.to_string(),
             _ => {
                 attempts.paid |= result.is_ok();
                 return result;
@@ -132,6 +133,7 @@ impl EdgeClient {
                         let client = self.client.with_deadline(LOOKUP_TIMEOUT);
                         match settled(&client, &transfer, 0).await {
                             Ok(Some(outcome)) => return Ok(Paid::ByTheLedger(outcome)),
+                            Err(error) if error.is_archived() => return Err(error),
                             // A lookup misses a write that is still in flight. Only resending it gives a final result.
                             Ok(None) if attempts.ledger => {}
                             Err(error) if may_be_paid => {
@@ -151,6 +153,7 @@ impl EdgeClient {
                 if !caps.is_ok_and(|found| found.iter().flatten().all(|it| it.value.is_empty())) {
                     return match settled(&self.client, &transfer, 0).await {
                         Ok(Some(outcome)) => Ok(Paid::ByTheLedger(outcome)),
+                        Err(archived) if archived.is_archived() => Err(archived),
                         _ => Err(error),
                     };
                 }
@@ -171,12 +174,9 @@ impl EdgeClient {
         attempts: &mut Attempts,
     ) -> Result<Outcome<CreateTransferStatus>, Error> {
         let earlier = std::mem::replace(&mut attempts.ledger, true);
-        let outcomes = match self.client.create_transfers(vec![transfer]).await {
-            Err(error) if error.reason() == Some(Reason::Archived) => return Ok(exists(0, 0)),
-            sent => {
-                sent.inspect_err(|error| attempts.ledger = earlier || error.is_unknown_outcome())?
-            }
-        };
+        let sent = self.client.create_transfers(vec![transfer]).await;
+        let outcomes =
+            sent.inspect_err(|error| attempts.ledger = earlier || error.is_unknown_outcome())?;
         let mut outcome = outcomes.first().copied().ok_or(Error::Closed)?;
         if matches!(
             outcome.status,
@@ -204,18 +204,9 @@ async fn claim(client: &Client, transfer: Transfer) -> Result<(), Error> {
     }
 }
 
-fn exists(timestamp: u64, log_index: u64) -> Outcome<CreateTransferStatus> {
-    Outcome {
-        status: CreateTransferStatus::Exists,
-        timestamp,
-        log_index,
-        by_earlier_attempt: false,
-    }
-}
-
 /// The payment if the ledger has it. An edge settles it as part of a chain, or under its second id.
 ///
-/// An archived transfer under either id counts as the payment, with timestamp 0.
+/// An archived transfer under either id is an error, because it may or may not be this payment.
 pub(super) async fn settled(
     client: &Client,
     transfer: &Transfer,
@@ -236,8 +227,13 @@ pub(super) async fn settled(
             };
             bare == *transfer
         });
-    let timestamp = settled
-        .map(|settled| settled.timestamp)
-        .or(found.contains(&Stored::Archived).then_some(0));
-    Ok(timestamp.map(|timestamp| exists(timestamp, log_index)))
+    if settled.is_none() && found.contains(&Stored::Archived) {
+        return Err(Refused::new(Reason::Archived, ARCHIVED_KEY).into());
+    }
+    Ok(settled.map(|settled| Outcome {
+        status: CreateTransferStatus::Exists,
+        timestamp: settled.timestamp,
+        log_index,
+        by_earlier_attempt: false,
+    }))
 }

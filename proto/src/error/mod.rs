@@ -15,6 +15,11 @@ pub use refused::{FieldError, Refused};
 /// `ErrorInfo.domain` of everything Farthing refuses.
 pub const DOMAIN: &str = "farthing";
 
+/// The message of [`Reason::Archived`] for a payment at an edge.
+#[doc(hidden)]
+pub const ARCHIVED_KEY: &str =
+    "this key or id was applied and its payment is archived, so do not send it under a new one";
+
 /// `ErrorInfo.metadata` key of the leader's client address.
 pub const LEADER: &str = "leader";
 

@@ -54,6 +54,12 @@ impl Accepted {
         self.paid_as = Some(self.paid_as.map_or(second, |_| fresh));
     }
 
+    /// Whether it is paid under an id that nobody else can know.
+    pub(crate) fn has_private_id(&self) -> bool {
+        self.paid_as
+            .is_some_and(|id| id != second_id(self.transfer.id))
+    }
+
     /// The row; `docs/internals/disk.md` has its fields.
     #[must_use]
     pub fn to_bytes(&self) -> [u8; Self::BYTES] {

@@ -11,8 +11,24 @@ use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferId};
 use crate::accepted::Accepted;
 use crate::clock::Now;
 use crate::engine::Engine;
-use crate::finish::Astray;
+use crate::finish::{ARCHIVED_ID, Astray};
+use crate::suspense;
 use crate::turn::is_same_payment;
+
+/// Positions in a turn of the payments that keep it from being sent.
+#[derive(Default)]
+pub(crate) struct Taken {
+    /// The ledger has made them.
+    pub(crate) paid: Vec<usize>,
+    /// Their ids are archived, so they go to suspense.
+    pub(crate) archived: Vec<usize>,
+}
+
+impl Taken {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.paid.is_empty() && self.archived.is_empty()
+    }
+}
 
 impl Engine {
     fn netted(&self, id: AllowanceId) -> impl Iterator<Item = &Accepted> {
@@ -36,11 +52,15 @@ impl Engine {
         self.netted(id).map(claim).collect()
     }
 
-    /// The payments of the current turn that have these ids.
-    pub(crate) fn claimed(&self, id: AllowanceId, ids: &HashSet<TransferId>) -> Vec<Transfer> {
+    /// Positions in the current turn of the payments with these ids that it would pay.
+    pub(crate) fn not_suspended(&self, id: AllowanceId, ids: &HashSet<TransferId>) -> Vec<usize> {
+        let obstacles = self.get(id).map_or(&[][..], |it| &it.saved.obstacles);
         self.netted(id)
-            .map(|accepted| accepted.transfer)
-            .filter(|payment| ids.contains(&payment.id))
+            .enumerate()
+            .filter(|(_, it)| {
+                ids.contains(&it.transfer.id) && suspense::reason(obstacles, it).is_none()
+            })
+            .map(|(at, _)| at)
             .collect()
     }
 
@@ -62,10 +82,29 @@ impl Engine {
 
     /// Abandons the current turn unsent, and drops the payments that [`Engine::paid_elsewhere`] named.
     pub fn abandon(&mut self, id: AllowanceId, paid: Vec<usize>, now: &Now) -> Astray {
+        self.abandon_for(
+            id,
+            Taken {
+                paid,
+                archived: Vec::new(),
+            },
+            now,
+        )
+    }
+
+    pub(crate) fn abandon_for(
+        &mut self,
+        id: AllowanceId,
+        Taken { paid, archived }: Taken,
+        now: &Now,
+    ) -> Astray {
         self.end_turn(id, now, |allowance| {
             let mut astray = Astray::default();
             allowance.is_on_its_way = false;
             if let Some(turn) = allowance.saved.turn.take() {
+                for at in archived {
+                    allowance.parted(&turn, vec![at], ARCHIVED_ID, true, &mut astray);
+                }
                 // The next turn takes only claimed payments, so a stream of fallbacks cannot keep it from settling.
                 allowance.sound = Some(turn.count.saturating_sub(paid.len()));
                 allowance.is_asked = true;

@@ -12,6 +12,12 @@ use crate::unpaid::{Entry, Hold, needs_operator};
 /// How long accepted payments wait before a frozen payer is tried again.
 const FROZEN_PAUSE_NS: u64 = 30 * farthing_ledger::NS_PER_S;
 
+/// The edge's own status for a payment whose id belongs to an archived transfer, which may or may not be this payment.
+///
+/// The ledger never gives it to a payment: only a hold has a timeout, and the flags are compared first.
+pub(crate) const ARCHIVED_ID: CreateTransferStatus =
+    CreateTransferStatus::ExistsWithDifferentTimeout;
+
 /// Payments that do not go the usual way.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Astray {

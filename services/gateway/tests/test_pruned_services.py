@@ -1,6 +1,7 @@
 """Edges, imports, payout workers and the treasury on a cluster that has pruned its history."""
 
 import datetime
+import json
 import re
 import subprocess
 import time
@@ -8,7 +9,7 @@ import uuid
 
 import pytest
 from edge_support import ACT, Edge, call, endpoint, payment
-from farthing import Client
+from farthing import Client, NamedPayment, UnknownOutcome
 from farthing._proto import edge_pb2
 from farthing.billing import Leg, NewAccount, Transaction
 from gateway_support import ENVIRONMENT, Api, new_cluster, open_books, unique
@@ -76,21 +77,38 @@ def test_an_edge_settles_and_pays_nothing_twice(cluster, api, books):
         prune(cluster)
         assert "ARCHIVED" in cluster.run("transfer", "get", old["small"], status=3)
 
-        # This edge has not seen the keys. It refers one to the ledger, refuses one and accepts one.
+        def listed():
+            wait_until(lambda: all(row["hold_id"] for row in edge.run("edge", "unpaid")))
+            rows = edge.run("edge", "unpaid")
+            return {row["amount"]: row["transfer_id"] for row in rows if row["reason"] == "archived_key"}
+
+        # This edge has not seen the keys. It refers one to the ledger, accepts two and refuses one.
         edge.allow(books, "--payment-max=5")
-        assert edge.pay(books, "large", "30")["id"] == old["large"]
-        for key, amount in [("before", "1"), ("small", "2"), ("after", "1")]:
+        assert "ARCHIVED" in edge.pay(books, "large", "31", status=4)
+        for key, amount in [("before", "1"), ("small", "2"), ("far", "5"), ("after", "1")]:
             assert edge.pay(books, key, amount)["paid_by"] == "edge"
         edge.run("edge", "settle")
         edge.allow(books, "--cap=1/24h")
-        assert edge.pay(books, "far", "3")["id"] == old["far"]
+        assert "ARCHIVED" in edge.pay(books, "large", "31", status=4)
+        with Client(endpoint(cluster), identity=str(cluster.directory / "certs/client-admin")) as client:
+            with pytest.raises(UnknownOutcome) as caught:
+                client.pay_keyed("large", NamedPayment(books.wallet, books.shop, "31"), edge=edge.address)
+            assert caught.value.reason == "ARCHIVED"
         assert "key_conflict" in other.pay(books, "small", "4", status=1)
         assert received(api, books, edge) == "37.00"
+        assert api.funds(books.wallet) == ("63.00", "56.00")
+        unpaid = listed()
+        assert unpaid == {"2.00": old["small"], "5.00": old["far"]}
+        edge.run("edge", "resolve", unpaid["2.00"], "--cancel")
+        edge.run("edge", "resolve", unpaid["5.00"], "--book")
+        assert (api.funds(books.wallet), api.funds(books.shop)[0]) == (("58.00", "58.00"), "42.00")
 
         edge.allow(netted, "--net")
         for number in (7002, 7001, 7003):
             pay_by_id(edge, api, netted, number)
         assert received(api, netted, edge) == "3.00"
+        edge.run("edge", "resolve", listed()["1.00"], "--book")
+        assert (api.funds(netted.wallet), api.funds(netted.shop)[0]) == (("96.00", "96.00"), "4.00")
 
         edge.run("edge", "resolve", disputed, "--book")
         assert api.funds(conflict.wallet) == ("95.00", "95.00")
@@ -233,3 +251,28 @@ def test_the_treasury_moves_funds_between_pruned_accounts(cluster, api, books, t
     assert (api.funds(books.wallet)[0], api.funds(books.shop)[0]) == ("40.00", "30.00")
     for command in ["status", "trades"]:
         cluster.run("treasury", command)
+
+
+@pytest.mark.usefixtures("books")
+def test_the_treasury_learns_of_a_trade_that_ended_before_an_archive(cluster, api, tmp_path):
+    cluster.run("ledger", "create", "840", "--currency=USD", "--scale=2")
+    euros, dollars, capital = (unique() for _ in range(3))
+    for name, ledger in [(euros, 978), (dollars, 840), (capital, 978)]:
+        api.post("accounts", {"name": name, "ledger": ledger})
+    api.post("transfers", {"debit_account": euros, "credit_account": capital, "amount": "100"})
+    rules = "prices = { EUR = 1_000_000, USD = 500_000 }\n"
+    rules += "limits = { cost_per_day = { EUR = 100 }, amount_min = 1, cool_down_s = 3600 }\n"
+    for name, currency, lowest, target in [(euros, "EUR", 0, 1000), (dollars, "USD", 2000, 3000)]:
+        rules += f'[[pools]]\nid = "{currency}"\naccount = "{api.get(f"accounts/{name}")["id"]}"\n'
+        rules += f'currency = "{currency}"\nlowest = {lowest}\ntarget = {target}\nhighest = 20000\nforecast_h = 6\n'
+    (tmp_path / "rules.toml").write_text(rules + '[[ways]]\nfrom = "EUR"\nto = "USD"\nrail = "books"\nmost = 10000\n')
+    cluster.run("treasury", "rules", tmp_path / "rules.toml")
+    cluster.run("treasury", "run", "--once")
+    [trade] = cluster.json("treasury", "trades")
+    cluster.run("treasury", "reject", trade["id"])
+    prune(cluster)
+    cluster.run("treasury", "run", "--once")
+    with Client(endpoint(cluster), identity=str(cluster.directory / "certs/client-admin")) as client:
+        [journal] = client.lookup_records(9, [b"journal/\0"])
+    moves = json.loads(journal.value[4:])["moves"]
+    assert [move["standing"] for move in moves if move["id"] == trade["id"]] == ["failed"]

@@ -124,6 +124,8 @@ class RiskCalls(EdgeCalls):
                 outcome = await self._book(request, transfer, until, unknown)
                 paid = await self._by_ledger(transfer, outcome, until)
             except errors.FarthingError as error:
+                if isinstance(error, errors.UnknownOutcome) and error.reason:
+                    raise
                 # The fallback of an earlier call may have been applied.
                 if reply.replayed or isinstance(error, errors.UnknownOutcome):
                     raise unknown(str(error)) from error

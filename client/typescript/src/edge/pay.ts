@@ -128,6 +128,7 @@ export class Edge {
     else if (reply.bookedAt) paid = SETTLED;
     else if (reply.fallBack) {
       paid = await this.#book(request, transfer, remaining).catch((error) => {
+        if (error instanceof UnknownOutcomeError && error.reason) throw error;
         // The fallback of an earlier call may have been applied.
         throw reply.replayed || hasKind(error, "unknown_outcome") ? unknownKey(error) : error;
       });

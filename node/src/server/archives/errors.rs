@@ -65,7 +65,7 @@ pub(in crate::server) fn of_original(storage: &storage::Handle, sequence: Option
 
 /// Fails a plain request in which a transfer met an archived one. The other items keep their effect.
 ///
-/// An edge must settle what it has accepted, so it gets the statuses that it would get from the rows.
+/// An edge must settle what it has accepted, so it gets statuses. Timestamp 0 tells it that an id exists but was not compared.
 pub(in crate::server) fn check_results(
     sections: &[(SectionKind, usize, &[u8])],
     results: &mut RequestResults,
@@ -79,6 +79,7 @@ pub(in crate::server) fn check_results(
     }
     if namespaces(sections).any(|namespace| namespace == edge::NAMESPACE) {
         for (_, result) in met {
+            result.timestamp = 0;
             result.status = match result.status {
                 ARCHIVED => CreateTransferStatus::Exists,
                 _ => CreateTransferStatus::PendingTransferExpired,

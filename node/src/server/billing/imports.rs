@@ -7,7 +7,7 @@ use farthing_ledger::{
     CreateTransferStatus, SETTING_FEATURE_LEVEL, SectionKind, Transfer, TransferFlags, TransferId,
 };
 use farthing_proto::convert::id::parse_id;
-use farthing_proto::error::{Reason, Refused};
+use farthing_proto::error::{ARCHIVED_KEY, Reason, Refused};
 use farthing_proto::v1;
 use farthing_proto::v1::imports_server::Imports;
 use tonic::{Request, Response, Status};
@@ -73,6 +73,10 @@ async fn import(
             |views, done| match done {
                 Ok((Command::Transaction(sent), [first, leg])) => {
                     if !request.edge_key.is_empty() {
+                        // The caller would take `exists` as a receipt for whatever it has sent.
+                        if first.status == ARCHIVED {
+                            return Err(Refused::new(Reason::Archived, ARCHIVED_KEY).into());
+                        }
                         let stored = unless_archived(views.reader.transfer(TransferId(sent.id)))?
                             .flatten()
                             .and_then(Lead::row);

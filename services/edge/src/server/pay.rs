@@ -8,7 +8,7 @@ use farthing_client::parse_id;
 use farthing_ledger::billing::{KEY_BYTES_MAX, Notes};
 use farthing_ledger::{Transfer, edge};
 use farthing_proto::edge::v1 as wire;
-use farthing_proto::error::{Reason, Refused};
+use farthing_proto::error::{ARCHIVED_KEY, Reason, Refused};
 use tonic::{Request, Response, Status};
 
 use super::caller::{Action, Caller, denied};
@@ -17,9 +17,6 @@ use crate::answer::{Answer, Refusal};
 use crate::error::Error;
 use crate::service::{Booked, Keyed};
 use crate::store::Account;
-
-/// `booked_at` of an archived payment, whose time the ledger no longer has.
-const ARCHIVED_AT: u64 = 1;
 
 /// One response for both, so that a caller cannot probe for names.
 fn unknown_or_denied() -> Status {
@@ -112,15 +109,10 @@ impl EdgeService {
                     (booked.timestamp, false)
                 }
                 // This edge knows that the key was used for another payment.
-                Some(Booked::Archived(_)) if why == Refusal::IdTaken => (0, false),
-                // A caller without permission must not get a receipt for any amount it names.
-                Some(Booked::Archived(_)) if why == Refusal::NotPermitted => {
-                    let message = "this key was applied and its payment is archived, so do not send it under a new one";
-                    return Err(Refused::new(Reason::Archived, message).into());
-                }
-                Some(Booked::Archived(id)) => {
-                    transfer.id = id;
-                    (ARCHIVED_AT, false)
+                Some(Booked::Archived) if why == Refusal::IdTaken => (0, false),
+                // A receipt would confirm any amount that the caller names.
+                Some(Booked::Archived) => {
+                    return Err(Refused::new(Reason::Archived, ARCHIVED_KEY).into());
                 }
                 None if why == Refusal::NotPermitted => return Err(unknown_or_denied()),
                 None => (0, why.leaves_it_to_the_ledger()),

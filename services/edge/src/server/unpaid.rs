@@ -15,6 +15,7 @@ use super::access::{self, Who};
 use super::{EdgeService, invalid, status};
 use crate::accepted::Accepted;
 use crate::clock::NS_PER_S;
+use crate::finish::ARCHIVED_ID;
 use crate::service::Booked;
 use crate::unpaid::{Entry, Goal, Hold};
 
@@ -102,7 +103,9 @@ impl EdgeService {
             .iter()
             .map(|entry| {
                 Ok(wire::UnpaidPayment {
-                    reason: if entry.is_conflict() {
+                    reason: if entry.status() == ARCHIVED_ID {
+                        "archived_key"
+                    } else if entry.is_conflict() {
                         "key_conflict"
                     } else {
                         entry.status().name()
@@ -265,8 +268,7 @@ impl Unpaid for EdgeService {
                 async move {
                     match handle.booked(&accepted.sent()).await? {
                         Booked::Same(booked) => Some(format_id(booked.id.0)),
-                        // A payment stays listed that long only if the transfer is another one.
-                        Booked::Archived(_) => None,
+                        Booked::Archived => None,
                     }
                 }
             })

@@ -1,5 +1,7 @@
 //! What the edge writes to the ledger so that a caller who falls back to it neither pays twice nor exceeds a cap.
 
+use std::collections::HashSet;
+
 use farthing_client::archives::Stored;
 use farthing_client::edge::{ALLOWANCE_NAMESPACE, AllowanceId, caps_key};
 use farthing_client::{
@@ -9,31 +11,25 @@ use farthing_client::{
 use farthing_ledger::edge::Directive;
 
 use super::{Shared, turns};
+use crate::claims::Taken;
 use crate::error::Error;
+use crate::finish::ARCHIVED_ID;
 use crate::turn::Items;
 
-/// Claims the ids of a netted turn. Returns the positions of the payments that the ledger has already made.
-pub(super) async fn claim(
-    shared: &Shared,
-    id: AllowanceId,
-    items: &Items,
-) -> Result<Vec<usize>, Error> {
+/// Claims the ids of a netted turn.
+pub(super) async fn claim(shared: &Shared, id: AllowanceId, items: &Items) -> Result<Taken, Error> {
     let claims = shared.engine().claims(id, AccountId(ids::new()));
-    let mut found = Vec::new();
+    let (mut found, mut archived) = (Vec::new(), HashSet::new());
     // One item is left for a directive.
     for claims in claims.chunks(ITEMS_MAX - 1) {
-        let statuses = send_claims(shared, claims).await?;
-        let ids_with = |wanted: fn(CreateTransferStatus) -> bool| {
-            claims
-                .iter()
-                .zip(&statuses)
-                .filter(move |(_, status)| wanted(**status))
-                .map(|(claim, _)| claim.id)
-        };
-        // No claim is ever applied, so this status means an archived transfer. It counts as the payment.
-        let archived = ids_with(|status| status == CreateTransferStatus::Exists).collect();
-        found.extend(shared.engine().claimed(id, &archived));
-        let taken: Vec<_> = ids_with(CreateTransferStatus::is_of_another).collect();
+        let mut taken = Vec::new();
+        for (claim, status) in claims.iter().zip(send_claims(shared, claims).await?) {
+            if status == ARCHIVED_ID {
+                archived.insert(claim.id);
+            } else if status.is_of_another() {
+                taken.push(claim.id);
+            }
+        }
         found.extend(
             shared
                 .client
@@ -43,14 +39,22 @@ pub(super) async fn claim(
                 .flatten(),
         );
     }
-    let Some(first) = items.transfers.first().filter(|_| !found.is_empty()) else {
-        return Ok(Vec::new());
+    let Some(first) = items
+        .transfers
+        .first()
+        .filter(|_| !found.is_empty() || !archived.is_empty())
+    else {
+        return Ok(Taken::default());
     };
     // A release without claims may have applied this turn before it stopped. Abandoning it would settle everything again.
     if shared.client.lookup_stored(&[first.id]).await? != [Stored::Missing] {
-        return Ok(Vec::new());
+        return Ok(Taken::default());
     }
-    Ok(shared.engine().paid_elsewhere(id, &found))
+    let engine = shared.engine();
+    Ok(Taken {
+        paid: engine.paid_elsewhere(id, &found),
+        archived: engine.not_suspended(id, &archived),
+    })
 }
 
 async fn send_claims(

@@ -63,7 +63,7 @@ pub(crate) enum Booked {
     /// The payment, with the id that refunds it.
     Same(Transfer),
     /// An archived transfer, which cannot be compared with the payment.
-    Archived(TransferId),
+    Archived,
 }
 
 impl Handle {
@@ -134,10 +134,8 @@ impl Handle {
                 ..booked
             }));
         }
-        let (id, _) = ids
-            .into_iter()
-            .zip(found)
-            .find(|(_, stored)| *stored == Stored::Archived)?;
-        Some(Booked::Archived(refunded_by(id)))
+        found
+            .contains(&Stored::Archived)
+            .then_some(Booked::Archived)
     }
 }

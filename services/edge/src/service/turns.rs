@@ -8,14 +8,14 @@ use farthing_client::archives::Stored;
 use farthing_client::edge::{ALLOWANCE_NAMESPACE, AllowanceId};
 use farthing_client::{
     CreateTransferStatus, Reason, RecordFlags, RecordItem, Request, SectionOutcomes, Transfer,
-    WriteRecordStatus, ids,
+    TransferFlags, WriteRecordStatus, ids,
 };
 use farthing_ledger::edge::Directive;
 use tokio::task::JoinSet;
 
 use super::{Shared, fallback, unpaid};
 use crate::error::Error;
-use crate::finish::{Astray, is_paid};
+use crate::finish::{ARCHIVED_ID, Astray, is_paid};
 use crate::store::Write;
 use crate::turn::{Items, Outcome};
 
@@ -179,8 +179,8 @@ pub(super) async fn turn(shared: &Arc<Shared>, id: AllowanceId) -> Result<bool, 
         Err(error @ Error::Busy(_)) => tracing::error!(allowance = id.0, %error),
         listed => listed?,
     }
-    let paid_elsewhere = fallback::claim(shared, id, &items).await?;
-    let outcome = if paid_elsewhere.is_empty() {
+    let taken = fallback::claim(shared, id, &items).await?;
+    let outcome = if taken.is_empty() {
         Some(send(shared, id, &items).await?)
     } else {
         None
@@ -200,7 +200,7 @@ pub(super) async fn turn(shared: &Arc<Shared>, id: AllowanceId) -> Result<bool, 
         let before = engine.unsettled_count();
         let Astray { apart, renamed } = match outcome {
             Some(outcome) => engine.finish(id, outcome, &shared.clock.now()),
-            None => engine.abandon(id, paid_elsewhere, &shared.clock.now()),
+            None => engine.abandon_for(id, taken, &shared.clock.now()),
         };
         let done = before - engine.unsettled_count();
         let refused = apart.iter().filter(|(_, status)| !is_paid(*status)).count();
@@ -234,6 +234,10 @@ pub(super) async fn turn(shared: &Arc<Shared>, id: AllowanceId) -> Result<bool, 
     Ok(true)
 }
 
+fn is_payment(transfer: &Transfer) -> bool {
+    !transfer.flags.contains(TransferFlags::PENDING) && !transfer.flags.resolves_pending()
+}
+
 /// Sends one request. Returns the statuses of the records and of the transfers.
 pub(super) async fn submit(
     shared: &Shared,
@@ -261,7 +265,16 @@ pub(super) async fn submit(
                     .map(|outcome| outcome.status),
             ),
             SectionOutcomes::Transfers(outcomes) => {
-                paid.extend(outcomes.iter().map(|outcome| outcome.status))
+                paid.extend(outcomes.iter().zip(transfers).map(|(outcome, sent)| {
+                    let is_archived =
+                        outcome.status == CreateTransferStatus::Exists && outcome.timestamp == 0;
+                    // A hold or a void has an id that only this edge knows.
+                    if is_archived && is_payment(sent) {
+                        ARCHIVED_ID
+                    } else {
+                        outcome.status
+                    }
+                }))
             }
             SectionOutcomes::Accounts(_) | SectionOutcomes::Ledgers(_) => {}
         }
@@ -301,16 +314,27 @@ async fn send(
     });
     let doubtful = items.doubtful(&outcome);
     if !doubtful.is_empty() {
-        let stored = shared.client.lookup_stored(&doubtful).await?;
-        let found = doubtful
-            .iter()
-            .zip(stored)
-            .filter_map(|(id, stored)| match stored {
-                // It cannot be compared, so it counts as the one that was sent.
-                Stored::Archived => items.transfers.iter().find(|sent| sent.id == *id).copied(),
-                stored => stored.retained(),
-            });
-        let found: Vec<Transfer> = found.collect();
+        let found: Vec<Transfer> = if outcome == Outcome::Superseded {
+            // The id is the turn's own, so it does not matter whether its transfer is archived.
+            let stored = shared.client.lookup_stored(&doubtful).await?;
+            let is_applied = stored.iter().any(|stored| *stored != Stored::Missing);
+            items
+                .transfers
+                .first()
+                .filter(|_| is_applied)
+                .copied()
+                .into_iter()
+                .collect()
+        } else {
+            // This fails if one has just been archived. The next attempt gets a status for it.
+            shared
+                .client
+                .lookup_transfers(&doubtful)
+                .await?
+                .into_iter()
+                .flatten()
+                .collect()
+        };
         outcome = items.decided(outcome, &found);
     }
     if let Outcome::Applied { reserved } = &mut outcome {

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use farthing_client::Reason;
-use farthing_client::archives::Stored;
 use farthing_client::{AccountId, CreateTransferStatus, Transfer, ids};
 use tokio::task::JoinSet;
 
@@ -12,6 +11,7 @@ use super::{Handle, Shared, turns};
 use crate::answer::{Answer, Refusal};
 use crate::engine::Engine;
 use crate::error::Error;
+use crate::finish::ARCHIVED_ID;
 use crate::store::{UsedKey, Write};
 use crate::unpaid::{Attempt, Entry, Goal};
 
@@ -25,10 +25,9 @@ const ROUNDS_MAX: usize = 12;
 pub(super) fn writes(engine: &mut Engine) -> Vec<Write> {
     let mut writes = Vec::new();
     for (sequence, row) in engine.unpaid.take_changed() {
-        let conflict = engine
-            .unpaid
-            .get(sequence)
-            .filter(|entry| entry.is_conflict() && entry.state.goal == Goal::Ask);
+        let conflict = engine.unpaid.get(sequence).filter(|entry| {
+            entry.is_conflict() && entry.status() != ARCHIVED_ID && entry.state.goal == Goal::Ask
+        });
         writes.extend(conflict.map(|entry| {
             Write::Key(UsedKey {
                 transfer: entry.accepted.transfer,
@@ -114,21 +113,19 @@ async fn send(shared: Arc<Shared>, attempt: Attempt) -> Result<Sent, farthing_cl
         _ => sent?.1,
     };
     // The ledger stops comparing a transfer once it is sealed, but an id that belonged to another transfer still does.
-    let conflict = attempt
-        .conflict
-        .filter(|_| statuses.last() == Some(&CreateTransferStatus::Exists));
+    if let (Some(conflict), Some(status @ &mut ARCHIVED_ID)) =
+        (attempt.conflict, statuses.last_mut())
+    {
+        *status = conflict;
+    }
     let mut found = None;
-    if conflict.is_some() || statuses.iter().any(|status| status.is_of_another()) {
-        let stored = shared
+    if statuses.iter().any(|status| status.is_of_another()) {
+        found = shared
             .client
-            .lookup_stored(&[attempt.payment])
+            .lookup_retained(&[attempt.payment])
             .await?
             .pop()
-            .filter(|stored| *stored != Stored::Missing);
-        if let (Some(conflict), Some(status), Some(_)) = (conflict, statuses.last_mut(), stored) {
-            *status = conflict;
-        }
-        found = stored.and_then(Stored::retained);
+            .flatten();
     }
     Ok(Sent {
         attempt,

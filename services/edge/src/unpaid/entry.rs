@@ -10,7 +10,7 @@ use farthing_ledger::{
 use serde::{Deserialize, Serialize};
 
 use crate::accepted::Accepted;
-use crate::finish::{is_paid, is_taken};
+use crate::finish::{ARCHIVED_ID, is_paid, is_taken};
 use crate::suspense::{self, Blame};
 use crate::turn::is_same_payment;
 
@@ -78,11 +78,12 @@ pub(crate) struct Entry {
     pub(crate) state: State,
 }
 
-/// Whether the key paid something else, or has no id left that another edge would choose too.
+/// Whether the id is archived, or the key paid something else or has no id left that another edge would choose too.
 pub(crate) fn needs_operator(accepted: &Accepted, status: Status) -> bool {
-    is_keyed_id(accepted.transfer.id)
-        && (status.is_of_another()
-            || (status == Status::IdAlreadyFailed && accepted.paid_as.is_some()))
+    status == ARCHIVED_ID
+        || is_keyed_id(accepted.transfer.id)
+            && (status.is_of_another()
+                || (status == Status::IdAlreadyFailed && accepted.paid_as.is_some()))
 }
 
 impl Entry {
@@ -225,12 +226,20 @@ impl Entry {
     }
 
     fn booked_or_not(&mut self, status: Status, spare_id: u128) -> bool {
-        if is_paid(status) {
+        let is_archived = status == ARCHIVED_ID;
+        if is_paid(status) || (is_archived && self.accepted.has_private_id()) {
             self.state.goal = Goal::Release;
             return true;
         }
-        let asks = self.state.goal == Goal::Book && needs_operator(&self.accepted, status);
-        if is_taken(status) && !asks {
+        if is_archived && self.state.goal == Goal::Force && self.status() == ARCHIVED_ID {
+            // Under the second id, a booking that is archived before its response arrives would look like another payment.
+            self.accepted.paid_as = Some(TransferId(spare_id));
+            return true;
+        }
+        let may_ask =
+            self.state.goal == Goal::Book || (self.state.goal == Goal::Force && is_archived);
+        let asks = may_ask && needs_operator(&self.accepted, status);
+        if is_taken(status) && !asks && !is_archived {
             self.accepted.rename(TransferId(spare_id));
             return true;
         }
