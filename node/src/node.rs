@@ -402,6 +402,7 @@ fn sized_storage(config: &Config, resources: &Resources) -> (storage::Config, st
     };
     let limits = storage::Limits {
         id_filter_bytes: resources.id_filter_bytes(),
+        name_cache_bytes: resources.name_cache_bytes(),
         read_threads: resources.worker_threads,
     };
     (sized, limits)

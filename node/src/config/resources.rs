@@ -138,6 +138,11 @@ impl Resources {
         self.memory_bytes / 16
     }
 
+    /// Part of the reserve in [`Resources::account_cache_bytes`].
+    pub(crate) fn name_cache_bytes(&self) -> usize {
+        (self.memory_bytes / 64).max(12 * MIB)
+    }
+
     pub(super) fn default_admission_bytes(&self) -> usize {
         (self.memory_bytes / 32).min(64 * MIB)
     }

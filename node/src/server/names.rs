@@ -9,7 +9,7 @@ use quick_cache::sync::Cache;
 
 use crate::storage::{self, Error, Reader};
 
-/// Of each direction: about 100,000 names.
+/// For names by account: about 100,000. Every payment needs the other direction, so that follows the memory budget.
 const BYTES_MAX: u64 = 12 << 20;
 /// An entry without its name.
 const ENTRY_BYTES: u64 = 96;
@@ -44,11 +44,12 @@ pub(super) struct Names {
 
 impl Names {
     pub(super) fn new(storage: storage::Handle) -> Self {
-        let items = (BYTES_MAX / ENTRY_BYTES) as usize;
+        let items = |bytes: u64| (bytes / ENTRY_BYTES) as usize;
+        let by_name = storage.name_cache_bytes() as u64;
         Self {
             storage,
-            accounts: Cache::with_weighter(items, BYTES_MAX, Bytes),
-            names: Cache::with_weighter(items, BYTES_MAX, Bytes),
+            accounts: Cache::with_weighter(items(by_name), by_name, Bytes),
+            names: Cache::with_weighter(items(BYTES_MAX), BYTES_MAX, Bytes),
         }
     }
 

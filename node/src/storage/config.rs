@@ -71,6 +71,8 @@ impl Config {
 pub(crate) struct Limits {
     /// The id filter grows up to this size.
     pub(crate) id_filter_bytes: usize,
+    /// The cache that finds accounts by name grows up to this size.
+    pub(crate) name_cache_bytes: usize,
     /// Threads that read the uncached rows of one entry, unless they wait for the disk.
     pub(crate) read_threads: usize,
 }
@@ -79,6 +81,7 @@ impl Default for Limits {
     fn default() -> Self {
         Self {
             id_filter_bytes: 32 << 20,
+            name_cache_bytes: 12 << 20,
             read_threads: 2,
         }
     }

@@ -83,6 +83,10 @@ impl Handle {
         Ok(reader)
     }
 
+    pub(crate) fn name_cache_bytes(&self) -> usize {
+        self.shared.limits.name_cache_bytes
+    }
+
     /// Rows that its readers have examined.
     pub(crate) fn rows_examined(&self) -> u64 {
         self.shared.counters.rows_examined.load(Ordering::Relaxed)
