@@ -102,12 +102,23 @@ impl Database {
         Ok(())
     }
 
-    /// From now on, compactions of the families in log order write Zstandard, which older releases cannot read.
+    /// From now on, compactions of the growing families write Zstandard, which older releases cannot read.
     pub(crate) fn compress_old_files(&self) -> Result<(), Error> {
         if !self.compresses_old_files.swap(true, Ordering::AcqRel) {
-            for name in family::ORDERED {
+            let indexes = [
+                family::IDS,
+                family::BY_USER_DATA_128,
+                family::BY_USER_DATA_64,
+            ];
+            let every_file = family::ORDERED.into_iter().chain(indexes);
+            // Plain transfers rewrite the newer history too often. `current` is read by key, one block for each row.
+            let oldest_files = [(family::HISTORY, "bottommost_compression")];
+            for (name, option) in every_file
+                .map(|name| (name, "compression"))
+                .chain(oldest_files)
+            {
                 self.db()?
-                    .set_options_cf(self.family(name)?, &[("compression", "kZSTD")])
+                    .set_options_cf(self.family(name)?, &[(option, "kZSTD")])
                     .map_err(Error::database("select Zstandard"))?;
             }
         }

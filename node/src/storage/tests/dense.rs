@@ -22,6 +22,18 @@ fn rows(handle: &Handle, name: &'static str) -> Vec<(Vec<u8>, Vec<u8>)> {
     found
 }
 
+/// A file names its compression in its properties.
+fn has_zstandard(handle: &Handle, name: &str) -> bool {
+    let reader = handle.reader().unwrap();
+    let db = reader.database().db().unwrap();
+    let mut files = db.live_files().unwrap();
+    files.retain(|file| file.column_family_name == name);
+    files.iter().any(|file| {
+        let bytes = std::fs::read(db.path().join(file.name.trim_start_matches('/'))).unwrap();
+        bytes.windows(4).any(|word| word == b"ZSTD")
+    })
+}
+
 #[test]
 fn dense_rows_begin_at_level_3_and_read_like_the_others() {
     let dir = tempfile::tempdir().unwrap();
@@ -44,6 +56,10 @@ fn dense_rows_begin_at_level_3_and_read_like_the_others() {
                 .any(|(_, value)| value.len() == 7),
             is_dense
         );
+
+        for name in [family::IDS, family::HISTORY] {
+            assert_eq!(has_zstandard(&handle, name), is_dense, "{name} at {end}");
+        }
 
         let reader = handle.reader().unwrap();
         assert_equal(&reader, &reference(&log, end));
