@@ -88,10 +88,13 @@ impl Growing {
             while self.chunks < *chunk_count {
                 if let Some(chunk) = window.chunk(self.chunks) {
                     self.hash(chunk)?;
+                }
+                self.chunks += 1;
+                // Publishing costs as much as hashing a small entry.
+                if self.chunks == *chunk_count || !self.complete.is_empty() {
                     let tree = &shared.tree;
                     tree.publish(published.generation, &self.frontier, &mut self.complete);
                 }
-                self.chunks += 1;
             }
         }
         Ok(())
