@@ -99,6 +99,12 @@ impl Lookup {
             .find_map(|window| window.row(key, hash))
     }
 
+    /// Whether the disk may have a mutable row. It has none of a transfer that is still in a window, such as a hold that is settled at once.
+    pub(crate) fn may_be_on_disk(&self, key: &[u8]) -> bool {
+        current::transfer_of_key(key)
+            .is_none_or(|id| self.window_id(id).and_then(Lead::row).is_none())
+    }
+
     /// Mutable rows; `keys` in ascending order.
     pub(crate) fn rows<'a, K: AsRef<[u8]>>(
         &'a self,

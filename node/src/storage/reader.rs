@@ -16,7 +16,7 @@ use self_cell::self_cell;
 use super::AppliedState;
 use super::database::Database;
 use super::error::Error;
-use super::lookup::{Found, Lead, Lookup, RowBytes};
+use super::lookup::{Found, Lead, Lookup};
 use super::rows::pruned::Pruned;
 use super::rows::{commit, current, family};
 use super::shared::{Published, Shared};
@@ -141,7 +141,11 @@ impl Reader {
     /// # Errors
     /// When the disk fails or is damaged; so for all reads.
     pub fn account(&self, id: AccountId) -> Result<Option<Account>, Error> {
-        Ok(self.accounts(&[id])?.pop().flatten())
+        self.current_row(
+            "account",
+            &current::id_key(current::TAG_ACCOUNT, id.0),
+            current::read_account,
+        )
     }
 
     /// Accounts, in the order of `ids`.
@@ -161,6 +165,10 @@ impl Reader {
     /// # Errors
     /// As [`Reader::account`].
     pub fn transfer(&self, id: TransferId) -> Result<Option<Lead>, Error> {
+        if let Some(lead) = self.lookup.window_id(id.0) {
+            self.examine(1);
+            return Ok(Some(lead));
+        }
         Ok(self.transfers(&[id])?.pop().flatten())
     }
 
@@ -199,7 +207,7 @@ impl Reader {
     /// # Errors
     /// As [`Reader::account`].
     pub fn pending(&self, id: TransferId) -> Result<Option<Pending>, Error> {
-        Ok(self.pendings(&[id])?.pop().flatten())
+        self.current_row("pending", &current::pending_key(id), current::read_pending)
     }
 
     /// Pending transfers, in the order of `ids`.
@@ -248,10 +256,15 @@ impl Reader {
                 .map(Some)
                 .ok_or_else(|| Error::damaged(what, "malformed row"));
         }
-        let options = self.options();
-        let rows = self.lookup.rows(self.database(), &options, &[key])?;
-        let row: Option<&RowBytes<'_>> = rows.first().and_then(|row| row.as_ref());
-        row.map(|row| read(row).ok_or_else(|| Error::damaged(what, "malformed row")))
+        if !self.lookup.may_be_on_disk(key) {
+            return Ok(None);
+        }
+        let database = self.database();
+        let row = database
+            .db()?
+            .get_pinned_cf_opt(database.family(family::CURRENT)?, key, &self.options())
+            .map_err(Error::database("read a row"))?;
+        row.map(|row| read(&row).ok_or_else(|| Error::damaged(what, "malformed row")))
             .transpose()
     }
 

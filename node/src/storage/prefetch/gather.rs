@@ -1,5 +1,6 @@
 //! The answers to one round: what it names, looked up in batches, the windows first.
 
+use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
 
 use farthing_ledger::{
@@ -252,22 +253,26 @@ fn gather<K: Clone + Eq + std::hash::Hash, V: Send>(
     if keys.is_empty() {
         return Ok(());
     }
-    let mut keys: Vec<(Vec<u8>, &K)> = keys.iter().map(|key| (encode(key), key)).collect();
-    keys.sort_unstable_by(|one, two| one.0.cmp(&two.0));
-    keys.dedup_by(|one, two| one.0 == two.0);
     let (lookup, database) = (sources.lookup, sources.database);
     let decode = |row: &[u8]| decode(row).ok_or_else(|| Error::damaged(what, "malformed row"));
     into.reserve(keys.len());
-    let (mut on_disk, mut encoded) = (vec![], vec![]);
-    for (bytes, key) in keys {
-        match lookup.window_row(&bytes) {
-            Some(row) => drop(into.insert(key.clone(), Some(decode(row)?))),
-            None => {
-                on_disk.push(key.clone());
-                encoded.push(bytes);
-            }
+    let mut missing = vec![];
+    for key in keys {
+        let Entry::Vacant(place) = into.entry(key.clone()) else {
+            continue;
+        };
+        let bytes = encode(key);
+        let row = lookup.window_row(&bytes).map(decode).transpose()?;
+        if row.is_none() && lookup.may_be_on_disk(&bytes) {
+            missing.push((bytes, key.clone()));
         }
+        place.insert(row);
     }
+    if missing.is_empty() {
+        return Ok(());
+    }
+    missing.sort_unstable_by(|one, two| one.0.cmp(&two.0));
+    let (encoded, on_disk): (Vec<_>, Vec<_>) = missing.into_iter().unzip();
     let read = |keys: &[Vec<u8>]| {
         let rows = database.multi_get(family::CURRENT, keys, &ReadOptions::default())?;
         let rows = rows.into_iter();

@@ -88,6 +88,16 @@ pub(crate) fn record_key(key: &RecordKey) -> Vec<u8> {
     [&number_key(TAG_RECORD, key.namespace())[..], key.key()].concat()
 }
 
+/// The transfer whose draw or hold control has this key. Neither is written before that transfer.
+pub(crate) fn transfer_of_key(key: &[u8]) -> Option<u128> {
+    match key.split_first_chunk()? {
+        ([TAG_RECORD, 0, 0, 0, 0, b'u' | b'h'], id) => {
+            Some(u128::from_be_bytes(id.try_into().ok()?))
+        }
+        _ => None,
+    }
+}
+
 /// The record that a key stands for.
 pub(crate) fn split_record_key(key: &[u8]) -> Option<RecordKey> {
     let (head, name) = key.split_first_chunk::<5>()?;
@@ -148,6 +158,7 @@ pub(crate) fn read_setting(value: &[u8]) -> Option<u64> {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use farthing_ledger::billing::Row;
     use farthing_ledger::{PendingStatus, Transfer};
 
     #[test]
@@ -160,6 +171,16 @@ mod tests {
         let key = RecordKey::new(7, b"a key").unwrap();
         assert_eq!(split_record_key(&record_key(&key)), Some(key));
         assert_eq!(split_record_key(&record_key(&key)[..4]), None);
+    }
+
+    #[test]
+    fn only_draws_and_hold_controls_name_their_transfer() {
+        let of = |row: Row<'_>| transfer_of_key(&record_key(&row.key()));
+        assert_eq!(of(Row::Draw(TransferId(7))), Some(7));
+        assert_eq!(of(Row::HoldControl(TransferId(7))), Some(7));
+        assert_eq!(of(Row::Wallet(AccountId(7))), None);
+        let users = RecordKey::new(1_000, Row::Draw(TransferId(7)).key().key()).unwrap();
+        assert_eq!(transfer_of_key(&record_key(&users)), None);
     }
 
     #[test]
