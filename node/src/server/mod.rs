@@ -42,6 +42,15 @@ use farthing_proto::v1;
 use tonic::service::interceptor::InterceptedService;
 use tonic::{Request, Status};
 
+/// Handing the worker's tasks to another thread costs more than the point reads of a small request, which are mostly cached.
+fn blocking<T>(items: usize, work: impl FnOnce() -> T) -> T {
+    if items <= 64 {
+        work()
+    } else {
+        tokio::task::block_in_place(work)
+    }
+}
+
 #[cfg(test)]
 pub(crate) use self::access::needed;
 pub(crate) use self::archives::is_read_only;

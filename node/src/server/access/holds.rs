@@ -98,7 +98,7 @@ impl Access {
         for hold in holds.iter().filter(|hold| is_closing(hold)) {
             self.check_reopening(hold).await?;
         }
-        let payee_holds = self.read_locally(|reader| {
+        let payee_holds = self.read_locally(ids.len(), |reader| {
             let mut found = BTreeMap::new();
             for hold in holds {
                 found.extend(reader.is_payee_hold(hold.id)?.then_some((hold.id, hold)));
@@ -108,9 +108,34 @@ impl Access {
         Ok(Substitutes::new(sections, &payee_holds))
     }
 
+    /// Whether [`Access::check_holds`] has nothing to refuse or substitute in any of these sections.
+    pub(in crate::server) fn ends_only_plain_holds(
+        &self,
+        rights: &Rights,
+        sections: &[Section<'_>],
+    ) -> Result<bool, Refused> {
+        let ids = resolved_holds(sections);
+        if ids.is_empty() || !rights.may(Verb::Transfer) {
+            return Ok(ids.is_empty());
+        }
+        self.read_locally(ids.len(), |reader| {
+            for id in &ids {
+                // A hold that this node has not applied yet may be of any kind.
+                if reader
+                    .pending(*id)?
+                    .is_none_or(|hold| is_closing(&hold.transfer))
+                    || reader.is_payee_hold(*id)?
+                {
+                    return Ok(false);
+                }
+            }
+            Ok(true)
+        })
+    }
+
     /// Refuses unless the caller placed this closing hold or may manage every account.
     pub(in crate::server) async fn check_reopening(&self, hold: &Transfer) -> Result<(), Refused> {
-        let closed_by = self.read_locally(|reader| reader.closed_by(hold.id))?;
+        let closed_by = self.read_locally(1, |reader| reader.closed_by(hold.id))?;
         let is_own = |rights: &Rights| match &closed_by {
             Some(principal) => *principal == self.principal(),
             // The author of an older hold is unknown. A tenant does not control the operator's side of it.
@@ -140,10 +165,11 @@ impl Access {
     /// A hold's control is written with it, so a node that has found the hold has that too.
     fn read_locally<T>(
         &self,
+        rows: usize,
         read: impl FnOnce(&Reader) -> Result<T, Error>,
     ) -> Result<T, Refused> {
         let storage = self.context.storage();
-        tokio::task::block_in_place(|| read(&storage.reader()?))
+        crate::server::blocking(rows, || read(&storage.reader()?))
             .map_err(|error| storage_failed(storage, &error))
     }
 }

@@ -258,7 +258,7 @@ impl Access {
                 break;
             }
             let reader = self.context.reader(consistency, until).await?;
-            let found = tokio::task::block_in_place(|| reader.pendings(ids));
+            let found = crate::server::blocking(ids.len(), || reader.pendings(ids));
             let found = found.map_err(|error| storage_failed(self.context.storage(), &error))?;
             holds = found.into_iter().flatten().map(|it| it.transfer).collect();
         }

@@ -17,10 +17,12 @@ impl Call {
         items: &mut [Result<Prepared<'_>, v1::Refusal>],
     ) -> Result<(), Failure> {
         let secret = self.secret().await?;
+        let sections: Vec<_> = items.iter().flatten().map(Prepared::section).collect();
+        let are_plain = self.access.ends_only_plain_holds(&self.rights, &sections)?;
         for item in items.iter_mut() {
             let Ok(prepared) = item else { continue };
             let allowed = self
-                .permit(prepared.section(), Some(prepared), secret)
+                .permit(prepared.section(), Some(prepared), secret, are_plain)
                 .await;
             if let Err(refusal) = of_item(allowed.map_err(Failure::from))? {
                 *item = Err(refusal);
@@ -55,7 +57,8 @@ impl Call {
         (kind, items): &(SectionKind, Vec<u8>),
     ) -> Result<(), Failure> {
         let section = (*kind, 0, items.as_slice());
-        self.permit(section, None, self.secret().await?).await?;
+        self.permit(section, None, self.secret().await?, false)
+            .await?;
         Ok(self
             .access
             .check_reservations(&self.rights, &[section], self.until)
@@ -67,8 +70,12 @@ impl Call {
         section: (SectionKind, usize, &[u8]),
         item: Option<&Prepared<'_>>,
         secret: Secret,
+        ends_only_plain_holds: bool,
     ) -> Result<(), Refused> {
-        let holds = self.access.check_holds(&[section], self.until).await?;
+        let holds = match ends_only_plain_holds {
+            true => Default::default(),
+            false => self.access.check_holds(&[section], self.until).await?,
+        };
         let refusal = |rights: &Rights| {
             let plain = match section {
                 // A limit or alert leaves the account's details alone.

@@ -10,6 +10,7 @@ use farthing_proto::error::{Reason, Refused};
 use farthing_proto::v1;
 
 use super::super::access::Access;
+use super::super::blocking;
 use super::super::context::Context;
 use super::hashes::Secret;
 use super::{Call, Failure, Views};
@@ -206,14 +207,5 @@ impl Call {
             blocking(items.len(), || done.collect::<Result<_, _>>())?,
             log_index,
         ))
-    }
-}
-
-/// Handing the worker's tasks to another thread costs more than the point reads of a small request, which are mostly cached.
-pub(super) fn blocking<T>(items: usize, work: impl FnOnce() -> T) -> T {
-    if items <= 64 {
-        work()
-    } else {
-        tokio::task::block_in_place(work)
     }
 }

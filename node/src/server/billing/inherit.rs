@@ -125,7 +125,7 @@ async fn items<'a>(
     for consistency in [Consistency::Stale, Consistency::Linearizable] {
         let reader = call.context.reader(consistency, call.until).await?;
         let mut views = Views::new(call, &reader, Verb::Read);
-        super::commit::blocking(items.len(), || {
+        crate::server::blocking(items.len(), || {
             items.iter_mut().try_for_each(|item| {
                 notes(&mut views, item.sent, secret).map(|notes| item.notes = notes)
             })

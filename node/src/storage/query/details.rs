@@ -117,6 +117,11 @@ impl Reader {
 
     /// The transfers of an applied transaction.
     pub(crate) fn legs(&self, id: u128, count: usize) -> Result<Vec<TransferRow>, Error> {
+        let recent = (0..count as u128).map(|leg| self.lookup().window_id(id + leg)?.row());
+        if let Some(rows) = recent.collect() {
+            self.examine(count);
+            return Ok(rows);
+        }
         let ids: Vec<_> = (0..count as u128).map(|leg| TransferId(id + leg)).collect();
         let found = self.transfers(&ids)?.into_iter();
         found

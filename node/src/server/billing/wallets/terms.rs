@@ -1,9 +1,9 @@
 //! Checks the wallet fields of a request.
 
+use farthing_ledger::AccountId;
 use farthing_ledger::billing::wallet::{
     RULES_FEATURE_LEVEL, SERVICE_CODES_FROM, is_spender, spender_of,
 };
-use farthing_ledger::{AccountId, SETTING_FEATURE_LEVEL};
 use farthing_proto::v1;
 
 use super::super::hashes::Fingerprint;
@@ -70,10 +70,10 @@ pub(super) fn is_limited_spender(views: &Views<'_>, account: AccountId) -> Resul
 }
 
 pub(in crate::server::billing) fn is_at_level(
-    views: &Views<'_>,
+    views: &mut Views<'_>,
     level: u16,
 ) -> Result<bool, Failure> {
-    Ok(views.reader.setting(SETTING_FEATURE_LEVEL)? >= Some(level.into()))
+    Ok(views.level()? >= level.into())
 }
 
 /// Refuses the first of these fields that is set, unless the cluster has this feature level.
