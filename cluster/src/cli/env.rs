@@ -1,5 +1,7 @@
 //! `farthing cluster env`: the connection settings of a local cluster.
 
+use clap::ArgMatches;
+use clap::parser::ValueSource;
 use serde::Serialize;
 
 use super::globals::Globals;
@@ -65,6 +67,29 @@ pub(super) fn exported_cluster(globals: &Globals) -> Option<Description> {
         .iter()
         .any(|address| globals.endpoints.contains(address));
     is_shared.then_some(cluster)
+}
+
+/// Lets a `--dir` on the command line win over the exported settings of another cluster. A command for a restore or an archive would
+/// otherwise reach the live cluster. A directory that supplies the certificates for the exported endpoints is left to do that.
+pub(super) fn prefer_given_dir(globals: &mut Globals, matches: &ArgMatches) {
+    let is_exported = |flag| matches.value_source(flag) == Some(ValueSource::EnvVariable);
+    if matches.value_source("dir") != Some(ValueSource::CommandLine) || !is_exported("endpoints") {
+        return;
+    }
+    let layout = globals.layout();
+    let absolute = |path: &std::path::Path| std::fs::canonicalize(path).ok();
+    let has_other_identity = match &globals.identity {
+        Some(identity) => {
+            let inside = absolute(identity).zip(absolute(layout.dir()));
+            is_exported("identity") && !inside.is_some_and(|(path, dir)| path.starts_with(dir))
+        }
+        None => layout.operator().is_none(),
+    };
+    let is_local = layout.existing().is_ok_and(|it| !it.nodes.is_empty());
+    if is_local && has_other_identity && exported_cluster(globals).is_none() {
+        globals.endpoints.clear();
+        globals.identity = None;
+    }
 }
 
 #[cfg(test)]

@@ -360,7 +360,8 @@ fn format_of(matches: &ArgMatches) -> Format {
 fn run(matches: &ArgMatches) -> Result<ExitCode, Failure> {
     let internal =
         |error: &dyn std::fmt::Display| Failure::new(Code::Internal, "cannot start").because(error);
-    let cli = Cli::from_arg_matches(matches).map_err(|error| internal(&error))?;
+    let mut cli = Cli::from_arg_matches(matches).map_err(|error| internal(&error))?;
+    env::prefer_given_dir(&mut cli.globals, matches);
     let worker_threads = cli.command.worker_threads();
     // A Kafka client's threads must end before OpenSSL's exit handler frees what they use.
     let is_sink = matches!(cli.command, Subcommands::Everyday(Everyday::Sink(_)));
