@@ -102,6 +102,9 @@ def test_an_edge_settles_and_pays_nothing_twice(cluster, api, books):
         edge.run("edge", "resolve", unpaid["2.00"], "--cancel")
         edge.run("edge", "resolve", unpaid["5.00"], "--book")
         assert (api.funds(books.wallet), api.funds(books.shop)[0]) == (("58.00", "58.00"), "42.00")
+        booked = edge.pay(books, "far", "5")["id"]
+        assert booked != old["far"] and api.get(f"transfers/{booked}")["amount"] == "5.00"
+        assert "ARCHIVED" in edge.pay(books, "small", "2", status=4)
 
         edge.allow(netted, "--net")
         for number in (7002, 7001, 7003):

@@ -109,7 +109,7 @@ impl EdgeService {
                     (booked.timestamp, false)
                 }
                 // This edge knows that the key was used for another payment.
-                Some(Booked::Archived) if why == Refusal::IdTaken => (0, false),
+                Some(Booked::Archived) if why == Refusal::IdTaken && !replayed => (0, false),
                 // A receipt would confirm any amount that the caller names.
                 Some(Booked::Archived) => {
                     return Err(Refused::new(Reason::Archived, ARCHIVED_KEY).into());

@@ -25,9 +25,10 @@ const ROUNDS_MAX: usize = 12;
 pub(super) fn writes(engine: &mut Engine) -> Vec<Write> {
     let mut writes = Vec::new();
     for (sequence, row) in engine.unpaid.take_changed() {
-        let conflict = engine.unpaid.get(sequence).filter(|entry| {
-            entry.is_conflict() && entry.status() != ARCHIVED_ID && entry.state.goal == Goal::Ask
-        });
+        let conflict = engine
+            .unpaid
+            .get(sequence)
+            .filter(|entry| entry.is_conflict() && entry.state.goal == Goal::Ask);
         writes.extend(conflict.map(|entry| {
             Write::Key(UsedKey {
                 transfer: entry.accepted.transfer,

@@ -232,8 +232,9 @@ impl Entry {
             return true;
         }
         if is_archived && self.state.goal == Goal::Force && self.status() == ARCHIVED_ID {
-            // Under the second id, a booking that is archived before its response arrives would look like another payment.
-            self.accepted.paid_as = Some(TransferId(spare_id));
+            // If the new id turns out to be archived too, it may be this very booking, so the operator is asked again.
+            self.accepted.rename(TransferId(spare_id));
+            self.state.status = Status::IdAlreadyFailed.code();
             return true;
         }
         let may_ask =
