@@ -200,13 +200,13 @@ impl<'a> Views<'a> {
         Ok(draw)
     }
 
-    /// The time (ns) that a write would get now.
+    /// The time (ns) that a write would get now. An archive stays at its last account or transfer, so that no stream accrues there.
     pub(super) fn now(&self) -> u64 {
-        self.call
-            .context
-            .consensus()
-            .estimated_time_ns()
-            .max(self.reader.applied().clock.timestamp)
+        let (context, clock) = (&self.call.context, self.reader.applied().clock);
+        if context.is_read_only() {
+            return clock.transfer_timestamp.max(clock.account_timestamp);
+        }
+        context.consensus().estimated_time_ns().max(clock.timestamp)
     }
 
     pub(super) fn scale(&mut self, ledger: u32) -> Result<u8, Error> {

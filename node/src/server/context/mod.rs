@@ -377,6 +377,11 @@ impl Context {
         Ok(answer)
     }
 
+    /// Whether this node serves an archive.
+    pub(super) fn is_read_only(&self) -> bool {
+        self.inner.is_read_only
+    }
+
     /// Refuses on a node that serves an archive.
     pub(super) fn require_writable(&self) -> Result<(), Refused> {
         match self.inner.is_read_only {
