@@ -79,7 +79,7 @@ fn words(reason: Reason) -> Text {
         Reason::OriginalArchived => text(
             "A capture, void or refund names a transfer that is older than the retention; it moved nothing.",
             "Archived transfers are final.",
-            "Check the original's refunds with `farthing archive serve`, then book a new transfer.",
+            "Check the original's end and refunds in the newest archive that has it (`farthing archive serve`), then book a new transfer.",
         ),
         Reason::ShuttingDown => text(
             "The node is shutting down; nothing was done.",

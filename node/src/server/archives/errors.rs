@@ -28,8 +28,12 @@ fn place(storage: &storage::Handle, sequence: Option<u64>) -> String {
     // Rounded up, so that it can be typed into a query.
     let since = DateTime::from_timestamp(newest.until.div_ceil(1_000_000_000) as i64, 0)
         .unwrap_or_default();
+    let later = match archive.last_sequence < newest.last_sequence {
+        true => " A hold that is still open there may have ended in a later archive.",
+        false => "",
+    };
     format!(
-        "it is in {}, which `farthing archive serve` opens. This cluster has the history since {}, from change {}",
+        "it is in {}, which `farthing archive serve` opens.{later} This cluster has the history since {}, from change {}",
         archive.location,
         since.to_rfc3339_opts(SecondsFormat::Secs, true),
         newest.last_sequence + 1
@@ -57,7 +61,7 @@ pub(in crate::server) fn of_repeat(storage: &storage::Handle, sequence: u64) -> 
 
 pub(in crate::server) fn of_original(storage: &storage::Handle, sequence: Option<u64>) -> Refused {
     let message = format!(
-        "nothing was booked and the key is unused; check the original's refunds, then book a new transfer. The original is older than the retention: {}",
+        "nothing was booked and the key is unused; check the original's end and refunds in the newest archive that has it, then book a new transfer. The original is older than the retention: {}",
         place(storage, sequence)
     );
     Refused::new(Reason::OriginalArchived, message)
