@@ -46,6 +46,7 @@ work bench --transfer-count 300000 --transfer-batch-size 1000 --transfer-pending
 work bench --transfer-count 1500000 --random-id-percent 1
 work bench --transfer-count 1000000 --id-order random
 work bench --transfer-count 300000 --mix keyed
+work bench --transfer-count 100000 --mix metered
 work bench --transfer-count 300000 --mix wallet --account-count 300000
 work bench --transfer-count 300000 --transfer-batch-size 500 --rate 20000 --queries 100
 work bench --transfer-count 800000 --callers 1000 --lookups
