@@ -8,6 +8,7 @@ import random
 import subprocess
 import time
 from decimal import Decimal
+from pathlib import Path
 
 import pytest
 from farthing import (
@@ -53,9 +54,10 @@ class Site:
     def __init__(self, directory):
         self.directory = directory
 
-    def attempt(self, line):
+    def attempt(self, line, **variables):
         command = [os.environ["FARTHING_BIN"], "-o", "json", "--dir", self.directory, *line.split()]
-        return subprocess.run(command, check=False, env=ENVIRONMENT, capture_output=True, text=True, timeout=300)
+        environment = ENVIRONMENT | variables
+        return subprocess.run(command, check=False, env=environment, capture_output=True, text=True, timeout=300)
 
     def run(self, line):
         done = self.attempt(line)
@@ -268,6 +270,7 @@ def test_a_pruning_cluster_agrees_with_its_twin(sites, tmp_path):
         )
         assert [result.refusal.reason for result in results] == ["ARCHIVED"] * 2 + ["ORIGINAL_ARCHIVED"] * 2
         assert all(first in str(result.refusal) for result in results)
+        assert "may have ended in a later archive" in str(results[2].refusal)
         assert "ORIGINAL_ARCHIVED" in refusal(lambda: live.refund_transaction("late whole refund", deposit_ids[0]))
         assert "ARCHIVED" in refusal(lambda: live.create_transfers([pair.transfer(1000)]))
         assert [result.status for result in live.get_transactions([WALLETS[0], "late refund"])] == [
@@ -315,3 +318,20 @@ def test_a_pruning_cluster_agrees_with_its_twin(sites, tmp_path):
             with served.client() as old:
                 assert period_reads(old, starts[number][0], starts[number + 1][0]) == old_reads[number]
                 assert "read-only" in refusal(lambda old=old: old.transact("new", Leg.transfer("bank", "idle", "1")))
+                earlier = old.get_streams([stream.stream_id])
+                time.sleep(1.1)
+                assert old.get_streams([stream.stream_id]) == earlier
+
+        # A shell that points at the cluster still reads the archive that --dir names.
+        exported = site.run("cluster env")
+        variables = {"FARTHING_ENDPOINTS": ",".join(exported["endpoints"]), "FARTHING_IDENTITY": exported["identity"]}
+        revenue = json.loads(served.attempt("account get revenue", **variables).stdout)
+        assert revenue == served.run("account get revenue") != site.run("account get revenue")
+
+        # Health notices an archive that has lost an object, unless it was erased.
+        site.run(f"backup create {pair.store}")
+        health = f"cluster health --backup {pair.store}"
+        assert site.run(health)
+        next(path for path in Path(first, "files").rglob("*.sst")).unlink()
+        assert f"the archive in {first} is incomplete" in site.attempt(health).stderr
+        assert site.run(f"{health} --erased-through {archives[0]['last_sequence']}")

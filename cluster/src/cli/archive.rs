@@ -328,7 +328,8 @@ impl Report for Archives {
             table.row(vec![
                 row.first_sequence.to_string(),
                 row.last_sequence.to_string(),
-                moment_text(row.until),
+                // Rounded up, so that the cluster has everything from the time shown.
+                moment_text(row.until.next_multiple_of(1_000_000_000)),
                 row.location.clone(),
             ]);
         }

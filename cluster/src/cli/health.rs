@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use clap::Args;
-use farthing_backup::{Catalog, Place, check};
-use farthing_client::{Builder, Reason};
+use farthing_backup::{Archive, Catalog, Place, check};
+use farthing_client::{Builder, Client, Reason};
 use serde::Serialize;
 
 use super::globals::Globals;
@@ -18,12 +18,15 @@ const UPLOAD_GRACE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 pub(super) struct HealthArgs {
-    /// Also check that the backup in this directory or URL is current, complete and of this history.
+    /// Also check that the backup in this directory or URL is current, complete and of this history, and that no archive is missing.
     #[arg(long, value_name = "DESTINATION")]
     backup: Option<String>,
     /// The oldest acceptable restore point of a backup that lacks changes.
     #[arg(long, default_value = "5m", value_parser = duration, value_name = "TIME")]
     backup_max_age: Duration,
+    /// Do not look for the archives up to this last change, because you have erased them.
+    #[arg(long, default_value_t = 0, value_name = "SEQUENCE")]
+    erased_through: u64,
 }
 
 #[derive(Serialize)]
@@ -107,7 +110,10 @@ impl HealthArgs {
                 continue;
             }
             if index >= applied || age <= self.backup_max_age {
-                return Ok(None);
+                return match &client {
+                    Some(client) => self.archive_alarm(&place, client).await,
+                    None => Ok(None),
+                };
             }
             alarm = Some(format!(
                 "stalled: {} entries are missing and the last restore point is {} s old",
@@ -117,6 +123,52 @@ impl HealthArgs {
         }
         Ok(alarm)
     }
+
+    /// An archive is the only copy of its history. This machine may know the destination by another name than the cluster does.
+    async fn archive_alarm(
+        &self,
+        destination: &Place,
+        client: &Client,
+    ) -> Result<Option<String>, farthing_backup::Error> {
+        let archives = match client.archives().await {
+            Ok(state) => state.archives,
+            // A node from before archiving does not know the call.
+            Err(error) if error.reason() == Some(Reason::Unsupported) => return Ok(None),
+            Err(error) => return Ok(Some(format!("cannot list the archives: {error}"))),
+        };
+        for archive in archives {
+            let (last, location) = (archive.last_sequence, archive.location);
+            let here = format!(
+                "{}/archives/{last:020}",
+                destination.name().trim_end_matches('/')
+            );
+            if last > self.erased_through
+                && let Some(why) = archive_fault(&here).await
+                && (here == location || archive_fault(&location).await.is_some())
+            {
+                return Ok(Some(format!(
+                    "the archive in {location} is incomplete: {why}. Restore its objects from versioning or a copy; if you have erased it, add --erased-through {last}"
+                )));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Compares the names and lengths of an archive's objects with its description.
+async fn archive_fault(location: &str) -> Option<String> {
+    let first_fault = async {
+        let folder = Place::open_existing(location)?;
+        let catalog = Catalog::read(&folder).await?;
+        if Archive::read(&folder).await?.is_none() || catalog.bases.is_empty() {
+            return Ok(Some("its description is missing".to_owned()));
+        }
+        let findings = check(&folder, &catalog, false).await?;
+        Ok::<_, farthing_backup::Error>(findings.wrong.into_iter().next())
+    };
+    first_fault
+        .await
+        .unwrap_or_else(|error| Some(error.to_string()))
 }
 
 impl Health {
