@@ -6,7 +6,7 @@ use crate::common;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use farthing_jepsen::hosts::Namespaces;
@@ -33,7 +33,7 @@ fn assert_networks(nemeses: &str, least: usize) {
     run.args(["run", "--nemesis", nemeses, "--disks"]);
     run.args(["--time", "10", "--seed", "5", "--node-bin"]);
     run.arg(program).arg("--dir").arg(dir.path().join("run"));
-    let mut run = run.stdout(Stdio::null()).spawn().unwrap();
+    let mut run = run.spawn().unwrap();
     let mut seen = BTreeSet::new();
     let began = Instant::now();
     let status = loop {

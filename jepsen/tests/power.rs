@@ -4,7 +4,7 @@
 use crate::common;
 
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use farthing_jepsen::disk;
 
@@ -20,8 +20,7 @@ fn run(dir: &Path, seconds: &str, flags: &[&str]) -> i32 {
         .arg("--node-bin")
         .arg(program)
         .arg("--dir")
-        .arg(dir.join("run"))
-        .stdout(Stdio::null());
+        .arg(dir.join("run"));
     let status = command.status().unwrap();
     status
         .code()
