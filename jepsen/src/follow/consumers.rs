@@ -171,8 +171,8 @@ impl Consumer {
         });
         let deadline_ms = DEADLINE.as_millis() as u64;
         let recorder = &self.shared.recorder;
-        let call = recorder.invoke(self.process, Function::CursorOpen, value, deadline_ms);
-        match Cursor::open(&self.client, &self.cursor).await {
+        let mut call = recorder.invoke(self.process, Function::CursorOpen, value, deadline_ms);
+        match call.wait(Cursor::open(&self.client, &self.cursor)).await {
             Ok(cursor) => {
                 call.ok(Value::Sequence(cursor.sequence()), Facts::default());
                 Some((session, cursor))
@@ -200,8 +200,8 @@ impl Consumer {
             wrong: std::mem::take(wrong),
         }));
         let recorder = &self.shared.recorder;
-        let call = recorder.invoke(self.process, Function::CursorSave, value, SAVE_DEADLINE_MS);
-        match cursor.save(to).await {
+        let mut call = recorder.invoke(self.process, Function::CursorSave, value, SAVE_DEADLINE_MS);
+        match call.wait(cursor.save(to)).await {
             Ok(()) => {
                 self.shared.saved.fetch_add(1, Ordering::Relaxed);
                 call.ok(Value::None, Facts::default());

@@ -49,7 +49,7 @@ pub struct Facts {
     pub timestamp: Option<u64>,
     /// State digest.
     pub digest: Option<u128>,
-    /// Of an invocation: time the caller gives it, ms.
+    /// Of an invocation: time the caller gives it, ms. Of its end: that time plus the harness's own delay, if any.
     pub deadline_ms: Option<u64>,
     /// The request was sent more than once, so that an attempt whose answer was lost may have done it.
     pub retried: bool,

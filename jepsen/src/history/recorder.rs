@@ -7,8 +7,9 @@
 use std::fs::File;
 use std::io::{self, BufWriter};
 use std::path::Path;
+use std::pin::pin;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::event::{Facts, Kind, Process};
 use super::function::Function;
@@ -71,6 +72,18 @@ impl Recorder {
         value: Value,
         facts: Facts,
     ) -> u64 {
+        self.note_timed(kind, process, function, value, |_| facts)
+    }
+
+    /// `facts` is given the event's time.
+    fn note_timed(
+        &self,
+        kind: Kind,
+        process: Process,
+        function: Function,
+        value: Value,
+        facts: impl FnOnce(u64) -> Facts,
+    ) -> u64 {
         let mut state = self
             .shared
             .state
@@ -82,7 +95,7 @@ impl Recorder {
         let time = self.now();
         match state
             .writer
-            .append(kind, process, function, value, time, facts)
+            .append(kind, process, function, value, time, facts(time))
         {
             Ok(index) => index,
             Err(error) => {
@@ -100,16 +113,23 @@ impl Recorder {
     /// Writes that a worker is about to send; send after this returns. `deadline_ms` is what the caller gives it.
     #[must_use]
     pub fn invoke(&self, process: u64, function: Function, value: Value, deadline_ms: u64) -> Call {
-        let facts = Facts {
-            deadline_ms: Some(deadline_ms),
-            ..Facts::default()
+        let mut invoke_ns = 0;
+        let facts = |time| {
+            invoke_ns = time;
+            Facts {
+                deadline_ms: Some(deadline_ms),
+                ..Facts::default()
+            }
         };
         let process = Process::Worker(process);
-        self.note(Kind::Invoke, process, function.clone(), value, facts);
+        self.note_timed(Kind::Invoke, process, function.clone(), value, facts);
         Call {
             recorder: self.clone(),
             process,
             function: Some(function),
+            invoke_ns,
+            deadline: Duration::from_millis(deadline_ms),
+            overrun: None,
         }
     }
 
@@ -138,9 +158,30 @@ pub struct Call {
     process: Process,
     /// Gone when the end is written.
     function: Option<Function>,
+    invoke_ns: u64,
+    deadline: Duration,
+    /// How long the request went on after the timer in [`Call::wait`] had run.
+    overrun: Option<Duration>,
 }
 
 impl Call {
+    /// Awaits the request beside a timer for its deadline. A busy machine delays both, and only the rest counts against the request.
+    pub(crate) async fn wait<T>(&mut self, request: impl Future<Output = T>) -> T {
+        let mut request = pin!(request);
+        // It starts after the request's first poll, so it never runs before the request's own timer.
+        let timer = async { tokio::time::sleep(self.deadline).await };
+        let (response, overrun) = tokio::select! {
+            biased;
+            response = &mut request => (response, Duration::ZERO),
+            () = timer => {
+                let due = Instant::now();
+                (request.await, due.elapsed())
+            }
+        };
+        self.overrun = Some(overrun);
+        response
+    }
+
     /// The cluster answered.
     pub fn ok(mut self, value: Value, facts: Facts) {
         self.end(Kind::Ok, value, facts);
@@ -171,14 +212,74 @@ impl Call {
 
     fn end(&mut self, kind: Kind, value: Value, facts: Facts) {
         if let Some(function) = self.function.take() {
+            let facts = |time| Facts {
+                deadline_ms: self.delayed_deadline_ms(time),
+                ..facts
+            };
             self.recorder
-                .note(kind, self.process, function, value, facts);
+                .note_timed(kind, self.process, function, value, facts);
         }
+    }
+
+    /// The deadline plus the harness's own delay, if there was one.
+    fn delayed_deadline_ms(&self, end_ns: u64) -> Option<u64> {
+        let due = Duration::from_nanos(end_ns - self.invoke_ns).saturating_sub(self.overrun?);
+        u64::try_from(due.as_millis())
+            .ok()
+            .filter(|_| due > self.deadline)
     }
 }
 
 impl Drop for Call {
     fn drop(&mut self) {
         self.end_with_error(Kind::Info, "abandoned".into());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::check::{Checker, check};
+    use crate::history::{Consistency, ReadIds};
+
+    const DEADLINE: Duration = Duration::from_millis(20);
+    const LATE: Duration = Duration::from_millis(600);
+
+    async fn is_late(request: impl Future<Output = ()>) -> bool {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let recorder = Recorder::create(file.path()).unwrap();
+        let value = Value::ReadIds(ReadIds {
+            ids: vec![1],
+            consistency: Consistency::Stale,
+        });
+        let mut call = recorder.invoke(
+            0,
+            Function::ReadAccounts,
+            value,
+            DEADLINE.as_millis() as u64,
+        );
+        call.wait(request).await;
+        call.fail("timeout");
+        recorder.finish().unwrap();
+        let violations = check(file.path()).unwrap().violations;
+        violations.iter().any(|it| it.checker == Checker::C10)
+    }
+
+    #[tokio::test]
+    async fn a_stall_of_the_harness_is_not_a_late_call() {
+        // It blocks the runtime's only thread.
+        tokio::spawn(async { std::thread::sleep(LATE) });
+        assert!(!is_late(tokio::time::sleep(DEADLINE)).await);
+    }
+
+    #[tokio::test]
+    async fn a_request_that_ignores_its_deadline_is_late() {
+        // The wait begins after the deadline, so no stall can hide it.
+        let request = async {
+            tokio::time::sleep(DEADLINE * 10).await;
+            tokio::time::sleep(LATE).await;
+        };
+        assert!(is_late(request).await);
     }
 }

@@ -126,13 +126,13 @@ async fn prepare(drive: &Drive, field: &Field, recorder: &Recorder) -> anyhow::R
         let remote = &drive.remotes[leader as usize - 1][0];
         let process = drive.process.fetch_add(1, Ordering::Relaxed);
         let value = Value::Accounts(accounts.clone());
-        let call = recorder.invoke(
+        let mut call = recorder.invoke(
             process,
             Function::Accounts,
             value,
             deadline.as_millis() as u64,
         );
-        match remote.accounts(&accounts, deadline).await {
+        match call.wait(remote.accounts(&accounts, deadline)).await {
             Ok((outcomes, log_index)) => {
                 let facts = Facts {
                     node: Some(leader),

@@ -136,30 +136,32 @@ async fn one(
         Ask::Query(it) => (Function::Query, Value::Query(Box::new(it.query.clone()))),
     };
     let deadline_ms = deadline.as_millis() as u64;
-    let call = drive.recorder.invoke(process, function, value, deadline_ms);
+    let mut call = drive.recorder.invoke(process, function, value, deadline_ms);
     let counts = &drive.counts;
     match ask {
         Ask::Transfers(items) => {
-            let answer = remote.transfers(&items, deadline).await;
+            let answer = call.wait(remote.transfers(&items, deadline)).await;
             written(drive, call, answer, node)
         }
         Ask::Accounts(items) => {
-            let answer = remote.accounts(&items, deadline).await;
+            let answer = call.wait(remote.accounts(&items, deadline)).await;
             written(drive, call, answer, node)
         }
         Ask::ReadAccounts(ids, level) => {
-            let reply = remote.read_accounts(&ids, level, deadline).await;
+            let reply = call.wait(remote.read_accounts(&ids, level, deadline)).await;
             read(drive, counts, call, reply.map(Value::AccountsRead), node)
         }
         Ask::ReadTransfers(ids, level) => {
-            let reply = remote.read_transfers(&ids, level, deadline).await;
+            let reply = call
+                .wait(remote.read_transfers(&ids, level, deadline))
+                .await;
             read(drive, counts, call, reply.map(Value::TransfersRead), node)
         }
         Ask::ReadPendings(ids, level) => {
-            let reply = remote.read_pendings(&ids, level, deadline).await;
+            let reply = call.wait(remote.read_pendings(&ids, level, deadline)).await;
             read(drive, counts, call, reply.map(Value::PendingsRead), node)
         }
-        Ask::Query(listing) => match remote.query(&listing, deadline).await {
+        Ask::Query(listing) => match call.wait(remote.query(&listing, deadline)).await {
             Err(end) => ended(drive, call, end, node),
             Ok((page, token)) => {
                 let rest = listing.next(token, last_timestamp(&page.rows));

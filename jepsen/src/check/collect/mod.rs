@@ -207,7 +207,7 @@ impl Collector {
     }
 
     fn end(&mut self, process: u64, index: u32, event: Event) {
-        let Some(open) = self.open.remove(&process) else {
+        let Some(mut open) = self.open.remove(&process) else {
             return self.harness(
                 event.index,
                 format!("process {process} ends what it never began"),
@@ -228,6 +228,7 @@ impl Collector {
         if end == End::Info {
             self.gone.insert(process);
         }
+        open.deadline_ms = event.facts.deadline_ms.or(open.deadline_ms);
         if let Some(limit) = limit(&open)
             && event.time > limit
         {
