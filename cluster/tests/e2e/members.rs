@@ -89,6 +89,18 @@ fn a_lost_node_is_replaced_under_a_new_id() {
 }
 
 #[test]
+fn the_only_node_is_replaced() {
+    let cluster = Cluster::start_nodes(1, &[]);
+    cluster.open_ledger("1", "USD");
+    let ledgers = cluster.ok(["ledger", "list"]);
+    cluster.ok(["cluster", "replace", "1"]);
+    let status = cluster.wait_until_level();
+    assert_eq!((ids(&status), leader(&status)), (vec![2], Some(2)));
+    assert_eq!(cluster.ok(["ledger", "list"]), ledgers);
+    cluster.open_ledger("2", "EUR");
+}
+
+#[test]
 fn what_would_leave_no_majority_is_refused() {
     let cluster = Cluster::start();
     cluster.ok(["cluster", "kill", "follower"]);

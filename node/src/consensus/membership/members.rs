@@ -180,17 +180,24 @@ impl Handle {
             }
         }
         self.check_majority(&after).await?;
-        if remove.contains(&self.node_id) && before != after {
-            return self.step_aside(&after).await;
-        }
-        if before != after {
+        let set_voters = async |voters: BTreeSet<u64>| -> Result<(), ChangeError> {
             // Another operator's change may have come in between: this one would undo it.
             let unchanged = Precondition::LastMembershipLogId {
                 last_membership_log_id: seen,
             };
             let raft = &self.begun()?.raft;
-            let changed = raft.change_membership_if(after, false, [unchanged]).await;
-            changed.map_err(refused)?;
+            let changed = raft.change_membership_if(voters, false, [unchanged]).await;
+            changed.map(drop).map_err(refused)
+        };
+        if remove.contains(&self.node_id) && before != after {
+            // The only voter has no successor until the new nodes vote.
+            if before.len() == 1 {
+                set_voters(&before | &after).await?;
+            }
+            return self.step_aside(&after).await;
+        }
+        if before != after {
+            set_voters(after).await?;
         }
         // Removed voters are gone with that change; learners are members of their own.
         let learners: BTreeSet<u64> = remove
