@@ -121,6 +121,7 @@ def test_the_table_counts_calls(cluster: Cluster) -> None:
     rows = dict(map(str.strip, line.split("  ", 1)) for line in table.splitlines())
     assert [rows[name] for name in ("calls", "batches", "balances", "still held")] == ["7", "1", "right", "0.000000"]
     assert {"hold latency", "settle latency", "latency p99", "CPU", "stored per call"} <= rows.keys()
+    assert "disk per transfer" not in rows
     assert text("metered.node_cpu_us_per_call", 41.25) == "41.2 us"
 
 

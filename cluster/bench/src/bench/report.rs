@@ -14,6 +14,8 @@ use super::traffic::Traffic;
 use crate::latency::{LatencyUs, Quantile};
 use crate::output::{self, Report, Table};
 
+const DISK_PER_TRANSFER: &str = "disk per transfer";
+
 /// Questions answered while the transfers ran.
 #[derive(Clone, Debug, Serialize)]
 pub struct QueryReport {
@@ -147,7 +149,7 @@ impl BenchReport {
                 ),
             ),
             (
-                "disk per transfer",
+                DISK_PER_TRANSFER,
                 format!("{:.1} B without the log", per_transfer.fold(0.0, f64::max)),
             ),
         ];
@@ -283,7 +285,9 @@ impl Report for TrafficReport {
     fn table(&self) -> Table {
         if let Some(metered) = &self.metered {
             let batches = ("batches", output::count(self.bench.calls));
-            let pairs = self.bench.pairs("call", "calls", batches);
+            let mut pairs = self.bench.pairs("call", "calls", batches);
+            // The mix has its own row for the bytes of a call.
+            pairs.retain(|(name, _)| *name != DISK_PER_TRANSFER);
             return Table::pairs(pairs.into_iter().chain(metered.pairs()));
         }
         let mut table = self.bench.table();
