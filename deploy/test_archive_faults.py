@@ -187,6 +187,9 @@ def test_nothing_is_pruned_until_a_restore_has_verified(site, client):
     site.assert_whole(client)
     assert list((site.directory / "scratch").iterdir()) == []
     assert "only copy" in site.run(f"backup prune {archive['location']} --keep 1", succeeds=False)
+    damage(f"prod/archives/{archive['last_sequence']:020}")
+    advice = site.run(f"backup verify {archive['location']}", succeeds=False)
+    assert "versioning or a copy" in advice and "backup create" not in advice
 
 
 def test_the_backup_service_waits_out_an_outage_and_retention_spares_archives(site, client):

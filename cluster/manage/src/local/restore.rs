@@ -104,7 +104,7 @@ pub fn failure(error: Error) -> Failure {
             .advise("use a directory or a URL such as s3://bucket/path; credentials come from the environment, such as AWS_ACCESS_KEY_ID"),
         Error::NoNode(_) => Failure::new(Code::NotReachable, text).advise("see `farthing cluster status`"),
         Error::Damaged(_) => Failure::new(Code::CheckFailed, text)
-            .advise("keep the files; run `farthing backup verify`, and take a new base backup with `farthing backup create`"),
+            .advise("keep the files; run `farthing backup verify`, which says how to repair a backup or an archive"),
         Error::Foreign { .. } => Failure::new(Code::Usage, text),
         Error::OutOfReach(_) => Failure::new(Code::NotFound, text).advise("see `farthing backup list`"),
         Error::Io { .. } => Failure::new(Code::Io, text),

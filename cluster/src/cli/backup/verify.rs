@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use farthing_backup::{Catalog, Place, check};
+use farthing_backup::{Archive, Catalog, Place, check};
 
 use super::shown::Verified;
 use super::{Shown, Until};
@@ -71,6 +71,9 @@ impl VerifyArgs {
         printer.print(&Verified::new(&catalog, findings, restored))?;
         match wrong {
             None => Ok(ExitCode::SUCCESS),
+            Some(wrong) if matches!(Archive::read(&place).await, Ok(Some(_))) => Err(Failure::new(Code::CheckFailed, "the archive is not complete")
+                .because(wrong)
+                .advise("restore its objects from versioning or a copy; a new backup lacks the history that was pruned")),
             Some(wrong) => Err(Failure::new(Code::CheckFailed, "the backup is not complete")
                 .because(wrong)
                 .advise("run `farthing backup create`, which repairs shared files; other corrupt objects are reported until `farthing backup prune` removes their base")),
