@@ -168,6 +168,17 @@ fn the_list_of_fields_and_methods_only_grows() {
     }
 }
 
+/// prost stops deriving these traits when a message gains a list.
+#[test]
+fn released_peer_messages_stay_copy_and_hash() {
+    fn distinct<M: Copy + Eq + std::hash::Hash>(message: M) -> usize {
+        std::collections::HashSet::from([message, message]).len()
+    }
+    use farthing_proto::peer::v1::{FetchCheckpointRequest, ProbeReply};
+    assert_eq!(distinct(ProbeReply::default()), 1);
+    assert_eq!(distinct(FetchCheckpointRequest::default()), 1);
+}
+
 fn fields_and_methods(package: &str) {
     let set = FileDescriptorSet::decode(farthing_proto::FILE_DESCRIPTOR_SET).unwrap();
     let mut lines = Vec::new();

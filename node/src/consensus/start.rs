@@ -178,8 +178,9 @@ pub async fn start_here(
         dial,
         true,
         |service: PeerService, _| {
+            let (peer, resume) = service.into_servers();
             let service = ServiceExt::<http::Request<tonic::body::Body>>::map_err(
-                service.into_server(),
+                tonic::service::Routes::new(peer).add_service(resume),
                 |never: std::convert::Infallible| match never {},
             );
             serve(tower::util::BoxCloneSyncService::new(service));
@@ -305,12 +306,14 @@ fn serve_peers(
     inbox: Inbox,
 ) -> anyhow::Result<impl Future<Output = ()> + Send + 'static> {
     let incoming = listener.accept()?;
+    let (peer, resume) = service.into_servers();
     let server = listener::server(&LIMITS)
         .layer(Weigh {
             refuse: |what| Status::resource_exhausted(what),
             until_answered: false,
         })
-        .add_service(InterceptedService::new(service.into_server(), vouch))
+        .add_service(InterceptedService::new(peer, vouch))
+        .add_service(InterceptedService::new(resume, vouch))
         .add_service(InterceptedService::new(inbox, vouch));
     Ok(async move {
         if let Err(error) = server.serve_with_incoming(incoming).await {

@@ -231,14 +231,9 @@ fn seeds() -> Vec<Vec<u8>> {
             feature_level_max: 0,
             initialized: true,
             last_log_index: 6,
-            held: vec![],
         }
         .encode_to_vec(),
-        wire::FetchCheckpointRequest {
-            index_min: 5,
-            held: vec![],
-        }
-        .encode_to_vec(),
+        wire::FetchCheckpointRequest { index_min: 5 }.encode_to_vec(),
         wire::ConfirmRequest { vote }.encode_to_vec(),
     ];
     let mut seeds = corpus::numbered(bytes);

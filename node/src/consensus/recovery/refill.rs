@@ -16,7 +16,7 @@ use tonic::Status;
 use crate::consensus::adapter::blocking;
 use crate::consensus::adapter::types::Member;
 use crate::consensus::start::Parts;
-use crate::consensus::transport::network::Network;
+use crate::consensus::transport::network::{Network, Purpose};
 use crate::consensus::transport::resume;
 use crate::consensus::transport::snapshot::{self, Receiver, SnapshotFiles};
 use crate::log::{self, Log};
@@ -84,15 +84,14 @@ async fn receive(
     (id, member): (u64, &Member),
     index_min: u64,
 ) -> Result<(std::path::PathBuf, Manifest), Status> {
-    let mut client = network
-        .snapshots(&member.peer_address)
+    let channel = network
+        .channel(&member.peer_address, Purpose::Snapshots)
         .map_err(Status::unavailable)?;
-    let held = resume::held_files(parts.storage.clone()).await?;
-    let request = network.request(id, wire::FetchCheckpointRequest { index_min, held });
-    let chunks = tokio::time::timeout(BEGIN_MAX, client.fetch_checkpoint(request))
+    let held = Some(resume::held_files(parts.storage.clone()).await?);
+    let request = network.request(id, wire::ResumeCheckpointRequest { index_min, held });
+    let chunks = tokio::time::timeout(BEGIN_MAX, resume::fetch_checkpoint(channel, request))
         .await
-        .map_err(|_| Status::deadline_exceeded("the first response timed out"))??
-        .into_inner();
+        .map_err(|_| Status::deadline_exceeded("the first response timed out"))??;
     let receiver = Receiver::new(parts.storage.clone(), id);
     match receiver.receive_files(chunks, index_min).await? {
         SnapshotFiles::Received { dir, manifest } => Ok((dir, manifest)),
@@ -149,11 +148,15 @@ impl Giver {
     pub(crate) async fn give(
         &self,
         to: u64,
-        wire::FetchCheckpointRequest { index_min, held }: wire::FetchCheckpointRequest,
+        wire::ResumeCheckpointRequest { index_min, held }: wire::ResumeCheckpointRequest,
     ) -> Result<BoxStream<'static, Result<wire::SnapshotChunk, Status>>, Status> {
         let checkpoint = self.checkpoint(index_min).await?;
         tracing::info!(to, log_id = ?checkpoint.manifest().log_id, "sending a checkpoint to a node that lost its state");
-        let (chunks, failed) = snapshot::send(None, SnapshotFiles::Own(checkpoint), held);
+        let (chunks, failed) = snapshot::send(
+            None,
+            SnapshotFiles::Own(checkpoint),
+            held.unwrap_or_default(),
+        );
         let failed = failed.map(|why| Err(Status::internal(why))).into_stream();
         // The failure never comes when all was read: the end of the chunks ends the answer.
         let ends = chunks.map(Some).chain(futures::stream::iter([None]));

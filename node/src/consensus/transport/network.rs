@@ -87,13 +87,13 @@ impl Network {
         Connection::new(self.clone(), target, purpose, member.peer_address.clone())
     }
 
-    /// A client for the member's current address, which can change while openraft keeps its connection.
-    pub(crate) fn client(
+    /// A channel to the member's current address, which can change while openraft keeps its connection.
+    pub(crate) fn member_channel(
         &self,
         target: u64,
         first_address: &str,
         purpose: Purpose,
-    ) -> Result<PeerClient<Channel>, String> {
+    ) -> Result<Channel, String> {
         let members = self.raft.get().map(|raft| {
             raft.server_metrics()
                 .borrow_watched()
@@ -103,7 +103,17 @@ impl Network {
         let member = members
             .as_ref()
             .and_then(|it| it.membership().get_node(&target));
-        let channel = self.channel(member.map_or(first_address, |it| &it.peer_address), purpose)?;
+        self.channel(member.map_or(first_address, |it| &it.peer_address), purpose)
+    }
+
+    /// A client on that channel.
+    pub(crate) fn client(
+        &self,
+        target: u64,
+        first_address: &str,
+        purpose: Purpose,
+    ) -> Result<PeerClient<Channel>, String> {
+        let channel = self.member_channel(target, first_address, purpose)?;
         Ok(PeerClient::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX))
@@ -113,12 +123,6 @@ impl Network {
     pub(crate) fn control(&self, address: &str) -> Result<PeerClient<Channel>, String> {
         self.channel(address, Purpose::Heartbeats)
             .map(PeerClient::new)
-    }
-
-    /// A client for a peer's checkpoint, on the connection of snapshots.
-    pub(crate) fn snapshots(&self, address: &str) -> Result<PeerClient<Channel>, String> {
-        let channel = self.channel(address, Purpose::Snapshots)?;
-        Ok(PeerClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX))
     }
 
     /// Wraps a message with the metadata that says who calls whom.

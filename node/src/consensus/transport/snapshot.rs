@@ -91,7 +91,7 @@ fn raft_log_id(id: &storage::LogId) -> crate::consensus::adapter::types::RaftLog
 pub(crate) fn send(
     vote: Option<RaftVote>,
     files: SnapshotFiles,
-    held: Vec<wire::HeldFile>,
+    held: wire::HeldFiles,
 ) -> (
     ReceiverStream<wire::SnapshotChunk>,
     impl Future<Output = String> + Send,
@@ -115,13 +115,13 @@ pub(crate) fn send(
 async fn read_files(
     vote: Option<&RaftVote>,
     files: &SnapshotFiles,
-    held: &[wire::HeldFile],
+    held: &wire::HeldFiles,
     chunks: &mpsc::Sender<wire::SnapshotChunk>,
 ) -> std::io::Result<()> {
     let SnapshotFiles::Own(checkpoint) = files else {
         return Err(other("only a local checkpoint can be sent"));
     };
-    let skipped = resume::skipped(checkpoint.manifest(), held);
+    let skipped = resume::skipped(&checkpoint.manifest().files, held);
     let header = wire::SnapshotHeader {
         skipped: skipped.clone(),
         vote: vote.map(convert::vote_to_wire),

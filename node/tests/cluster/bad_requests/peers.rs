@@ -1,10 +1,12 @@
 //! The peers' listener: callers that do not say who they are, mean somebody else, or forge a vote.
 
 use farthing_proto::peer::v1::peer_client::PeerClient;
+use farthing_proto::peer::v1::resume_client::ResumeClient;
 use farthing_proto::peer::v1::snapshot_chunk::Part;
 use farthing_proto::peer::v1::{
-    AppendRequest, ConfirmRequest, LogId, ProbeRequest, ReadIndexRequest, SnapshotChunk,
-    SnapshotHeader, TransferLeaderRequest, Vote, VoteRequest,
+    AppendRequest, ConfirmRequest, FetchCheckpointRequest, ListHeldFilesRequest, LogId,
+    ProbeRequest, ReadIndexRequest, ResumeCheckpointRequest, SnapshotChunk, SnapshotHeader,
+    TransferLeaderRequest, Vote, VoteRequest,
 };
 use farthing_proto::v1::Role;
 use tonic::{Code, Request, Status};
@@ -76,6 +78,7 @@ impl Claim {
     /// Every call of the service with this claim.
     async fn codes(&self, address: &str) -> Vec<Code> {
         let mut client = PeerClient::new(Client::new(address).channel());
+        let mut resume = ResumeClient::new(Client::new(address).channel());
         let vote = FORGED;
         let last = LogId {
             term: 1_000_000,
@@ -124,6 +127,24 @@ impl Claim {
             code(
                 client
                     .confirm(self.request(ConfirmRequest::default()))
+                    .await
+                    .err(),
+            ),
+            code(
+                client
+                    .fetch_checkpoint(self.request(FetchCheckpointRequest::default()))
+                    .await
+                    .err(),
+            ),
+            code(
+                resume
+                    .list_held_files(self.request(ListHeldFilesRequest {}))
+                    .await
+                    .err(),
+            ),
+            code(
+                resume
+                    .resume_checkpoint(self.request(ResumeCheckpointRequest::default()))
                     .await
                     .err(),
             ),

@@ -273,11 +273,17 @@ impl RaftNetworkV2<TypeConfig> for Connection {
             return Err(NetworkError::from_string("there is a newer snapshot").into());
         }
         let mut cancel = std::pin::pin!(cancel);
-        let probe = self.network.request(self.target, wire::ProbeRequest {});
+        let channel = self
+            .network
+            .member_channel(self.target, &self.address, self.purpose)
+            .map_err(|why| StreamingError::Unreachable(Unreachable::from_string(why)))?;
+        let list = self
+            .network
+            .request(self.target, wire::ListHeldFilesRequest {});
         let held_files = tokio::select! {
             biased;
             closed = &mut cancel => return Err(StreamingError::Closed(closed)),
-            held = resume::ask(&mut client, probe) => held.map_err(|status| StreamingError::from(rpc_error(&status)))?,
+            held = resume::ask(channel, list) => held.map_err(|status| StreamingError::from(rpc_error(&status)))?,
         };
         let (chunks, failed) = snapshot::send(Some(vote), snapshot.snapshot, held_files);
         // From its first piece on: a node that is away must not make the log grow.

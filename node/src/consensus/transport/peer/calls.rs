@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use farthing_proto::peer::v1 as wire;
 use farthing_proto::peer::v1::peer_server::Peer;
+use farthing_proto::peer::v1::resume_server::Resume as _;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use openraft::raft::TransferLeaderRequest;
@@ -16,7 +17,7 @@ use crate::consensus::adapter::types::TypeConfig;
 use crate::consensus::transport::appends::{Heard, Requests, check_room, leader_of, lock};
 use crate::consensus::transport::identity::speaks_for_itself;
 use crate::consensus::transport::snapshot::{Receiver, SnapshotFiles};
-use crate::consensus::transport::{convert, exchange, resume};
+use crate::consensus::transport::{convert, exchange};
 use crate::log::Vote;
 use crate::vitals::Level;
 
@@ -218,13 +219,8 @@ impl Peer for PeerService {
     ) -> Result<Response<wire::ProbeReply>, Status> {
         self.identity.check(request.metadata())?;
         let feature_level_max = farthing_ledger::FEATURE_LEVEL_MAX.into();
-        let held = match resume::is_asked(request.metadata()) {
-            true => resume::held_files(Arc::clone(&self.storage)).await?,
-            false => vec![],
-        };
         let reply = match self.started.get() {
             None => wire::ProbeReply {
-                held,
                 initialized: self.initialized,
                 last_log_index: 0,
                 cannot_lead: true,
@@ -234,7 +230,6 @@ impl Peer for PeerService {
                 let status = handle.status();
                 let initialized = status.last_log_index.is_some() || status.term > 0;
                 wire::ProbeReply {
-                    held,
                     initialized,
                     last_log_index: status.last_log_index.unwrap_or(0),
                     cannot_lead: !handle.may_take_over(),
@@ -275,12 +270,11 @@ impl Peer for PeerService {
         &self,
         request: Request<wire::FetchCheckpointRequest>,
     ) -> Result<Response<Self::FetchCheckpointStream>, Status> {
-        let from = self.identity.check(request.metadata())?;
-        if !self.may_give_state() {
-            return Err(Status::failed_precondition("this node's state is suspect"));
-        }
-        let answer = self.giver.give(from, request.into_inner()).await?;
-        Ok(Response::new(answer))
+        let request = request.map(|request| wire::ResumeCheckpointRequest {
+            index_min: request.index_min,
+            held: None,
+        });
+        self.resume_checkpoint(request).await
     }
 
     async fn remember(

@@ -4,12 +4,14 @@
 //! hold before Raft is asked is here.
 
 mod calls;
+mod resume;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use farthing_proto::peer::v1 as wire;
 use farthing_proto::peer::v1::peer_server::PeerServer;
+use farthing_proto::peer::v1::resume_server::ResumeServer;
 use openraft::errors::RaftError;
 use openraft::raft::{VoteRequest, VoteResponse};
 use tokio::sync::watch;
@@ -55,10 +57,13 @@ pub(crate) struct PeerService {
 }
 
 impl PeerService {
-    pub(crate) fn into_server(self) -> PeerServer<Self> {
-        PeerServer::new(self)
+    pub(crate) fn into_servers(self) -> (PeerServer<Self>, ResumeServer<Self>) {
+        let service = Arc::new(self);
+        let peer = PeerServer::from_arc(Arc::clone(&service))
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(MESSAGE_BYTES_MAX)
+            .max_encoding_message_size(MESSAGE_BYTES_MAX);
+        let resume = ResumeServer::from_arc(service).max_decoding_message_size(MESSAGE_BYTES_MAX);
+        (peer, resume)
     }
 
     /// Keeps in mind who the members are, as long as this node is still asking them. What cannot be read is no news.
