@@ -135,6 +135,44 @@ def test_rolling_upgrade_applies_every_payment_once(tmp_path):
         today.run("cluster kill all")
 
 
+def test_snapshots_are_copied_between_versions(tmp_path):
+    environment = os.environ | {"FARTHING_NODE_LOG_KEEP_BYTES": "65536", "FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608"}
+    paths = [
+        Path(os.environ["FARTHING_RELEASED_BINARIES"]).resolve(),
+        Path(os.environ["FARTHING_BIN"]).resolve().parent,
+    ]
+    released, today = [Binaries(path, tmp_path, "--dir cluster", environment) for path in paths]
+    nodes = {number: tmp_path / f"cluster/node-{number}" for number in (1, 2, 3)}
+
+    def log(number):
+        return "".join(path.read_text() for path in nodes[number].glob("*.log"))
+
+    try:
+        released.run("cluster up")
+        today.run("cluster restart 1")
+        today.run("cluster transfer-leader 1")
+        today.run("cluster kill 3")
+        released.run("bench --warmup 0 --transfer-count 120000")
+        today.run("backup create backup")
+        first_segment = nodes[1] / "data/log/0000000000000001.log"
+        wait_until("the purge of the leader's log", lambda: not first_segment.exists())
+
+        released.run("cluster restart 3")
+        today.run("verify --wait 1m")
+        assert "receiving a snapshot" in log(3)
+
+        today.run("cluster kill 1")
+        shutil.rmtree(nodes[1] / "data/state")
+        today.run("cluster restart 1")
+        today.run("verify --wait 1m")
+        assert "replacing the state with a peer's checkpoint" in log(1)
+        processes = [node["pid"] for node in today.run("cluster status")[0]["nodes"]]
+        versions = [Path(f"/proc/{pid}/exe").resolve().parent for pid in processes]
+        assert versions == [today.path, released.path, released.path]
+    finally:
+        today.run("cluster kill all")
+
+
 def test_released_proofs_verify_beside_dense_history(tmp_path):
     environment = os.environ | {"FARTHING_NODE_RUN_TRANSFERS": "2"}
     paths = [
