@@ -4,7 +4,7 @@ import { invalid } from "./errors.js";
 /** An exact amount in the ledger's unit, such as `"12.50"`. Minor units are always a `bigint`. */
 export type Decimal = string;
 
-/** As the `units` of a post, the full pending amount. In a balancing transfer, as much as possible. */
+/** As the `units` of a plain capture, the whole hold. In a balancing transfer, as much as possible. */
 export const ALL = U128_MAX;
 
 const SCALE_MAX = 38;

@@ -24,6 +24,14 @@ export function text(value: unknown, field: string): string {
   throw invalid(`${field} must be a well-formed string`);
 }
 
+/** A ledger's number, or a currency that `Resolver` must replace before the message is encoded. */
+export function ledger(value: unknown, field: string): number {
+  if (typeof value !== "string") return integer(value, field);
+  // Unregistered ledgers have an empty currency.
+  if (value === "") throw invalid(`${field} must be a ledger's number or currency, and not empty`);
+  return text(value, field) as unknown as number;
+}
+
 export function flag(value: unknown, field: string): boolean {
   if (typeof value === "boolean") return value;
   throw invalid(`${field} must be true or false`);

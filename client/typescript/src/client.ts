@@ -9,7 +9,7 @@ import { EdgeRoute } from "./edge/route.js";
 import { applied } from "./errors.js";
 import { follow } from "./events.js";
 import { type Id, reference } from "./ids.js";
-import type { TransferFilter } from "./ledger/types.js";
+import type { LedgerReference, TransferFilter } from "./ledger/types.js";
 import * as lifecycle from "./lifecycle/methods.js";
 import type {
   AccountStateChange,
@@ -21,6 +21,7 @@ import type {
 import type { CallOptions, EventOptions, PageOptions, ReadOptions } from "./options.js";
 import { accountFilter, consistencyOf, Pages, transferFilter } from "./pages.js";
 import type { PayoutQuery, PayoutView } from "./payouts/types.js";
+import { hasCurrency } from "./resolver.js";
 import * as streams from "./streams/methods.js";
 import type { StreamChange, StreamQuery, StreamResult, StreamView } from "./streams/types.js";
 import { endpoint, type Unary } from "./transport/transport.js";
@@ -34,15 +35,43 @@ const SUMS = ["balance", "debitsPending", "debitsPosted", "creditsPending", "cre
 /**
  * A client of one cluster. Share it across the process, because it batches concurrent calls.
  *
+ * Most applications need four calls:
+ *
+ * - {@link Client.openAccounts} opens accounts and wallets by name, on a ledger from `createLedgers`.
+ * - {@link Client.transact} moves money under an idempotency key: a transfer, hold, capture, settlement, void or refund.
+ * - {@link Client.getWallet} reads a wallet's cash, credit and limits.
+ * - {@link Client.getAccounts} reads balances and what is available.
+ *
+ * ```ts
+ * await client.openAccounts([
+ *   { name: "revenue", ledger: "USD" },
+ *   { name: "users:42", ledger: "USD", overdraftLimit: "0" },
+ * ]);
+ * // Once the wallet has funds, hold an estimate. This throws a `DeclinedError` if the wallet cannot cover it.
+ * await client.transact({
+ *   key: "call-1",
+ *   legs: [{ kind: "hold", debitAccount: "users:42", creditAccount: "revenue", amount: "0.005", timeoutS: 60 }],
+ * });
+ * await client.transact({
+ *   key: "call-1:cost",
+ *   legs: [{ kind: "capture", settle: true, originalKey: "call-1", amount: "0.0032" }],
+ * });
+ * ```
+ *
  * Calls retry until their deadline and fail with a `FarthingError`. A batch has one result per item, in order.
  */
 export class Client extends BooksClient {
   readonly #edges = new Map<string, EdgeRoute>();
 
-  /** Opens up to 1,000 accounts. Repeating an item unchanged succeeds. */
-  async openAccounts(accounts: readonly types.NewAccount[], options: CallOptions = {}): Promise<types.AccountResult[]> {
+  /** Opens up to 1,000 accounts or wallets: check each `ok`. Repeating an item unchanged succeeds. */
+  async openAccounts(
+    accounts: readonly types.NewAccount<LedgerReference>[],
+    options: CallOptions = {},
+  ): Promise<types.AccountResult[]> {
     const request = { accounts: requests.accounts(accounts, "accounts") };
-    return accounts.length ? this.transport.request(methods.openAccounts, request, options, accounts.length) : [];
+    if (request.accounts.some(hasCurrency)) options = await this.resolver.currencies(request.accounts, options);
+    const count = request.accounts.length;
+    return count ? this.transport.request(methods.openAccounts, request, options, count) : [];
   }
 
   /** Changes the details or overdraft limits of up to 1,000 accounts. */
@@ -68,6 +97,10 @@ export class Client extends BooksClient {
     const transactions = requests.transactions(items, "transactions");
     const count = transactions.length;
     if (count === 0) return [];
+    if (transactions.some(({ legs }) => legs.some(hasCurrency))) {
+      const legs = transactions.flatMap((transaction) => transaction.legs);
+      options = await this.resolver.currencies(legs, options);
+    }
     let weight = count;
     for (const { legs } of transactions) {
       for (const leg of legs) weight += 1 + leg.fallbackAccounts.length + Number(leg.settle);
@@ -81,6 +114,7 @@ export class Client extends BooksClient {
     return this.#get(methods.getTransactions, keys, options);
   }
 
+  /** Returns accounts with their balances, by name or id. An unknown or unreadable account is `undefined`. */
   getAccounts(
     accounts: readonly types.AccountReference[],
     options: ReadOptions = {},
@@ -92,19 +126,22 @@ export class Client extends BooksClient {
     return this.#get(methods.getTransfers, ids, options);
   }
 
-  listAccounts(query: types.AccountQuery = {}, options: PageOptions = {}): Pages<types.AccountView> {
+  listAccounts(query: types.AccountQuery<LedgerReference> = {}, options: PageOptions = {}): Pages<types.AccountView> {
     const { namePrefix, metadata, ...filter } = query;
     const request = requests.accountQuery({ namePrefix, metadata }, "the query");
     request.filter = accountFilter(filter, "the query");
-    return new Pages(options, (at) => this.transport.request(methods.listAccounts, { ...request, ...at }, options));
+    return this.resolver.pages(methods.listAccounts, request, request.filter, options);
   }
 
   /** Lists transfers in log order. */
-  listTransfers(query: types.TransferQuery = {}, options: PageOptions = {}): Pages<types.TransferView> {
+  listTransfers(
+    query: types.TransferQuery<LedgerReference> = {},
+    options: PageOptions = {},
+  ): Pages<types.TransferView> {
     const { refundOf, metadata, ...filter } = query;
     const request = requests.transferQuery({ refundOf, metadata }, "the query");
     request.filter = transferFilter(filter);
-    return new Pages(options, (at) => this.transport.request(methods.listTransfers, { ...request, ...at }, options));
+    return this.resolver.pages(methods.listTransfers, request, request.filter, options);
   }
 
   /** Lists an account's open holds, newest first. */
@@ -113,23 +150,23 @@ export class Client extends BooksClient {
     return new Pages(options, (at) => this.transport.request(methods.listHolds, { ...request, ...at }, options));
   }
 
-  /** Lists an account's balances after each change: a statement. */
+  /** Lists an account's balances after each change. {@link listStatement} replaces it, and adds the period's summary. */
   listBalances(
-    query: TransferFilter & { account: types.AccountReference },
+    query: TransferFilter<LedgerReference> & { account: types.AccountReference },
     options: PageOptions = {},
   ): Pages<types.BalanceChange> {
     const filter = transferFilter(query);
-    return new Pages(options, (at) => this.transport.request(methods.listBalances, { filter, ...at }, options));
+    return this.resolver.pages(methods.listBalances, { filter }, filter, options);
   }
 
   /** Lists partial totals: a group can appear on several pages. Use it when the groups may not fit in memory. */
-  listTotals(query: types.TotalsQuery = {}, options: PageOptions = {}): Pages<types.Total> {
+  listTotals(query: types.TotalsQuery<LedgerReference> = {}, options: PageOptions = {}): Pages<types.Total> {
     const request = requests.totalsQuery(query, "the query");
-    return new Pages(options, (at) => this.transport.request(methods.listTotals, { ...request, ...at }, options));
+    return this.resolver.pages(methods.listTotals, request, request, options);
   }
 
   /** Totals balances at one point in the log, with one row per ledger and group. */
-  async totals(query: types.TotalsQuery = {}, options: PageOptions = {}): Promise<types.Total[]> {
+  async totals(query: types.TotalsQuery<LedgerReference> = {}, options: PageOptions = {}): Promise<types.Total[]> {
     const totals = new Map<string, types.Total>();
     for await (const row of this.listTotals(query, options)) {
       const key = `${row.ledger}/${row.group}`;
@@ -143,22 +180,25 @@ export class Client extends BooksClient {
     return [...totals.values()];
   }
 
-  /** Yields events in order, waiting for new ones and through outages. To resume, pass the last `sequence` as `after`. */
+  /** Yields one event per transfer or account change. {@link decodedEvents} replaces it, and waits and resumes alike. */
   events(
-    { after, ...query }: types.EventQuery = {},
+    { after, ...query }: types.EventQuery<LedgerReference> = {},
     options: EventOptions = {},
   ): AsyncGenerator<types.BillingEvent, never> {
     const request = () => requests.eventQuery({ afterSequence: after, ...POLL, ...query }, "the query");
-    return follow(this.transport, methods.pollEvents, request, options);
+    return follow(this.transport, this.resolver, methods.pollEvents, request, options);
   }
 
-  /** Yields one event per transaction, with names, metadata and resulting balances. Otherwise like {@link events}. */
+  /**
+   * Yields one event per transaction, in order, with names, metadata and resulting balances.
+   * It waits for new events and through outages. To resume, pass the last `sequence` as `after`.
+   */
   decodedEvents(
-    { after, ...query }: types.DecodedEventQuery = {},
+    { after, ...query }: types.DecodedEventQuery<LedgerReference> = {},
     options: EventOptions = {},
   ): AsyncGenerator<types.DecodedEvent, never> {
     const request = () => requests.decodedEventQuery({ afterSequence: after, ...POLL, ...query }, "the query");
-    return follow(this.transport, methods.pollDecodedEvents, request, options);
+    return follow(this.transport, this.resolver, methods.pollDecodedEvents, request, options);
   }
 
   /** Grants or revokes credit, or sets a limit or alert. It throws like {@link transact}. */
@@ -203,9 +243,12 @@ export class Client extends BooksClient {
   }
 
   /** Lists streams, oldest first. */
-  listStreams(query: StreamQuery = {}, options: Omit<PageOptions, "reversed"> = {}): Pages<StreamView> {
+  listStreams(
+    query: StreamQuery<LedgerReference> = {},
+    options: Omit<PageOptions, "reversed"> = {},
+  ): Pages<StreamView> {
     const request = streams.query(query, "the query");
-    return new Pages(options, (at) => this.transport.request(streams.list, { ...request, ...at }, options));
+    return this.resolver.pages(streams.list, request, request, options);
   }
 
   /** Freezes, unfreezes, closes or reopens an account. It throws like {@link transact}. */
@@ -224,16 +267,19 @@ export class Client extends BooksClient {
   }
 
   /** Lists an account's changes in a period. Each `page` also has the period's `summary`. */
-  listStatement(query: StatementQuery, options: PageOptions = {}): Pages<types.BalanceChange, StatementPage> {
+  listStatement(
+    query: StatementQuery<LedgerReference>,
+    options: PageOptions = {},
+  ): Pages<types.BalanceChange, StatementPage> {
     const { postedOnly = false, ...filter } = query;
     const request = { filter: transferFilter(filter), postedOnly: flag(postedOnly, "postedOnly") };
-    return new Pages(options, (at) => this.transport.request(lifecycle.listStatement, { ...request, ...at }, options));
+    return this.resolver.pages(lifecycle.listStatement, request, request.filter, options);
   }
 
   /** Lists payouts, oldest first. The parts of a divided payout appear too. Start payouts with `Payouts`. */
-  listPayouts(query: PayoutQuery = {}, options: PageOptions = {}): Pages<PayoutView> {
+  listPayouts(query: PayoutQuery<LedgerReference> = {}, options: PageOptions = {}): Pages<PayoutView> {
     const request = lifecycle.payoutQuery(query, "the query");
-    return new Pages(options, (at) => this.transport.request(lifecycle.listPayouts, { ...request, ...at }, options));
+    return this.resolver.pages(lifecycle.listPayouts, request, request, options);
   }
 
   /** Returns the caller's principal, such as `client/shop`. It is empty without TLS or an API key. */

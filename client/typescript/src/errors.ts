@@ -50,12 +50,18 @@ export class UnknownOutcomeError extends FarthingError {
   }
 }
 
-/** Thrown by `transact` and the other calls for one change when the ledger declines it. */
+/**
+ * The ledger decided against a transaction or another single change, and its key keeps that result.
+ * A request that is invalid or not permitted is refused instead, with the kind `invalid` or `refused`, and its key is unused.
+ */
 export class DeclinedError extends FarthingError {
   override name = "DeclinedError";
 
-  constructor(readonly result: TransactionResult) {
-    super("declined", `transaction declined: ${result.status}`, result.status);
+  constructor(
+    readonly result: TransactionResult,
+    subject = "transaction",
+  ) {
+    super("declined", `${subject} declined: ${result.status}`, result.status);
   }
 }
 

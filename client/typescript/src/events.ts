@@ -1,13 +1,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { checkSignal, FarthingError, hasKind } from "./errors.js";
 import type { EventOptions } from "./options.js";
+import type { Resolver } from "./resolver.js";
 import type { Transport, Unary } from "./transport/transport.js";
 
 const RETRY_MS = 250;
 
 /** Polls for events until the signal aborts, the client closes or the consumer calls `return` or `throw`. */
-export function follow<Request extends { afterSequence: bigint }, Reply, Event>(
+export function follow<Request extends { afterSequence: bigint; ledger: number }, Reply, Event>(
   transport: Transport,
+  resolver: Resolver,
   method: Unary<Request, Reply, { events: Event[]; lastSequence: bigint }>,
   buildRequest: () => Request,
   options: EventOptions,
@@ -20,7 +22,8 @@ export function follow<Request extends { afterSequence: bigint }, Reply, Event>(
     checkSignal(options.signal);
     options.signal?.addEventListener("abort", stop);
     try {
-      return await transport.request(method, request, { ...options, signal: stopped.signal });
+      const remaining = await resolver.currencies([request], { ...options, signal: stopped.signal });
+      return await transport.request(method, request, remaining);
     } catch (error) {
       if (finished) return undefined;
       if (!hasKind(error, "not_reachable", "overloaded", "deadline")) throw error;

@@ -5,6 +5,8 @@ import { invalid } from "./errors.js";
 /** 128 bits: a `bigint`, a UUID or 32 hexadecimal digits. */
 export type Id = bigint | string;
 
+const ID_TEXT = /^([\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}|[\da-f]{32})$/i;
+
 let lastMs = 0;
 let last = 0n;
 
@@ -34,7 +36,7 @@ export function formatId(id: Id): string {
 
 export function toId(value: unknown, field: string): bigint {
   if (typeof value !== "string") return bigInteger(value, field, U128_MAX);
-  if (!/^([\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}|[\da-f]{32})$/i.test(value)) {
+  if (!ID_TEXT.test(value)) {
     const hint = /^\d+$/.test(value) ? ": read decimal digits with BigInt(text), and write ids with formatId" : "";
     throw invalid(`${field} must be a UUID or 32 hexadecimal digits${hint}`);
   }
@@ -44,6 +46,11 @@ export function toId(value: unknown, field: string): bigint {
 export function uuid(value: unknown, field: string): string {
   const hex = toId(value, field).toString(16).padStart(32, "0");
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+}
+
+/** Whether an account reference is a name. Decimal digits are a mistyped id, because a name starts with a letter. */
+export function isName(value: unknown): value is string {
+  return typeof value === "string" && /\D/.test(value) && !ID_TEXT.test(value);
 }
 
 /** An id, name or key. The server would take an empty filter for "any account". */

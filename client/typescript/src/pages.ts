@@ -1,9 +1,9 @@
 /** What reads have in common: consistency, filters and pagination. */
 
-import { bigInteger, choice, integer, message, text } from "./checks.js";
+import { bigInteger, choice, integer, ledger, message, text } from "./checks.js";
 import { checkSignal } from "./errors.js";
 import { reference, uuid } from "./ids.js";
-import type { TransferFilter } from "./ledger/types.js";
+import type { LedgerReference, TransferFilter } from "./ledger/types.js";
 import type { PageOptions, ReadOptions } from "./options.js";
 import type { Consistency } from "./wire/farthing/v1/common.js";
 import * as wire from "./wire/farthing/v1/queries.js";
@@ -59,12 +59,13 @@ export function consistencyOf({ consistency }: ReadOptions): Consistency | undef
 const userData = { userData128: uuid, userData64: bigInteger, userData32: integer };
 const transferFields = message(wire.TransferFilter, {
   ...userData,
+  ledger,
   accountId: reference,
   side: choice(["debit", "credit"], 1),
 });
 
-export const accountFilter = message(wire.AccountFilter, userData);
+export const accountFilter = message(wire.AccountFilter, { ...userData, ledger });
 
-export function transferFilter({ account, ...rest }: TransferFilter): wire.TransferFilter {
+export function transferFilter({ account, ...rest }: TransferFilter<LedgerReference>): wire.TransferFilter {
   return transferFields({ accountId: account, ...rest }, "the filter");
 }

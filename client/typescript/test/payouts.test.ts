@@ -103,3 +103,10 @@ test("an API key needs TLS unless the host is known to be loopback", async (t) =
   assert.throws(() => new Payouts({ gateway: `http://${address}`, apiKey: API_KEY }), /https/);
   assert.throws(() => new Client({ endpoints: address, apiKey: API_KEY }), /needs TLS/);
 });
+
+test("a list passes a currency to the gateway, but never digits or empty text", async (t) => {
+  const { payouts, requests } = await start(t, [200, { data: [] }]);
+  await payouts.list({ ledger: "USD" }).page();
+  assert.equal(requests[0]?.url, "/v1/payouts?order=asc&ledger=USD");
+  for (const ledger of ["", "840"]) assert.throws(() => payouts.list({ ledger }), { kind: "invalid" });
+});

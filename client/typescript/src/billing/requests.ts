@@ -1,7 +1,7 @@
 /** Checks billing arguments and converts them to protobuf messages. */
 
 import { decimal } from "../amounts.js";
-import { bigInteger, choice, flag, integer, listOf, message, object, text } from "../checks.js";
+import { bigInteger, choice, flag, integer, ledger, listOf, message, object, text } from "../checks.js";
 import { invalid } from "../errors.js";
 import { reference, uuid } from "../ids.js";
 import { ACCOUNT_FLAGS } from "../ledger/packed.js";
@@ -23,6 +23,7 @@ const legFields = message(wire.Leg, {
   amount: (value, field) => (value === "all" ? value : decimal(value, field)),
   originalId: uuid,
   originalIndex: integer,
+  ledger,
   suspenseAccount: reference,
   fallbackAccounts: listOf(reference, ITEMS_MAX),
   riskDecline: (status, field) => ({ status: text(status, field), amount: "" }),
@@ -57,6 +58,7 @@ export const transactions = listOf(message(wire.Transaction, { legs: listOf(leg,
 export const accounts = listOf(
   message(wire.NewAccount, {
     id: uuid,
+    ledger,
     flags: listOf(choice(ACCOUNT_FLAGS, 1), 16),
     metadata,
     overdraftLimit: decimal,
@@ -82,10 +84,11 @@ export const references = listOf(reference, BATCH_MAX);
 export const accountQuery = message(wire.ListAccountsRequest, { metadata });
 export const transferQuery = message(wire.ListTransfersRequest, { metadata, refundOf: uuid });
 export const grouping = choice(["ledger", "code", "name", "account"]);
-export const totalsQuery = message(wire.ListTotalsRequest, { groupBy: grouping });
-export const eventQuery = message(wire.PollEventsRequest, { account: reference });
+export const totalsQuery = message(wire.ListTotalsRequest, { ledger, groupBy: grouping });
+export const eventQuery = message(wire.PollEventsRequest, { account: reference, ledger });
 export const decodedEventQuery = message(PollDecodedEventsRequest, {
   account: reference,
+  ledger,
   kinds: listOf(text, 64),
   namePrefixes: listOf(text, 64),
 });

@@ -7,6 +7,7 @@ import type {
   AccountFlag,
   AccountStatus,
   Balances,
+  LedgerReference,
   TransferFilter,
   TransferFlag,
   TransferStatus,
@@ -27,12 +28,12 @@ export interface Details {
   metadata?: Metadata;
 }
 
-export interface NewAccount extends Details, UserData {
+export interface NewAccount<L extends LedgerReference = number> extends Details, UserData {
   /** Unique and permanent, such as `users:42:wallet`. */
   name?: string;
   /** The default derives from the name. */
   id?: Id;
-  ledger: number;
+  ledger: L;
   code?: number;
   flags?: readonly AccountFlag[];
   /** How far debits may exceed credits: `"0"` makes a prepaid wallet. The default is no limit. */
@@ -57,10 +58,10 @@ export interface Movement {
   amount: Decimal;
 }
 
-export interface LegOptions extends UserData {
+export interface LegOptions<L extends LedgerReference = number> extends UserData {
   code?: number;
   /** The leg fails on any other ledger. */
-  ledger?: number;
+  ledger?: L;
   /** The label whose spending limits apply to the whole transaction. */
   spender?: string;
   /** What happens if funds or limits do not cover the leg. Only a settlement or refund can record `debt`. */
@@ -71,7 +72,7 @@ export interface LegOptions extends UserData {
   cashOnly?: boolean;
   /** For a hold: only the credit account's side can capture or void it. */
   payeeControls?: boolean;
-  /** For a capture: the amount may exceed the hold, and the hold may have expired. */
+  /** Makes a capture a settlement: it books the actual cost, also above the hold or after the hold has expired. */
   settle?: boolean;
   /** For a transfer, settlement or refund: book it in full despite limits, freezes and closures. Needs `record_debt`. */
   incurred?: boolean;
@@ -84,7 +85,7 @@ export interface LegOptions extends UserData {
 }
 
 /** A capture releases the rest of its hold. */
-export type Leg = LegOptions &
+export type Leg<L extends LedgerReference = number> = LegOptions<L> &
   (
     | ({ kind?: "transfer" } & Movement)
     | ({ kind: "hold"; timeoutS?: number } & Movement)
@@ -99,8 +100,8 @@ export interface Transaction extends Details {
   legs: readonly Leg[];
 }
 
-/** A capture, void or refund that names its original by key. */
-export type LegByKey = LegOptions & {
+/** A capture, settlement, void or refund that names its original by key. */
+export type LegByKey = LegOptions<LedgerReference> & {
   /** The idempotency key of an earlier transaction of this client. */
   originalKey: string;
   /** The position in that transaction's `transferIds`. Required if it has several holds or payments. */
@@ -110,7 +111,7 @@ export type LegByKey = LegOptions & {
 /** A transaction whose legs may name their originals by id or by key. */
 export interface TransactionInput extends Omit<Transaction, "legs"> {
   /** 1 to 64 legs, applied atomically and in order. */
-  legs: readonly (Leg | LegByKey)[];
+  legs: readonly (Leg<LedgerReference> | LegByKey)[];
 }
 
 export interface Result<Status> {
@@ -118,7 +119,7 @@ export interface Result<Status> {
   status: "ok" | "refused" | "key_conflict" | Exclude<Status, "created" | "exists">;
   /** The result is that of an earlier request, which may be a lost attempt of this call. */
   replayed: boolean;
-  /** With the status `refused`: the item is invalid or not permitted, and its key is still free. */
+  /** With the status `refused`: the item is invalid or not permitted, and its key is unused. */
   refusal: { reason: string; message: string } | undefined;
   logIndex: bigint;
 }
@@ -220,9 +221,11 @@ export interface AccountView extends View, Balances<Decimal> {
 }
 
 export interface Hold {
+  /** `posted` means captured or settled. */
   state: "open" | "posted" | "voided" | "expired" | "unspecified" | Unknown;
-  /** The id of its capture or void. */
+  /** The id of its capture, settlement or void. */
   resolvedBy: string;
+  /** What was captured. */
   postedAmount: Decimal;
   /** Zero means never. */
   expiresAt: bigint;
@@ -262,13 +265,13 @@ export interface TransferView extends View {
   payoutId?: string;
 }
 
-export interface AccountQuery extends AccountFilter {
+export interface AccountQuery<L extends LedgerReference = number> extends AccountFilter<L> {
   namePrefix?: string;
   /** Every pair must match. */
   metadata?: Metadata;
 }
 
-export interface TransferQuery extends TransferFilter {
+export interface TransferQuery<L extends LedgerReference = number> extends TransferFilter<L> {
   /** Every pair must match. */
   metadata?: Metadata;
   refundOf?: Id;
@@ -282,8 +285,8 @@ export interface BalanceChange extends Balances<Decimal> {
   timestamp: bigint;
 }
 
-export interface TotalsQuery {
-  ledger?: number;
+export interface TotalsQuery<L extends LedgerReference = number> {
+  ledger?: L;
   code?: number;
   namePrefix?: string;
   groupBy?: "ledger" | "code" | "name" | "account";
@@ -304,11 +307,11 @@ export interface Total extends Balances<Decimal> {
   label?: string;
 }
 
-export interface EventQuery {
+export interface EventQuery<L extends LedgerReference = number> {
   /** The `sequence` of the last event handled. The default starts at the beginning. */
   after?: bigint;
   account?: AccountReference;
-  ledger?: number;
+  ledger?: L;
 }
 
 /** Views in events leave out what changes later: balances, hold state and refunded amount. */
@@ -318,7 +321,7 @@ export type BillingEvent = { sequence: bigint; timestamp: bigint } & (
   | { kind: "unknown" }
 );
 
-export interface DecodedEventQuery extends EventQuery {
+export interface DecodedEventQuery<L extends LedgerReference = number> extends EventQuery<L> {
   /** Kinds, such as `hold.expired`, or families, such as `hold`. */
   kinds?: readonly string[];
   namePrefixes?: readonly string[];

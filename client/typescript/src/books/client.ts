@@ -1,6 +1,7 @@
 import { invalid } from "../errors.js";
 import { type Id, uuid } from "../ids.js";
 import { LedgerClient } from "../ledger/client.js";
+import type { LedgerReference } from "../ledger/types.js";
 import type { PageOptions, ReadOptions } from "../options.js";
 import { consistencyOf, Pages } from "../pages.js";
 import type { PayoutView } from "../payouts/types.js";
@@ -14,29 +15,41 @@ type Report<T> = Pages<T, types.ReportPage<T>>;
 /** Reports for the month end, and lookups for support staff. They cover the accounts that the caller may read. */
 export class BooksClient extends LedgerClient {
   /** Lists opening and closing balances, oldest period first. It reads no transfers. */
-  listPeriods(query: types.PeriodQuery = {}, options: types.ReportOptions = {}): Report<types.PeriodRow> {
+  listPeriods(
+    query: types.PeriodQuery<LedgerReference> = {},
+    options: types.ReportOptions = {},
+  ): Report<types.PeriodRow> {
     return this.#report(methods.listPeriods, requests.periodQuery(query, "the query"), options);
   }
 
   /** Divides balances into cash, granted credit and debt, now or at a past time. */
-  listLiabilities(query: types.LiabilityQuery = {}, options: types.ReportOptions = {}): Report<types.LiabilityRow> {
+  listLiabilities(
+    query: types.LiabilityQuery<LedgerReference> = {},
+    options: types.ReportOptions = {},
+  ): Report<types.LiabilityRow> {
     return this.#report(methods.listLiabilities, requests.liabilityQuery(query, "the query"), options);
   }
 
   /** Sums posted transfers net of refunds, oldest period first. For one account, each `page` also has its balances. */
-  listUsage(query: types.UsageQuery = {}, options: types.ReportOptions = {}): Pages<types.UsageRow, types.UsagePage> {
+  listUsage(
+    query: types.UsageQuery<LedgerReference> = {},
+    options: types.ReportOptions = {},
+  ): Pages<types.UsageRow, types.UsagePage> {
     return this.#report(methods.listUsage, requests.usageQuery(query, "the query"), options);
   }
 
   /** Lists the lines of balanced summary entries for a general ledger, rounded to the currency's minor unit. */
-  listJournal(query: types.JournalQuery = {}, options: types.ReportOptions = {}): Report<types.JournalLine> {
+  listJournal(
+    query: types.JournalQuery<LedgerReference> = {},
+    options: types.ReportOptions = {},
+  ): Report<types.JournalLine> {
     return this.#report(methods.listJournal, requests.journalQuery(query, "the query"), options);
   }
 
   /** Returns the lines of {@link listJournal} as the text of a file. */
   async exportJournal(
     format: types.JournalFormat,
-    query: types.JournalQuery = {},
+    query: types.JournalQuery<LedgerReference> = {},
     options: types.ReportOptions = {},
   ): Promise<string> {
     if (format !== "csv" && format !== "hledger") throw invalid("format must be one of csv, hledger");
@@ -68,15 +81,13 @@ export class BooksClient extends LedgerClient {
     return this.transport.request(methods.findPayout, request, options);
   }
 
-  #report<Request, Reply, P extends types.ReportPage<unknown>>(
+  #report<Request extends { accounts: { ledger: number } | undefined }, Reply, P extends types.ReportPage<unknown>>(
     method: Unary<Request, Reply, P>,
     request: Request,
     options: types.ReportOptions,
   ): Pages<P["items"][number], P> {
-    return new Pages(options, async (at) => {
-      const page = await this.transport.request(method, { ...request, ...at }, options);
-      options.onProgress?.(page.progress);
-      return page;
-    });
+    return this.resolver.pages(method, request, request.accounts, options, (page) =>
+      options.onProgress?.(page.progress),
+    );
   }
 }

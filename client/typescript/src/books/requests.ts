@@ -1,7 +1,7 @@
 /** Checks the arguments of reports and lookups, and converts them to protobuf messages. */
 
 import { BATCH_MAX, grouping } from "../billing/requests.js";
-import { bigInteger, integer, listOf, message, text } from "../checks.js";
+import { bigInteger, integer, ledger, listOf, message, text } from "../checks.js";
 import { invalid } from "../errors.js";
 import { reference } from "../ids.js";
 import * as wire from "../wire/farthing/v1/books.js";
@@ -18,7 +18,7 @@ function unknownField(_value: unknown, field: string): never {
   throw invalid(`unknown field ${JSON.stringify(field)} in the query`);
 }
 
-const accounts = message(wire.ReportAccounts, { account: reference, groupBy: grouping });
+const accounts = message(wire.ReportAccounts, { account: reference, ledger, groupBy: grouping });
 const range = message(wire.ReportRange, { since: time, until: time });
 
 export const periodQuery = message(wire.ListPeriodsRequest, { accounts, range });

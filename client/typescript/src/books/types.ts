@@ -2,6 +2,7 @@
 
 import type { Decimal } from "../amounts.js";
 import type { AccountReference, Metadata, TransactionResult, TransferView } from "../billing/types.js";
+import type { LedgerReference } from "../ledger/types.js";
 import type { PageOptions } from "../options.js";
 import type { Page } from "../pages.js";
 import type { AccountBalance, SpendingLimit } from "../wallets/types.js";
@@ -13,11 +14,11 @@ import type { AccountBalance, SpendingLimit } from "../wallets/types.js";
 export type ReportTime = string | Date | bigint;
 
 /** Which accounts a report covers, and how it groups them. Unset fields match all. */
-export interface ReportAccounts {
+export interface ReportAccounts<L extends LedgerReference = number> {
   /** An unknown account is `invalid`. */
   account?: AccountReference;
   namePrefix?: string;
-  ledger?: number;
+  ledger?: L;
   code?: number;
   groupBy?: "ledger" | "code" | "name" | "account";
   /** How many colon-separated parts of a name form its group. The default is 1. */
@@ -72,8 +73,8 @@ export interface ReportGroup {
   accountId: string;
 }
 
-export interface PeriodQuery {
-  accounts?: ReportAccounts;
+export interface PeriodQuery<L extends LedgerReference = number> {
+  accounts?: ReportAccounts<L>;
   range?: ReportRange;
 }
 
@@ -86,9 +87,9 @@ export interface PeriodRow extends ReportPeriod, ReportGroup {
   closingBalance: Decimal;
 }
 
-export interface LiabilityQuery {
+export interface LiabilityQuery<L extends LedgerReference = number> {
   /** Without an account, prefix or code: the accounts whose debits are limited. */
-  accounts?: ReportAccounts;
+  accounts?: ReportAccounts<L>;
   /** Included, as is the whole of a month or day. The default is now. */
   asOf?: ReportTime;
   timeZone?: string;
@@ -107,9 +108,9 @@ export interface LiabilityRow extends ReportGroup {
   balance: Decimal;
 }
 
-export interface UsageQuery {
+export interface UsageQuery<L extends LedgerReference = number> {
   /** With one account, the report is a summarised statement. */
-  accounts?: ReportAccounts;
+  accounts?: ReportAccounts<L>;
   range?: ReportRange;
   byTransaction?: boolean;
   bySpender?: boolean;
@@ -153,9 +154,9 @@ export interface UsagePage extends ReportPage<UsageRow> {
 
 export type JournalFormat = "csv" | "hledger";
 
-export interface JournalQuery {
+export interface JournalQuery<L extends LedgerReference = number> {
   /** Each group is an account of the general ledger. Grouping by `ledger` stands for `name`. */
-  accounts?: ReportAccounts;
+  accounts?: ReportAccounts<L>;
   /** Each period has one entry for each ledger. */
   range?: ReportRange;
   /** Start with an entry for the balances before the range. */

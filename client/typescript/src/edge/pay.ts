@@ -12,7 +12,6 @@ import { nameOf } from "../ledger/outcomes.js";
 import { getU128, packTransfers, setU128, viewOf } from "../ledger/packed.js";
 import type { Transfer, TransferStatus, Unknown } from "../ledger/types.js";
 import type { CallOptions } from "../options.js";
-import { checkDeadline } from "../transport/batcher.js";
 import { timeouts } from "../transport/timeouts.js";
 import { type Transport, unary } from "../transport/transport.js";
 import { Answer } from "../wire/farthing/edge/v1/edge.js";
@@ -41,7 +40,10 @@ const isRecordEmpty = unary(
   ({ records }) => !present(records[0]).record?.value.length,
 );
 
-/** `ok` means that the payment is made. `verdict` is the edge's packed risk verdict, if it scored the payment. */
+/**
+ * `ok` means that the payment is made. `via: "refused"` means that the edge did not accept it, and `status` says why.
+ * `verdict` is the edge's packed risk verdict, if it scored the payment.
+ */
 export type Paid = Readonly<
   | { ok: true; via: "edge"; status: "accepted"; sequence: bigint }
   | { ok: boolean; via: "ledger"; status: TransferStatus }
@@ -72,12 +74,14 @@ export class Edge {
   }
 
   /**
-   * Pays at most once. If the edge lacks funds or is unreachable, the ledger gets the payment under the same id.
+   * Pays a plain transfer by id. {@link payKeyed} replaces it, with account names and a key.
+   *
+   * It pays at most once. If the edge lacks funds or is unreachable, the ledger gets the payment under the same id.
    * An account with spending caps does not fall back while the edge is unreachable.
    */
   async pay(payment: Payment, options: CallOptions = {}): Promise<Paid> {
     if (!(payment instanceof Payment)) throw invalid("pay takes a Payment: use new Payment(transfer)");
-    const remaining = this.#countdown(options);
+    const remaining = this.transport.countdown(options);
     const wasInDoubt = payment.inDoubt;
     const attempts = Attempts.of(payment);
     const number = ++attempts.started;
@@ -117,7 +121,7 @@ export class Edge {
       right: this.#token,
       metadata: requests.metadata(metadata, "metadata"),
     };
-    const remaining = this.#countdown(options);
+    const remaining = this.transport.countdown(options);
     const unknownKey = (cause: unknown) => new UnknownOutcomeError([request.key], messageOf(cause));
     const reply = await this.transport.request(methods.pay, request, options, 1, this.route).catch((error) => {
       throw hasKind(error, "not_reachable", "overloaded", "deadline") ? unknownKey(error) : error;
@@ -163,12 +167,6 @@ export class Edge {
   /** Reports a payment as fraud, once. Returns nothing if the ledger lacks it, or the caller may not report it. */
   async report(report: types.FraudReport, options: CallOptions = {}): Promise<types.Reported | undefined> {
     return this.transport.request(methods.report, methods.fraudReport(report, "the report"), options, 1, this.route);
-  }
-
-  /** Gives each step of a call what remains of its deadline. */
-  #countdown({ deadlineMs = this.transport.budget.deadlineMs, signal, traceparent }: CallOptions) {
-    const until = performance.now() + checkDeadline(deadlineMs);
-    return (maxMs = deadlineMs) => ({ deadlineMs: Math.min(maxMs, until - performance.now()), signal, traceparent });
   }
 
   async #book({ key, metadata }: PayRequest, transfer: Transfer, remaining: () => CallOptions): Promise<Paid> {

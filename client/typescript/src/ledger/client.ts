@@ -1,23 +1,27 @@
-import { bigInteger, flag, integer, listOf, message, present } from "../checks.js";
-import { type Id, uuid } from "../ids.js";
+import { bigInteger, flag, integer, listOf, message, present, text } from "../checks.js";
+import { type Id, isName, uuid } from "../ids.js";
 import type { CallOptions, ClientOptions, PageOptions, ReadOptions } from "../options.js";
 import { accountFilter, consistencyOf, Pages, transferFilter } from "../pages.js";
+import { Resolver } from "../resolver.js";
 import { ITEMS_MAX } from "../transport/batcher.js";
 import { Transport } from "../transport/transport.js";
 import * as wire from "../wire/farthing/v1/ledgers.js";
 import * as methods from "./methods.js";
 import { packAccounts, packTransfers } from "./packed.js";
 import type * as types from "./types.js";
+import type { LedgerReference } from "./types.js";
 
 const ledgerList = listOf(message(wire.Ledger, {}), ITEMS_MAX);
 
-/** The calls that use ids and minor units. A batch has at most 8,189 items and one result for each, in order. */
+/** Ledgers, and the calls for plain transfers, which use ids and minor units. A batch has at most 8,189 items and one result for each, in order. */
 export class LedgerClient {
   protected readonly transport: Transport;
+  protected readonly resolver: Resolver;
 
   /** Checks the options. The first call connects. */
   constructor(options: ClientOptions) {
     this.transport = new Transport(options);
+    this.resolver = new Resolver(this.transport);
   }
 
   /** Closes the connections and fails unfinished calls. A write in flight ends with `unknown_outcome`. */
@@ -25,6 +29,7 @@ export class LedgerClient {
     this.transport.close();
   }
 
+  /** Registers ledgers, each with its currency and scale. Repeating an item unchanged succeeds. */
   async createLedgers(
     ledgers: readonly types.Ledger[],
     options: CallOptions = {},
@@ -32,7 +37,10 @@ export class LedgerClient {
     const request = { ledgers: ledgerList(ledgers, "ledgers") };
     // The scale is permanent, so it has no default.
     for (const { scale } of ledgers) integer(scale, "scale");
-    return ledgers.length ? this.transport.request(methods.createLedgers, request, options, ledgers.length) : [];
+    if (ledgers.length === 0) return [];
+    return this.transport
+      .request(methods.createLedgers, request, options, ledgers.length)
+      .finally(() => this.resolver.forgetCurrencies());
   }
 
   async lookupLedgers(numbers: readonly number[], options: ReadOptions = {}): Promise<(types.Ledger | undefined)[]> {
@@ -51,6 +59,7 @@ export class LedgerClient {
     });
   }
 
+  /** Creates unnamed accounts by id. `openAccounts` replaces it, with names, metadata and overdraft limits. */
   async createAccounts(
     accounts: readonly types.AccountInput[],
     options: CallOptions = {},
@@ -59,7 +68,10 @@ export class LedgerClient {
     return part.count ? await this.transport.call(methods.createAccounts, part, options) : [];
   }
 
-  /** Applies transfers in order. A declined transfer does not throw: check each `ok`. */
+  /**
+   * Applies plain transfers in order: the fast path. A declined transfer does not throw: check each `ok`.
+   * Applications use `transact` instead, which takes names and a key, and can spend a wallet's granted credit.
+   */
   async createTransfers(
     transfers: readonly types.TransferInput[],
     options: CallOptions = {},
@@ -68,44 +80,49 @@ export class LedgerClient {
     return part.count ? await this.transport.call(methods.createTransfers, part, options) : [];
   }
 
+  /** Returns plain accounts by id. `getAccounts` replaces it, with names and decimal amounts. */
   lookupAccounts(ids: readonly Id[], options: ReadOptions = {}): Promise<(types.Account | undefined)[]> {
     return methods.lookupAccounts(this.transport, ids, options);
   }
 
+  /** Returns plain transfers by id. `getTransfers` replaces it, with names, keys and decimal amounts. */
   lookupTransfers(ids: readonly Id[], options: ReadOptions = {}): Promise<(types.Transfer | undefined)[]> {
     return methods.lookupTransfers(this.transport, ids, options);
   }
 
-  /** Returns an account's balances at a timestamp, or now, if it existed then. */
+  /** Returns an account's balances in minor units at a timestamp, or now, if it existed then. It takes a name or id. */
   async balanceAt(account: Id, timestamp = 0n, options: ReadOptions = {}): Promise<types.Balances | undefined> {
     const request = {
-      accountId: uuid(account, "account"),
+      accountId: isName(account) ? text(account, "account") : uuid(account, "account"),
       timestamp: bigInteger(timestamp, "timestamp"),
       consistency: consistencyOf(options),
     };
-    return this.transport.request(methods.balanceAt, request, options);
+    const remaining = await this.resolver.account(request, options);
+    return remaining && this.transport.request(methods.balanceAt, request, remaining);
   }
 
-  /** Sums an account's posted transfers. Add up rows that have the same period and code. */
-  sumTransfers(query: types.SumQuery, options: PageOptions = {}): Pages<types.Sum> {
+  /**
+   * Sums an account's posted transfers. Add up rows that have the same period and code.
+   * For usage, `listUsage` replaces it, with final rows, calendar periods and sums net of refunds.
+   */
+  sumTransfers(query: types.SumQuery<LedgerReference>, options: PageOptions = {}): Pages<types.Sum> {
     const { byCode = false, periodS = 0, ...filter } = query;
     const request = {
       filter: transferFilter(filter),
       byCode: flag(byCode, "byCode"),
       periodS: integer(periodS, "periodS"),
     };
-    return new Pages(options, (at) => this.transport.request(methods.sumTransfers, { ...request, ...at }, options));
+    return this.resolver.pagesById(methods.sumTransfers, request, options);
   }
 
-  /** Lists accounts in creation order. */
-  queryAccounts(query: types.AccountFilter = {}, options: PageOptions = {}): Pages<types.Account> {
+  /** Lists plain accounts in creation order. `listAccounts` replaces it, with names and decimal amounts. */
+  queryAccounts(query: types.AccountFilter<LedgerReference> = {}, options: PageOptions = {}): Pages<types.Account> {
     const filter = accountFilter(query, "the filter");
-    return new Pages(options, (at) => this.transport.request(methods.queryAccounts, { filter, ...at }, options));
+    return this.resolver.pages(methods.queryAccounts, { filter }, filter, options);
   }
 
-  /** Lists transfers in log order. */
-  queryTransfers(query: types.TransferFilter = {}, options: PageOptions = {}): Pages<types.Transfer> {
-    const filter = transferFilter(query);
-    return new Pages(options, (at) => this.transport.request(methods.queryTransfers, { filter, ...at }, options));
+  /** Lists transfers in log order, as plain records. `listTransfers` replaces it, with names and decimal amounts. */
+  queryTransfers(query: types.TransferFilter<LedgerReference> = {}, options: PageOptions = {}): Pages<types.Transfer> {
+    return this.resolver.pagesById(methods.queryTransfers, { filter: transferFilter(query) }, options);
   }
 }

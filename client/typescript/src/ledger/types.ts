@@ -1,4 +1,4 @@
-/** Accounts and transfers with caller-chosen ids. Amounts are minor units, and times are nanoseconds since the epoch. */
+/** Accounts and plain transfers with caller-chosen ids. Amounts are minor units, and times are nanoseconds since the epoch. */
 
 import type { Decimal } from "../amounts.js";
 import type { Id } from "../ids.js";
@@ -34,6 +34,13 @@ export interface Ledger {
   scale: number;
 }
 
+/**
+ * A ledger's number, or a currency such as `"USD"` that exactly one ledger has. Any other currency is `invalid`.
+ *
+ * Argument types take it as a parameter, as in `NewAccount<LedgerReference>`. Without one, their `ledger` is a number.
+ */
+export type LedgerReference = number | string;
+
 /** Application-defined values that queries can match. */
 export interface UserData {
   userData128?: Id;
@@ -63,7 +70,7 @@ export interface Account extends Required<AccountInput>, Balances {
   userData128: bigint;
 }
 
-/** A post or void can omit the accounts, ledger and code. */
+/** A plain transfer. The capture or void of a hold can omit the accounts, ledger and code. */
 export interface TransferInput extends UserData {
   /** The idempotency key; see `newId`. */
   id: Id;
@@ -71,9 +78,9 @@ export interface TransferInput extends UserData {
   creditAccountId?: Id;
   /** The amount in minor units, or `ALL`. Only a void can omit it. */
   units?: bigint;
-  /** The transfer to post or void. */
+  /** The hold to capture (flag `post_pending_transfer`) or void (flag `void_pending_transfer`). */
   pendingId?: Id;
-  /** When a pending transfer expires. The default is never. */
+  /** When a hold (flag `pending`) expires. The default is never. */
   timeoutS?: number;
   ledger?: number;
   /** Application-defined category, 1 to 65,535. */
@@ -92,20 +99,20 @@ export interface Transfer extends Required<TransferInput> {
 }
 
 /** Unset fields match everything. Time bounds are inclusive. */
-export interface AccountFilter extends UserData {
-  ledger?: number;
+export interface AccountFilter<L extends LedgerReference = number> extends UserData {
+  ledger?: L;
   code?: number;
   timestampMin?: bigint;
   timestampMax?: bigint;
 }
 
-export interface TransferFilter extends AccountFilter {
-  /** The `list` calls also accept a name. */
+export interface TransferFilter<L extends LedgerReference = number> extends AccountFilter<L> {
+  /** A name or id. An unknown account matches nothing. */
   account?: Id;
   side?: "debit" | "credit";
 }
 
-export interface SumQuery extends TransferFilter {
+export interface SumQuery<L extends LedgerReference = number> extends TransferFilter<L> {
   account: Id;
   /** One row for each code. */
   byCode?: boolean;

@@ -2,7 +2,7 @@
 
 import { balanceChange, transactionResult, write } from "../billing/methods.js";
 import { metadata } from "../billing/requests.js";
-import { choice, message } from "../checks.js";
+import { choice, ledger, message } from "../checks.js";
 import { reference, uuid } from "../ids.js";
 import { serialisable } from "../json.js";
 import type { PayoutStatus, PayoutView } from "../payouts/types.js";
@@ -17,7 +17,7 @@ export const stateChange = message(wire.AccountStateChange, {
   metadata,
 });
 export const refund = message(wire.TransactionRefund, { originalId: uuid, metadata });
-export const payoutQuery = message(wire.ListPayoutsRequest, { account: reference });
+export const payoutQuery = message(wire.ListPayoutsRequest, { account: reference, ledger });
 
 export const changeAccountState = write(
   "Lifecycle/ChangeAccountState",

@@ -1,7 +1,7 @@
 import type { Decimal } from "../amounts.js";
 import type { AccountReference, BalanceChange, Details } from "../billing/types.js";
 import type { Id } from "../ids.js";
-import type { TransferFilter } from "../ledger/types.js";
+import type { LedgerReference, TransferFilter } from "../ledger/types.js";
 import type { Page } from "../pages.js";
 
 export interface AccountStateChange extends Details {
@@ -26,7 +26,7 @@ export interface TransactionRefundByKey extends Omit<TransactionRefund, "origina
 }
 
 /** The times set the period. The other filters only select rows. */
-export interface StatementQuery extends TransferFilter {
+export interface StatementQuery<L extends LedgerReference = number> extends TransferFilter<L> {
   account: AccountReference;
   /** Leave out holds, voids and expiries. */
   postedOnly?: boolean;

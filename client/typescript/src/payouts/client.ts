@@ -2,6 +2,7 @@ import { transactionResult } from "../billing/methods.js";
 import { knownFields, object } from "../checks.js";
 import { DeclinedError, invalid, KeyConflictError } from "../errors.js";
 import { formatId, type Id } from "../ids.js";
+import type { LedgerReference } from "../ledger/types.js";
 import type { CallOptions, PageOptions } from "../options.js";
 import { Pages } from "../pages.js";
 import { Batcher, newBudget, type Part } from "../transport/batcher.js";
@@ -59,7 +60,7 @@ export class Payouts {
   }
 
   /** Lists the payouts that this principal started, oldest first. A page has at most 250. */
-  list(query: PayoutQuery = {}, options: Omit<PageOptions, "consistency"> = {}): Pages<PayoutSummary> {
+  list(query: PayoutQuery<LedgerReference> = {}, options: Omit<PageOptions, "consistency"> = {}): Pages<PayoutSummary> {
     const filter = methods.query(query, "the query");
     return new Pages(options, ({ page }) => {
       const search = new URLSearchParams({ order: page.reversed ? "desc" : "asc" });
@@ -81,6 +82,6 @@ export class Payouts {
     const result = await this.#queues.write.call(part(call), options);
     if ("id" in result) return result;
     if (result.declined === "key_conflict") throw new KeyConflictError();
-    throw new DeclinedError(transactionResult(TransactionResult.create({ status: result.declined }), 0n));
+    throw new DeclinedError(transactionResult(TransactionResult.create({ status: result.declined }), 0n), "payout");
   }
 }

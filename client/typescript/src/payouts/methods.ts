@@ -1,7 +1,7 @@
 /** The gateway's JSON, and what its responses say about the outcome. */
 
 import { decimal } from "../amounts.js";
-import { type Check, integer, knownFields, object, text } from "../checks.js";
+import { type Check, integer, knownFields, ledger, object, text } from "../checks.js";
 import { reference } from "../ids.js";
 import type { Method } from "../transport/batcher.js";
 import { Failure, lost } from "../transport/failure.js";
@@ -22,8 +22,13 @@ function fields(checks: Record<string, Check>): Check<Record<string, unknown>> {
   };
 }
 
+/** The gateway resolves a currency. It would read a string of digits as a number. */
+function ledgerOrCurrency(value: unknown, field: string): unknown {
+  return /^\d+$/.test(String(value)) ? integer(value, field) : ledger(value, field);
+}
+
 const party = fields({ name: text, account: text, bank: text });
-export const query = fields({ account: reference, status: text, ledger: integer });
+export const query = fields({ account: reference, status: text, ledger: ledgerOrCurrency });
 export const newPayout = fields({
   debitAccount: reference,
   amount: decimal,

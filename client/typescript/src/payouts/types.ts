@@ -1,5 +1,6 @@
 import type { Decimal } from "../amounts.js";
 import type { AccountReference } from "../billing/types.js";
+import type { LedgerReference } from "../ledger/types.js";
 import type { ClientOptions } from "../options.js";
 
 export interface PayoutsOptions extends Pick<ClientOptions, "deadlineMs" | "queueBytes"> {
@@ -52,11 +53,11 @@ export interface NewPayout {
 
 export type PayoutStatus = "ready" | "sent" | "review" | "paid" | "divided" | "failed" | "cancelled" | "returned";
 
-export interface PayoutQuery {
+export interface PayoutQuery<L extends LedgerReference = number> {
   /** The debit account. */
   account?: AccountReference;
   status?: PayoutStatus;
-  ledger?: number;
+  ledger?: L;
 }
 
 export interface PayoutFields {

@@ -3,7 +3,7 @@
 import { decimal } from "../amounts.js";
 import { write } from "../billing/methods.js";
 import { BATCH_MAX } from "../billing/requests.js";
-import { choice, counted, listOf, message } from "../checks.js";
+import { choice, counted, ledger, listOf, message } from "../checks.js";
 import { reference, uuid } from "../ids.js";
 import { serialisable } from "../json.js";
 import { unary } from "../transport/transport.js";
@@ -24,7 +24,7 @@ export const changes = listOf(
   BATCH_MAX,
 );
 
-export const query = message(ListStreamsRequest, { account: reference });
+export const query = message(ListStreamsRequest, { account: reference, ledger });
 
 function view(stream: wire.StreamView): StreamView {
   return serialisable({ ...stream, state: stream.state as StreamView["state"] });

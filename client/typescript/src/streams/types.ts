@@ -1,6 +1,7 @@
 import type { Decimal } from "../amounts.js";
 import type { AccountReference, TransactionResult } from "../billing/types.js";
 import type { Id } from "../ids.js";
+import type { LedgerReference } from "../ledger/types.js";
 
 /** One action under an idempotency key. A `rate` is an amount per second. */
 export type StreamChange = { key: string } & (
@@ -48,9 +49,9 @@ export interface StreamView {
   asOf: bigint;
 }
 
-export interface StreamQuery {
+export interface StreamQuery<L extends LedgerReference = number> {
   /** The payer or payee. */
   account?: AccountReference;
   state?: StreamState;
-  ledger?: number;
+  ledger?: L;
 }

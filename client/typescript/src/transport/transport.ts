@@ -2,7 +2,7 @@ import { knownFields, listOf, text } from "../checks.js";
 import { invalid } from "../errors.js";
 import { uuid } from "../ids.js";
 import type { CallOptions, ClientOptions } from "../options.js";
-import { Batcher, type Budget, type Method, newBudget, type Part } from "./batcher.js";
+import { Batcher, type Budget, checkDeadline, type Method, newBudget, type Part } from "./batcher.js";
 import { isAddress } from "./connection.js";
 import { Credentials } from "./credentials.js";
 import { Dialer } from "./dialer.js";
@@ -93,6 +93,16 @@ export class Transport {
       options,
       route,
     );
+  }
+
+  /** Gives each step of a call what remains of its deadline. */
+  countdown({ deadlineMs = this.budget.deadlineMs, signal, traceparent }: CallOptions) {
+    const until = performance.now() + checkDeadline(deadlineMs);
+    return (maxMs = deadlineMs): CallOptions => ({
+      deadlineMs: Math.min(maxMs, until - performance.now()),
+      signal,
+      traceparent,
+    });
   }
 
   close(): void {

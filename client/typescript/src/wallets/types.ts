@@ -38,7 +38,7 @@ export interface AlertChange {
   below: Decimal;
   /** Funds must reach this before the next event. The default is a fifth above the threshold. */
   rearmAt?: Decimal;
-  /** Count held funds too, so that only posted charges cause an event. `rearmAt` then defaults to `below`. */
+  /** Count held funds too, so that a hold alone causes no event. `rearmAt` then defaults to `below`. */
   ignoreHolds?: boolean;
 }
 
