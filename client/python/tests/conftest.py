@@ -79,3 +79,11 @@ def cluster(tmp_path: pathlib.Path):
     cluster = Cluster(tmp_path / "cluster")
     yield cluster
     cluster.end()
+
+
+@pytest.fixture
+def dev():
+    """The addresses and credentials of an empty development server, which has one node and a gateway."""
+    command = [_program(), "-o", "json", "dev", "--end-with-stdin"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        yield json.loads(process.stdout.readline())

@@ -1,7 +1,28 @@
-"""Client of Farthing, a replicated double-entry ledger for micro-payments.
+"""The Python SDK for Farthing, a replicated double-entry ledger for micro-payments.
 
-Start reading at Client; then Transfer for what is moved, Outcome for answers, errors for what can go wrong, ids for
-identities. A Transfer counts the ledger's smallest unit; the types in ``billing`` take decimals in the ledger's unit.
+This charges a wallet for one metered call, on a USD ledger of scale 6 (six decimals)::
+
+    from farthing import ByKey, Client, Declined, Leg, NewAccount
+
+    with Client(endpoints, identity=directory) as client:
+        wallet = NewAccount("users:42", "USD", overdraft_limit="0")
+        for result in client.open_accounts([NewAccount("bank", "USD"), NewAccount("revenue", "USD"), wallet]):
+            result.check()
+        client.transact("top-up/1", Leg.transfer("bank", "users:42", "5"))
+        try:
+            client.transact("hold/1", Leg.hold("users:42", "revenue", "0.01", timeout_s=300))
+        except Declined as decline:
+            print(decline.status)  # For example, exceeds_credits.
+        else:
+            client.transact("settle/1", Leg.settle(ByKey("hold/1"), "0.0042"))
+            client.transact("refund/1", Leg.refund(ByKey("settle/1"), "0.001"))
+        print(client.get_wallet("users:42").cash)  # 4.996800
+
+The first argument of ``transact`` is an idempotency key: a repeat returns the first result and moves no money.
+Amounts are decimal text or Decimal, never floats.
+
+Read Client next, then Leg and ``errors``. AsyncClient is the same for asyncio, and Payouts pays bank accounts.
+Account, Transfer and Outcome belong to plain transfers, the fast path with numeric ids, which few applications need.
 """
 
 from . import amounts, errors, ids

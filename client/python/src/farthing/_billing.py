@@ -9,9 +9,10 @@ from typing import Any, TypeVar
 from . import _billing_wire as wire
 from . import _wire, errors, ids
 from ._batcher import BYTES_MAX, ITEMS_MAX, Method, Part
-from ._core import Core, check_size
+from ._core import check_size
 from ._failure import ARCHIVE_REASONS
 from ._proto import billing_pb2 as pb
+from ._references import GET_ACCOUNTS, References
 from .billing import (
     AccountRef,
     AccountResult,
@@ -30,16 +31,17 @@ R = TypeVar("R", bound=Result)
 _OPEN = Method("Billing/OpenAccounts", pb.AccountResults, attrgetter("results"), weight_max=1000)
 _UPDATE = Method("Billing/UpdateAccounts", pb.AccountResults, attrgetter("results"), weight_max=1000)
 _CREATE = Method("Billing/CreateTransactions", pb.TransactionResults, attrgetter("results"))
-_ACCOUNTS = Method("Billing/GetAccounts", pb.AccountPage, attrgetter("accounts"), weight_max=1000)
 _TRANSFERS = Method("Billing/GetTransfers", pb.TransferPage, attrgetter("transfers"), weight_max=1000)
 
 
-class BillingCalls(Core):
+class BillingCalls(References):
     async def open_accounts(
         self, accounts: Iterable[NewAccount], *, deadline_s: float | None = None
     ) -> list[AccountResult]:
         """Opens up to 1,000 accounts independently. It is safe to repeat."""
-        request = pb.OpenAccountsRequest(accounts=[wire.account_to(it) for it in accounts])
+        items = list(accounts)
+        numbers, deadline_s = await self._resolve_currencies([item.ledger for item in items], deadline_s)
+        request = pb.OpenAccountsRequest(accounts=[wire.account_to(item, numbers) for item in items])
         names = [it.name or it.id for it in request.accounts]
         return await self._write(_OPEN, request, names, len(names), wire.account_result, deadline_s)
 
@@ -59,7 +61,8 @@ class BillingCalls(Core):
         legs = [leg for it in items for leg in it.legs]
         weight = len(items) + sum([1 + len(leg.fallback_accounts or ()) + (leg.kind == "settle") for leg in legs])
         check_size("transactions and legs", weight, ITEMS_MAX)
-        request = wire.transactions_to(items)
+        numbers, deadline_s = await self._resolve_currencies([leg.ledger for leg in legs], deadline_s)
+        request = wire.transactions_to(items, numbers)
         return await self._write(
             _CREATE, request, [it.key for it in items], weight, wire.transaction_result, deadline_s
         )
@@ -101,7 +104,7 @@ class BillingCalls(Core):
         deadline_s: float | None = None,
     ) -> list[AccountView | None]:
         """Up to 1,000 accounts by name or id, in order; None where there is none."""
-        found = await self._get(_ACCOUNTS, accounts, _wire.consistency_to(min_log_index, stale), deadline_s)
+        found = await self._get(GET_ACCOUNTS, accounts, _wire.consistency_to(min_log_index, stale), deadline_s)
         return [wire.account_view(it) if it.HasField("account") else None for it in found]
 
     async def get_transfers(

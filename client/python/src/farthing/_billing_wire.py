@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from decimal import Context, Decimal
+from types import MappingProxyType
 from typing import Any, TypeVar
 
 from . import _wire, errors, ids
@@ -31,6 +32,7 @@ from .billing import (
     TransactionResult,
     TransferView,
 )
+from .types import LedgerRef
 
 T = TypeVar("T")
 
@@ -39,6 +41,7 @@ _STATES = {number: name.removeprefix("HOLD_STATE_").lower() for name, number in 
 # The default context rounds to 28 digits, and amounts have up to 39.
 _DIGITS_MAX = 100
 _EXACT = Context(prec=_DIGITS_MAX)
+_NO_CURRENCIES: Mapping[str, int] = MappingProxyType({})
 
 
 def money_to(amount: Money | None) -> str | None:
@@ -88,11 +91,15 @@ def view(kind: Callable[..., T], message: Any, **given: Any) -> T:
     return kind(**given)
 
 
-def account_to(it: NewAccount) -> pb.NewAccount:
+def _ledger_to(ledger: LedgerRef, numbers: Mapping[str, int]) -> int:
+    return numbers[ledger] if isinstance(ledger, str) else ledger
+
+
+def account_to(it: NewAccount, numbers: Mapping[str, int] = _NO_CURRENCIES) -> pb.NewAccount:
     return pb.NewAccount(
         id=None if it.id is None else ids.format_id(it.id),
         name=it.name,
-        ledger=it.ledger,
+        ledger=_ledger_to(it.ledger, numbers),
         code=it.code,
         flags=sorted(f"ACCOUNT_FLAG_{flag.name}" for flag in it.flags),
         description=it.description,
@@ -117,7 +124,7 @@ def update_to(it: AccountUpdate) -> pb.AccountUpdate:
     )
 
 
-def _add_leg(it: Leg, transaction: pb.Transaction) -> None:
+def _add_leg(it: Leg, transaction: pb.Transaction, numbers: Mapping[str, int]) -> None:
     leg = transaction.legs.add(
         kind="LEG_KIND_CAPTURE" if it.kind == "settle" else f"LEG_KIND_{it.kind.upper()}",
         debit_account=reference(it.debit),
@@ -132,7 +139,7 @@ def _add_leg(it: Leg, transaction: pb.Transaction) -> None:
         else:
             leg.original_id = reference(it.original_id)
     if it.code or it.timeout_s or it.ledger:
-        leg.code, leg.timeout_s, leg.ledger = it.code or 0, it.timeout_s or 0, it.ledger or 0
+        leg.code, leg.timeout_s, leg.ledger = it.code or 0, it.timeout_s or 0, _ledger_to(it.ledger or 0, numbers)
     if it.user_data_128 or it.user_data_64 or it.user_data_32:
         leg.user_data_128 = _wire.id_to(it.user_data_128)
         leg.user_data_64, leg.user_data_32 = it.user_data_64 or 0, it.user_data_32 or 0
@@ -153,19 +160,23 @@ def _add_leg(it: Leg, transaction: pb.Transaction) -> None:
         leg.ClearField("amount")
 
 
-def transaction_to(it: Transaction, new: Callable[..., pb.Transaction] = pb.Transaction) -> pb.Transaction:
+def transaction_to(
+    it: Transaction, new: Callable[..., pb.Transaction] = pb.Transaction, numbers: Mapping[str, int] = _NO_CURRENCIES
+) -> pb.Transaction:
     transaction = new(key=it.key, description=it.description, metadata=it.metadata or None)
     for leg in it.legs:
-        _add_leg(leg, transaction)
+        _add_leg(leg, transaction, numbers)
     return transaction
 
 
-def transactions_to(items: Iterable[Transaction]) -> pb.CreateTransactionsRequest:
+def transactions_to(
+    items: Iterable[Transaction], numbers: Mapping[str, int] = _NO_CURRENCIES
+) -> pb.CreateTransactionsRequest:
     # Built in place, because protobuf copies a message that is passed to its parent.
     request = pb.CreateTransactionsRequest()
     add = request.transactions.add
     for it in items:
-        transaction_to(it, add)
+        transaction_to(it, add, numbers)
     return request
 
 

@@ -39,6 +39,7 @@ class Core(Retries):
         self._queue_bytes = queue_bytes
         self._strict_amounts = strict_amounts
         self._scales: dict[int, int] = {}
+        self._ledger_numbers: dict[str, int] = {}
         addresses = endpoints.split(",") if isinstance(endpoints, str) else list(endpoints)
         self._start(addresses, None if cluster_id is None else ids.parse_id(ids.format_id(cluster_id)))
 
@@ -89,6 +90,14 @@ class Core(Retries):
     async def _read(self, method: str, request: Any, reply: Any, until: float | None = None) -> Any:
         any_node = request.HasField("consistency")
         return (await self._call(method, request, reply, until or self._until(None), any_node=any_node))[0]
+
+    async def _pages(self, method: str, request: Any, reply: Any) -> AsyncIterator[Any]:
+        while True:
+            page = await self._read(method, request, reply)
+            yield page
+            if not page.next_page_token:
+                return
+            request.page.token = page.next_page_token
 
     def _batched(
         self, method: Method, part: Part, until: float, unknown: Unknown | None = None

@@ -53,6 +53,7 @@ class Paid:
     """What became of a payment. It is true if the payment was made."""
 
     via: Literal["edge", "ledger", "refused"]
+    """Who decided. ``refused`` means that the edge did not accept it, and the ledger did not get it."""
     status: str
     """The edge's decision, such as ``accepted`` or ``over_cap``, or the ledger's status."""
 
@@ -63,6 +64,9 @@ class Paid:
 class EdgeCalls(LedgerCalls, RecordCalls):
     async def pay(self, payment: Payment, *, edge: str, token: str = "", deadline_s: float | None = None) -> Paid:
         """Pays at the edge with this address, using a token from ``farthing edge allow``.
+
+        Superseded by :meth:`pay_keyed`, which takes names and an idempotency key. Only this call falls back to the
+        ledger while the edge is unreachable.
 
         If the edge lacks funds or is unreachable, the ledger gets the payment under the same id. An account with
         spending caps does not fall back while the edge is unreachable.

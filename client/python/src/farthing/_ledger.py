@@ -12,11 +12,12 @@ from typing import Any
 
 from . import _chains, _packed, _transfers, _wire, amounts, errors, ids
 from ._batcher import ITEMS_MAX, Method, Part
-from ._core import Core, check_size
+from ._core import check_size
 from ._proto import accounts_pb2, ledgers_pb2, transfers_pb2
+from ._references import References
 from ._retries import Unknown
 from ._waiting import BLOCKING
-from .types import Account, AccountFlag, Ledger, Outcome, Transfer, TransferFlag
+from .types import Account, AccountFlag, Ledger, LedgerRef, Outcome, Transfer, TransferFlag
 
 _CREATE_ACCOUNTS = Method("Accounts/CreateAccounts", accounts_pb2.CreateAccountsReply, attrgetter("results"))
 _CREATE_TRANSFERS = Method("Transfers/CreateTransfers", transfers_pb2.CreateTransfersReply, attrgetter("results"))
@@ -25,23 +26,30 @@ _ACCOUNTS = Method("Accounts/LookupAccounts", accounts_pb2.LookupAccountsReply, 
 _TRANSFERS = Method("Transfers/LookupTransfers", transfers_pb2.LookupTransfersReply, attrgetter("transfers"))
 
 
-class LedgerCalls(Core):
+class LedgerCalls(References):
     async def create_ledgers(self, ledgers: Iterable[Ledger], *, deadline_s: float | None = None) -> list[Outcome]:
         """Registers ledgers. One outcome for each, in order; at most 8,189."""
         items = list(ledgers)
         if not items:
             return []
-        reply, in_doubt = await self._call(
-            "Ledgers/CreateLedgers",
-            ledgers_pb2.CreateLedgersRequest(ledgers=[_wire.ledger_to(item) for item in items]),
-            ledgers_pb2.CreateLedgersReply,
-            self._until(deadline_s),
-            lambda cause: errors.UnknownOutcome([item.number for item in items], cause),
-        )
+        try:
+            reply, in_doubt = await self._call(
+                "Ledgers/CreateLedgers",
+                ledgers_pb2.CreateLedgersRequest(ledgers=[_wire.ledger_to(item) for item in items]),
+                ledgers_pb2.CreateLedgersReply,
+                self._until(deadline_s),
+                lambda cause: errors.UnknownOutcome([item.number for item in items], cause),
+            )
+        finally:
+            # A new ledger can make a currency ambiguous.
+            self._ledger_numbers = {}
         return [_wire.outcome_from(result, doubtful=in_doubt) for result in reply.results]
 
     async def create_accounts(self, accounts: Iterable[Account], *, deadline_s: float | None = None) -> list[Outcome]:
-        """Creates accounts. One outcome for each, in order; at most 8,189."""
+        """Creates accounts without names. One outcome for each, in order; at most 8,189.
+
+        Superseded by :meth:`open_accounts`, except for linked or imported accounts.
+        """
         items = list(accounts)
         check_size("accounts", len(items), ITEMS_MAX)
         data = accounts_pb2.CreateAccountsRequest(accounts=map(_wire.account_to, items)).SerializeToString()
@@ -50,7 +58,9 @@ class LedgerCalls(Core):
     async def create_transfers(
         self, transfers: Iterable[Transfer], *, deadline_s: float | None = None
     ) -> list[Outcome]:
-        """Creates transfers. One outcome for each, in order; at most 8,189. A chain of linked ones must not be split.
+        """Creates plain transfers. One outcome for each, in order; at most 8,189. Do not split a linked chain.
+
+        This is the fast path, with numeric ids. Use :meth:`transact` for names, keys and granted credit.
 
         After a lost response the same transfers are sent again; what an earlier attempt of this call applied is
         ``created``. Raises UnknownOutcome when no response came in time.
@@ -130,7 +140,10 @@ class LedgerCalls(Core):
         stale: bool = False,
         deadline_s: float | None = None,
     ) -> list[Account | None]:
-        """Accounts by id, in the order asked; None where there is none."""
+        """Accounts by id, in the order asked; None where there is none.
+
+        Superseded by :meth:`get_accounts`, which also takes names. Its ``account`` field is this record.
+        """
         return await self._accounts(account_ids, _wire.consistency_to(min_log_index, stale), self._until(deadline_s))
 
     async def lookup_transfers(
@@ -141,12 +154,17 @@ class LedgerCalls(Core):
         stale: bool = False,
         deadline_s: float | None = None,
     ) -> list[Transfer | None]:
-        """Transfers by id, in the order asked; None where there is none."""
+        """Transfers by id, in the order asked; None where there is none.
+
+        Superseded by :meth:`get_transfers`. Its ``transfer`` field is this record.
+        """
         return await self._transfers(transfer_ids, _wire.consistency_to(min_log_index, stale), self._until(deadline_s))
 
-    async def units(self, value: amounts.Amount, ledger: int) -> int:
+    async def units(self, value: amounts.Amount, ledger: LedgerRef) -> int:
         """The integer amount of decimal text or a Decimal on a ledger; raises when it would have to be rounded."""
-        scales = await self._scales_of({ledger}, self._until(None))
+        until = self._until(None)
+        ledger = await self._ledger_number(ledger, until)
+        scales = await self._scales_of({ledger}, until)
         if ledger not in scales:
             raise errors.Refused("LEDGER_UNKNOWN", f"ledger {ledger} is not registered and has no accounts")
         return amounts.to_units(value, scales[ledger])

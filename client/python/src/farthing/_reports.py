@@ -7,17 +7,18 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Any, Literal
 
 from . import _billing_wire as wire
-from . import _wire, errors, ids
-from ._core import Core, all_rows
+from . import errors, ids
+from ._core import all_rows
 from ._proto import billing_pb2 as pb
 from ._proto.decoded_pb2 import DecodedEventPage, PollDecodedEventsRequest
 from ._proto.queries_pb2 import PageRequest
 from ._queries import ANY_ACCOUNT, ANY_TRANSFER
+from ._references import References
 from .billing import AccountRef, AccountView, BalanceChange, Event, Total, TransferView
-from .types import AccountFilter, Page, TransferFilter
+from .types import AccountFilter, LedgerRef, Page, TransferFilter
 
 
-class ReportCalls(Core):
+class ReportCalls(References):
     async def list_accounts_page(
         self,
         *,
@@ -29,13 +30,14 @@ class ReportCalls(Core):
         reversed: bool = False,
     ) -> Page[AccountView]:
         """One page of the accounts that match all arguments. A page may be empty and not be the last."""
+        until = self._until(None)
         request = pb.ListAccountsRequest(
-            filter=_wire.account_filter_to(filter),
+            filter=await self._account_filter(filter, until),
             name_prefix=name_prefix,
             metadata=metadata,
             page=PageRequest(size=size, token=token, reversed=reversed),
         )
-        reply = await self._read("Billing/ListAccounts", request, pb.AccountPage)
+        reply = await self._read("Billing/ListAccounts", request, pb.AccountPage, until)
         return Page(
             [wire.account_view(it) for it in reply.accounts], reply.next_page_token or None, reply.applied_index
         )
@@ -56,13 +58,14 @@ class ReportCalls(Core):
         reversed: bool = False,
     ) -> Page[TransferView]:
         """One page of the transfers that match all arguments, in log order."""
+        until = self._until(None)
         request = pb.ListTransfersRequest(
-            filter=transfer_filter(account, filter),
+            filter=await self._transfer_filter(filter, until, account),
             metadata=metadata,
             refund_of=wire.selector(refund_of),
             page=PageRequest(size=size, token=token, reversed=reversed),
         )
-        reply = await self._read("Billing/ListTransfers", request, pb.TransferPage)
+        reply = await self._read("Billing/ListTransfers", request, pb.TransferPage, until)
         rows = [wire.transfer_view(it) for it in reply.transfers]
         return Page(rows, reply.next_page_token or None, reply.applied_index)
 
@@ -82,7 +85,8 @@ class ReportCalls(Core):
     ) -> AsyncIterator[BalanceChange]:
         """An account's balance after each change that matches the filter."""
         request = pb.ListBalancesRequest(
-            filter=transfer_filter(account, filter), page=PageRequest(size=size, reversed=reversed)
+            filter=await self._transfer_filter(filter, self._until(None), account),
+            page=PageRequest(size=size, reversed=reversed),
         )
         async for page in self._pages("Billing/ListBalances", request, pb.BalancePage):
             for row in page.rows:
@@ -91,7 +95,7 @@ class ReportCalls(Core):
     async def totals(
         self,
         *,
-        ledger: int = 0,
+        ledger: LedgerRef = 0,
         code: int = 0,
         name_prefix: str = "",
         group_by: Literal["ledger", "code", "name", "account"] = "ledger",
@@ -101,7 +105,7 @@ class ReportCalls(Core):
     ) -> list[Total]:
         """Summed balances at one time (ns; 0 = now), sorted by ledger and group. A ledger or code of 0 means any."""
         request = pb.ListTotalsRequest(
-            ledger=ledger,
+            ledger=await self._ledger_number(ledger),
             code=code,
             name_prefix=name_prefix,
             group_by=f"GROUPING_{group_by.upper()}",
@@ -116,7 +120,7 @@ class ReportCalls(Core):
         return [totals[key] for key in sorted(totals)]
 
     async def events(
-        self, after: int = 0, *, account: AccountRef | None = None, ledger: int = 0, follow: bool = True
+        self, after: int = 0, *, account: AccountRef | None = None, ledger: LedgerRef = 0, follow: bool = True
     ) -> AsyncIterator[Event]:
         """The events after a sequence, in order and across failovers. It waits for more unless ``follow`` is false.
 
@@ -125,7 +129,7 @@ class ReportCalls(Core):
         request = pb.PollEventsRequest(
             after_sequence=after,
             account=wire.selector(account),
-            ledger=ledger,
+            ledger=await self._ledger_number(ledger),
             size=1000,
             wait_ms=2000 if follow else 0,
         )
@@ -137,7 +141,7 @@ class ReportCalls(Core):
         after: int = 0,
         *,
         account: AccountRef | None = None,
-        ledger: int = 0,
+        ledger: LedgerRef = 0,
         kinds: Sequence[str] = (),
         name_prefixes: Sequence[str] = (),
         follow: bool = True,
@@ -151,7 +155,7 @@ class ReportCalls(Core):
         request = PollDecodedEventsRequest(
             after_sequence=after,
             account=wire.selector(account),
-            ledger=ledger,
+            ledger=await self._ledger_number(ledger),
             kinds=kinds,
             name_prefixes=name_prefixes,
             size=1000,
@@ -183,17 +187,3 @@ class ReportCalls(Core):
             if not follow and request.after_sequence >= page.newest_sequence:
                 return
         raise errors.Closed("the client was closed")
-
-    async def _pages(self, method: str, request: Any, reply: Any) -> AsyncIterator[Any]:
-        while True:
-            page = await self._read(method, request, reply)
-            yield page
-            if not page.next_page_token:
-                return
-            request.page.token = page.next_page_token
-
-
-def transfer_filter(account: AccountRef | None, filter: TransferFilter) -> Any:
-    message = _wire.transfer_filter_to(filter)
-    message.account_id = wire.selector(account) or message.account_id
-    return message

@@ -117,7 +117,7 @@ def transfer_to(transfer: Transfer, scale: int | None) -> transfers_pb2.Transfer
     elif transfer.amount or TransferFlag.VOID_PENDING_TRANSFER not in transfer.flags:
         if transfer.amount and scale is None and (transfer.ledger or transfer.pending_id):
             # It travels as text in the ledger's unit: 321 cents would be read as 321 dollars.
-            raise ValueError(f"amount {transfer.amount} requires an existing ledger, even in a post")
+            raise ValueError(f"amount {transfer.amount} requires an existing ledger, even in a capture")
         message.amount = amounts.to_text(amounts.to_units(transfer.amount, scale or 0), scale or 0)
     return message
 
@@ -170,29 +170,25 @@ def consistency_to(min_log_index: int | None, stale: bool) -> common_pb2.Consist
     return None
 
 
-def transfer_filter_to(filter: TransferFilter) -> queries_pb2.TransferFilter:
+def transfer_filter_to(filter: TransferFilter, account: str, ledger: int | None) -> queries_pb2.TransferFilter:
     if filter.side not in _SIDES:
         raise ValueError(f"{filter.side!r} is not a side: use debit or credit")
-    return queries_pb2.TransferFilter(
-        account_id="" if filter.account_id is None else ids.format_id(filter.account_id),
-        side=_SIDES[filter.side],
-        **_common(filter),
-    )
+    return queries_pb2.TransferFilter(account_id=account, side=_SIDES[filter.side], **_common(filter, ledger))
 
 
-def account_filter_to(filter: AccountFilter) -> queries_pb2.AccountFilter:
-    return queries_pb2.AccountFilter(**_common(filter))
+def account_filter_to(filter: AccountFilter, ledger: int | None) -> queries_pb2.AccountFilter:
+    return queries_pb2.AccountFilter(**_common(filter, ledger))
 
 
-def _common(filter: Any) -> dict[str, Any]:
+def _common(filter: Any, ledger: int | None) -> dict[str, Any]:
     data = None if filter.user_data_128 is None else ids.format_id(filter.user_data_128)
     # Nothing has ledger or code 0, but on the wire 0 means "any". Ask for a time after every timestamp instead.
-    matches_nothing = 0 in (filter.ledger, filter.code)
+    matches_nothing = 0 in (ledger, filter.code)
     return {
         "user_data_128": data,
         "user_data_64": filter.user_data_64,
         "user_data_32": filter.user_data_32,
-        "ledger": filter.ledger or 0,
+        "ledger": ledger or 0,
         "code": filter.code or 0,
         "timestamp_min": 1 << 63 if matches_nothing else filter.timestamp_min,
         "timestamp_max": 0 if matches_nothing else filter.timestamp_max or 0,

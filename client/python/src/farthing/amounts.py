@@ -5,7 +5,7 @@ from __future__ import annotations
 from decimal import Decimal
 
 MAX = (1 << 128) - 1
-"""The largest amount, in the smallest unit. In a post: all of it; in a balancing transfer: as much as possible."""
+"""The largest amount, in the smallest unit. In a capture: the whole hold; when balancing: as much as possible."""
 
 Amount = int | str | Decimal
 """An integer counts the ledger's smallest unit; text and Decimal are in the ledger's unit."""

@@ -11,10 +11,10 @@ from typing_extensions import Self, Unpack
 
 from .errors import FarthingError, Refused, UnknownOutcome, declined
 from .ids import Id
-from .types import Account, AccountFlag, Transfer
+from .types import Account, AccountFlag, LedgerRef, Transfer
 
 Money = Decimal | str
-"""Such as ``"12.50"``. A float is refused, and so is an integer, which means minor units elsewhere."""
+"""Such as ``"12.50"``. A float raises TypeError, and so does an integer, which means minor units elsewhere."""
 AccountRef = str | Id
 """An account's name or id."""
 OnShortfall = Literal["decline", "collect", "debt"]
@@ -25,7 +25,8 @@ class NewAccount:
     """An account with a unique, permanent name such as ``users:42:wallet``."""
 
     name: str
-    ledger: int
+    ledger: LedgerRef
+    """A currency such as ``"USD"``, or the ledger's number."""
     _: KW_ONLY
     overdraft_limit: Money | None = None
     """How far debits may exceed credits. ``"0"`` makes a prepaid wallet."""
@@ -70,7 +71,7 @@ class LegOptions(TypedDict, total=False):
     """The fields of Leg that its static methods pass on."""
 
     code: int
-    ledger: int
+    ledger: LedgerRef
     spender: str
     fallback_accounts: Sequence[AccountRef]
     on_shortfall: OnShortfall
@@ -84,7 +85,10 @@ class LegOptions(TypedDict, total=False):
 
 @dataclass(frozen=True)
 class Leg:
-    """One movement in a transaction. The static methods build the usual ones."""
+    """One step of a transaction, which books a transfer. Build it with a static method.
+
+    ``capture``, ``settle``, ``void`` and ``refund`` take their original as ``ByKey(key)`` or as a transfer id.
+    """
 
     kind: Literal["transfer", "hold", "capture", "settle", "void", "refund"]
     _: KW_ONLY
@@ -94,8 +98,8 @@ class Leg:
     original_id: Id | str | ByKey = ""
     timeout_s: int = 0
     code: int = 0
-    ledger: int = 0
-    """If set, the leg fails on any other ledger."""
+    ledger: LedgerRef = 0
+    """A currency or number. If set, the leg is declined on any other ledger."""
     user_data_128: Id = 0
     user_data_64: int = 0
     user_data_32: int = 0
@@ -131,7 +135,7 @@ class Leg:
 
     @staticmethod
     def capture(hold_id: Id | str | ByKey, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
-        """Posts the amount, by default the whole hold, and releases the rest."""
+        """Charges at most the held amount, by default all of it, and releases the rest."""
         return Leg("capture", original_id=hold_id, amount=amount, **options)
 
     @staticmethod
@@ -146,7 +150,7 @@ class Leg:
 
     @staticmethod
     def refund(transfer_id: Id | str | ByKey, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
-        """Returns money that a transfer or capture moved, by default all that remains."""
+        """Returns money that a transfer, capture or settlement moved, by default all that remains."""
         return Leg("refund", original_id=transfer_id, amount=amount, **options)
 
 
@@ -309,13 +313,18 @@ class AccountView:
 
 @dataclass(frozen=True)
 class Hold:
-    """The state of a hold: ``open``, ``posted``, ``voided`` or ``expired``."""
+    """The state of a hold: ``open``, ``posted`` (captured or settled), ``voided`` or ``expired``."""
 
     state: str
     resolved_by: int | None
     posted_amount: Decimal | None
     expires_at: int | None
     payee_controls: bool = False
+
+    @property
+    def captured_amount(self) -> Decimal | None:
+        """How much of the hold was captured. It equals ``posted_amount``."""
+        return self.posted_amount
 
 
 @dataclass(frozen=True)

@@ -13,6 +13,7 @@ from ._proto import books_pb2 as pb
 from ._proto.queries_pb2 import PageRequest
 from ._reports import ReportCalls
 from .billing import AccountRef
+from .types import LedgerRef
 
 ReportTime = str | int | date
 """A month such as ``"2026-12"``, a date, a datetime or a timestamp in ns. A naive datetime is in the report's zone."""
@@ -24,7 +25,7 @@ class ReportAccounts:
 
     account: AccountRef | None = None
     name_prefix: str = ""
-    ledger: int = 0
+    ledger: LedgerRef = 0
     code: int = 0
     group_by: Literal["ledger", "code", "name", "account"] = "ledger"
     name_depth: int = 1
@@ -160,7 +161,7 @@ class BookCalls(ReportCalls):
         progress: OnProgress | None = None,
     ) -> AsyncIterator[PeriodRow]:
         """Opening and closing balances by period. Its cost does not depend on the number of transfers."""
-        request = pb.ListPeriodsRequest(accounts=_accounts(accounts), range=range_to(range))
+        request = pb.ListPeriodsRequest(accounts=await self._report_accounts(accounts), range=range_to(range))
         async for page in self._report("ListPeriods", request, pb.PeriodPage, size, progress):
             for row in page.rows:
                 yield wire.view(PeriodRow, row)
@@ -175,7 +176,9 @@ class BookCalls(ReportCalls):
         progress: OnProgress | None = None,
     ) -> AsyncIterator[LiabilityRow]:
         """Cash, credit and debt at the end of ``as_of``. Without an account, prefix or code, it covers all wallets."""
-        request = pb.ListLiabilitiesRequest(accounts=_accounts(accounts), as_of=_time(as_of), time_zone=time_zone)
+        request = pb.ListLiabilitiesRequest(
+            accounts=await self._report_accounts(accounts), as_of=_time(as_of), time_zone=time_zone
+        )
         async for page in self._report("ListLiabilities", request, pb.LiabilityPage, size, progress):
             for row in page.rows:
                 yield wire.view(LiabilityRow, row)
@@ -193,7 +196,7 @@ class BookCalls(ReportCalls):
     ) -> UsagePage:
         """One page of sums of transfers, net of refunds. With one account, it is a summarised statement."""
         request = pb.ListUsageRequest(
-            accounts=_accounts(accounts),
+            accounts=await self._report_accounts(accounts),
             range=range_to(range),
             by_transaction=by_transaction,
             by_spender=by_spender,
@@ -240,7 +243,10 @@ class BookCalls(ReportCalls):
     ) -> AsyncIterator[JournalLine]:
         """An entry for each period and ledger, with a line for each group. By default, accounts are grouped by name."""
         request = pb.ListJournalRequest(
-            accounts=_accounts(accounts), range=range_to(range), include_opening=include_opening, decimals=decimals
+            accounts=await self._report_accounts(accounts),
+            range=range_to(range),
+            include_opening=include_opening,
+            decimals=decimals,
         )
         async for page in self._report("ListJournal", request, pb.JournalPage, size, progress):
             for line in page.lines:
@@ -261,7 +267,7 @@ class BookCalls(ReportCalls):
         if not format:
             raise ValueError("the format must be csv or hledger")
         request = pb.ListJournalRequest(
-            accounts=_accounts(accounts),
+            accounts=await self._report_accounts(accounts),
             range=range_to(range),
             include_opening=include_opening,
             decimals=decimals,
@@ -269,6 +275,17 @@ class BookCalls(ReportCalls):
         )
         pages = self._report("ListJournal", request, pb.JournalPage, size, progress)
         return "".join([page.text async for page in pages])
+
+    async def _report_accounts(self, accounts: ReportAccounts) -> pb.ReportAccounts:
+        return pb.ReportAccounts(
+            account=wire.selector(accounts.account),
+            name_prefix=accounts.name_prefix,
+            ledger=await self._ledger_number(accounts.ledger),
+            code=accounts.code,
+            group_by=f"GROUPING_{accounts.group_by.upper()}",
+            name_depth=accounts.name_depth,
+            account_key=accounts.account_key,
+        )
 
     async def _report(
         self, method: str, request: Any, reply: Any, size: int, progress: OnProgress | None
@@ -288,15 +305,3 @@ def _time(time: ReportTime | None) -> str:
 
 def range_to(it: ReportRange) -> pb.ReportRange:
     return pb.ReportRange(since=_time(it.since), until=_time(it.until), period=it.period, time_zone=it.time_zone)
-
-
-def _accounts(it: ReportAccounts) -> pb.ReportAccounts:
-    return pb.ReportAccounts(
-        account=wire.selector(it.account),
-        name_prefix=it.name_prefix,
-        ledger=it.ledger,
-        code=it.code,
-        group_by=f"GROUPING_{it.group_by.upper()}",
-        name_depth=it.name_depth,
-        account_key=it.account_key,
-    )

@@ -33,13 +33,26 @@ class _BlockingCalls(AsyncClient):
 
 
 class Client:
-    """Calls to a cluster. Any thread may use it; close it, or use it in a ``with``.
+    """A connection to a cluster. Share one between threads. Close it, or use it in a ``with``.
+
+    Most applications need three calls:
+
+    - ``open_accounts`` opens named accounts. ``NewAccount("users:42", "USD", overdraft_limit="0")`` is a wallet.
+    - ``transact`` books legs under an idempotency key, all or none: ``Leg.transfer``, ``Leg.hold``, ``Leg.settle`` and
+      ``Leg.refund``. ``ByKey`` names the hold or the payment by the key that booked it.
+    - ``get_wallet`` reads a wallet's cash, credit and limits.
+
+    ``transact`` raises Declined if the ledger declines the transaction, and the key keeps that result. It raises
+    Refused if the request is invalid or not permitted, and the key stays unused. After UnknownOutcome, repeat the call.
+
+    Calls take an account's name or id, and a ledger's currency or number. Only the records of plain transfers
+    (Account and Transfer) and the ``lookup_`` calls need ids and numbers.
 
     ``identity`` is a directory from ``farthing cert client``, or Certificates. The files may be renewed at any time,
     for the same principal. Without an identity the client uses plaintext, which only ``--insecure`` nodes accept.
     With ``api_key``, calls have the roles and idempotency keys of that key's client.
 
-    ``deadline_s`` holds for every call that names none. Reads are linearizable; with ``min_log_index`` they see at
+    ``deadline_s`` is the default for every call. Reads are linearizable; with ``min_log_index`` they see at
     least that index, on any node, and with ``stale`` whatever a node has applied.
 
     Concurrent calls share requests. Each kind of call queues up to ``queue_bytes``; further calls wait.

@@ -1,7 +1,9 @@
-"""What can go wrong with a call.
+"""The errors of a call.
 
-A refused *item* is not here: it is an Outcome with its status. The line that matters most runs between UnknownOutcome
-and the others: after every other error nothing of the call was or will be applied.
+Declined means that the ledger decided, and the key keeps that result. Refused means that the request was invalid or not
+permitted, and its key is unused. Only after UnknownOutcome may the call have been applied.
+
+A batch call does not raise for a declined item. It returns that item's status.
 """
 
 from __future__ import annotations
@@ -68,7 +70,7 @@ class FieldViolation:
 
 
 class Refused(FarthingError):
-    """The server refused the call as a whole; nothing was applied.
+    """The request was invalid or not permitted. Nothing was applied, and the call used no key.
 
     As the ``refusal`` of a result, the reason ``ARCHIVED`` means that an earlier call applied the key.
     """
@@ -76,7 +78,7 @@ class Refused(FarthingError):
     def __init__(self, reason: str, message: str, violations: list[FieldViolation] | None = None) -> None:
         super().__init__(reason, message, violations)
         self.reason = reason
-        """Stable text for programs, such as ``TOO_LARGE``."""
+        """Stable text for programs, such as ``PERMISSION_DENIED``, ``LEDGER_UNKNOWN`` or ``LEDGER_AMBIGUOUS``."""
         self.violations = violations or []
         """Refused fields, when the reason is ``INVALID_FIELD``."""
 
@@ -102,7 +104,10 @@ class AmountWarning(UserWarning):
 
 
 class Declined(FarthingError):
-    """The ledger declined a keyed write; nothing was applied."""
+    """The ledger declined a keyed write.
+
+    No money moved. The key keeps this result, so another attempt needs a new key.
+    """
 
     result: TransactionResult | None = None
     """For a transaction or a wallet change: its result, with ``balances`` and ``exceeded_limit``."""

@@ -17,10 +17,10 @@ from ._proto import lifecycle_pb2 as pb
 from ._proto.billing_pb2 import TransactionResults
 from ._proto.queries_pb2 import PageRequest
 from ._queries import ANY_TRANSFER
-from ._reports import ReportCalls, transfer_filter
+from ._reports import ReportCalls
 from .billing import AccountRef, BalanceChange, ByKey, TransactionResult
 from .ids import Id
-from .types import Page, TransferFilter
+from .types import LedgerRef, Page, TransferFilter
 
 # These requests have no list, so they cannot be merged.
 _STATE = Method("Lifecycle/ChangeAccountState", TransactionResults, attrgetter("results"), weight_max=1)
@@ -126,12 +126,13 @@ class LifecycleCalls(BillingCalls, ReportCalls):
         reversed: bool = False,
     ) -> StatementPage:
         """One page of a statement. The filter's times set the period, and its other fields only select rows."""
+        until = self._until(None)
         request = pb.ListStatementRequest(
-            filter=transfer_filter(account, filter),
+            filter=await self._transfer_filter(filter, until, account),
             posted_only=posted_only,
             page=PageRequest(size=size, token=token, reversed=reversed),
         )
-        reply = await self._read("Lifecycle/ListStatement", request, pb.StatementPage)
+        reply = await self._read("Lifecycle/ListStatement", request, pb.StatementPage, until)
         rows = [wire.balance_change(row) for row in reply.rows]
         summary = wire.view(StatementSummary, reply.summary) if reply.HasField("summary") else None
         return StatementPage(rows, reply.next_page_token or None, reply.applied_index, summary)
@@ -145,13 +146,16 @@ class LifecycleCalls(BillingCalls, ReportCalls):
         account: AccountRef | None = None,
         *,
         status: str = "",
-        ledger: int = 0,
+        ledger: LedgerRef = 0,
         size: int = 0,
         reversed: bool = False,
     ) -> AsyncIterator[PayoutView]:
         """The payouts that the caller may see, oldest first, including those of other clients."""
         request = pb.ListPayoutsRequest(
-            account=wire.selector(account), status=status, ledger=ledger, page=PageRequest(size=size, reversed=reversed)
+            account=wire.selector(account),
+            status=status,
+            ledger=await self._ledger_number(ledger),
+            page=PageRequest(size=size, reversed=reversed),
         )
         async for page in self._pages("Lifecycle/ListPayouts", request, pb.PayoutPage):
             for payout in page.payouts:

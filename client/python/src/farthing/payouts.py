@@ -13,9 +13,10 @@ from . import _billing_wire as wire
 from . import errors, ids
 from ._core import all_rows
 from ._gateway import Gateway
+from ._references import only_ledger
 from ._waiting import BLOCKING, blocking, iterating
 from .billing import AccountRef, Money
-from .types import Page
+from .types import LedgerRef, Page
 
 
 @dataclass(frozen=True)
@@ -100,7 +101,7 @@ class AsyncPayouts(Gateway):
         expires_in_s: int | None = None,
         deadline_s: float | None = None,
     ) -> Payout:
-        """Reserves the funds and starts a payout, at most once per key. A repeat returns its current state.
+        """Holds the funds and creates a payout, at most once per key. A repeat returns its current state.
 
         Workers keep trying for ``expires_in_s``, a day by default. Raises as ``Client.transact`` does.
         """
@@ -143,7 +144,7 @@ class AsyncPayouts(Gateway):
         account: AccountRef | None = None,
         *,
         status: str = "",
-        ledger: int = 0,
+        ledger: LedgerRef = 0,
         size: int = 0,
         reversed: bool = False,
     ) -> AsyncIterator[PayoutSummary]:
@@ -157,10 +158,23 @@ class AsyncPayouts(Gateway):
         }
 
         async def page(cursor: str) -> Page[PayoutSummary]:
+            # The gateway reads digits as a ledger's number.
+            if isinstance(text := search["ledger"], str) and not text.isdigit():
+                search["ledger"] = only_ledger(text, await self._currencies())
             query = urlencode({name: value for name, value in {**search, "cursor": cursor}.items() if value})
             return await self._request(f"/v1/payouts?{query}", _page, None)
 
         return all_rows(page)
+
+    async def _currencies(self) -> dict[int, str]:
+        """The currency of every ledger, by number."""
+
+        async def page(cursor: str) -> Page[tuple[int, str]]:
+            return await self._request(
+                "/v1/ledgers" + (f"?{urlencode({'cursor': cursor})}" if cursor else ""), _ledgers, None
+            )
+
+        return {number: currency async for number, currency in all_rows(page)}
 
 
 class _BlockingPayouts(AsyncPayouts):
@@ -200,6 +214,10 @@ def _payout(body: Any) -> Payout:
     if address := values["payee_address"]:
         values["payee_address"] = PostalAddress(**_fields(PostalAddress, address))
     return Payout(**values)
+
+
+def _ledgers(body: Any) -> Page[tuple[int, str]]:
+    return Page([(row["number"], row["currency"] or "") for row in body["data"]], body["next_cursor"], 0)
 
 
 def _page(body: Any) -> Page[PayoutSummary]:

@@ -19,6 +19,7 @@ from ._reports import ReportCalls
 from .billing import AccountRef, Money, Result, SpendingLimit
 from .errors import FarthingError, declined
 from .ids import Id
+from .types import LedgerRef
 
 _CHANGE = Method("Streams/ChangeStreams", pb.StreamResults, attrgetter("results"), weight_max=1000)
 _GET = Method("Streams/GetStreams", pb.StreamPage, attrgetter("streams"), weight_max=1000)
@@ -105,11 +106,14 @@ class StreamCalls(BillingCalls, ReportCalls):
         return [wire.view(StreamView, stream) if stream.id else None for stream in found]
 
     async def list_streams(
-        self, account: AccountRef | None = None, *, state: str = "", ledger: int = 0, size: int = 0
+        self, account: AccountRef | None = None, *, state: str = "", ledger: LedgerRef = 0, size: int = 0
     ) -> AsyncIterator[StreamView]:
         """The streams that match all arguments, oldest first. The account may be the payer or the payee."""
         request = ListStreamsRequest(
-            account=wire.selector(account), state=state, ledger=ledger, page=PageRequest(size=size)
+            account=wire.selector(account),
+            state=state,
+            ledger=await self._ledger_number(ledger),
+            page=PageRequest(size=size),
         )
         async for page in self._pages("Lifecycle/ListStreams", request, pb.StreamPage):
             for stream in page.streams:

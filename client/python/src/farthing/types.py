@@ -9,6 +9,9 @@ from typing import Generic, TypeVar
 from . import ids
 from .ids import Id, to_int
 
+LedgerRef = int | str
+"""A ledger's number, or its currency such as ``"USD"`` if exactly one ledger has that currency."""
+
 
 class _Omitted(int):
     """A zero that the caller did not write."""
@@ -65,7 +68,7 @@ class Balances:
 
 @dataclass(frozen=True, init=False)
 class Account:
-    """An account of one ledger."""
+    """The record of an account, with numeric ids and minor units. Most applications open a NewAccount instead."""
 
     id: int = field(default_factory=ids.new)
     ledger: int = 0
@@ -105,23 +108,23 @@ class Account:
 
 
 ALL = "all"
-"""As an amount: with a post, the full pending amount."""
+"""As an amount: with ``POST_PENDING_TRANSFER``, the whole hold."""
 AS_MUCH_AS_POSSIBLE = "as much as possible"
 """As an amount: with a balancing transfer, as much as the account's limit allows."""
 
 
 @dataclass(frozen=True, init=False)
 class Transfer:
-    """A movement of one amount between two accounts of one ledger."""
+    """A plain transfer: the fast path, with numeric ids and minor units. Most applications use Leg instead."""
 
     id: int = field(default_factory=ids.new)
     debit_account_id: int = 0
-    """0 = inherited from the pending transfer (posts and voids only)."""
+    """0 = inherited from the hold (captures and voids only)."""
     credit_account_id: int = 0
-    """0 = inherited from the pending transfer (posts and voids only)."""
+    """0 = inherited from the hold (captures and voids only)."""
     amount: int | str = _OMITTED
-    """In the smallest unit; or ALL, or AS_MUCH_AS_POSSIBLE. A post without one posts ALL; a balancing transfer requires
-    one. A Decimal counts the ledger's unit instead, and causes an AmountWarning."""
+    """In the smallest unit; or ALL, or AS_MUCH_AS_POSSIBLE. A capture without one takes ALL; a balancing transfer
+    requires one. A Decimal counts the ledger's unit instead, and causes an AmountWarning."""
     pending_id: int = 0
     ledger: int = 0
     code: int = 0
@@ -169,7 +172,7 @@ class Transfer:
 
 @dataclass(frozen=True)
 class Outcome:
-    """What became of one item. A refused item is an outcome, not an error."""
+    """What became of one item. A declined item is an outcome, not an error."""
 
     status: str
     """Such as ``created``, ``exists`` or ``exceeds_credits``."""
@@ -197,13 +200,14 @@ class Outcome:
 class TransferFilter:
     """Which transfers; what is None matches all."""
 
-    account_id: Id | None = None
+    account_id: Id | str | None = None
+    """An account's name or id. An unknown account matches nothing."""
     side: str | None = None
     """Where that account stands: ``debit`` or ``credit``."""
     user_data_128: Id | None = None
     user_data_64: int | None = None
     user_data_32: int | None = None
-    ledger: int | None = None
+    ledger: LedgerRef | None = None
     code: int | None = None
     timestamp_min: int = 0
     timestamp_max: int | None = None
@@ -216,7 +220,7 @@ class AccountFilter:
     user_data_128: Id | None = None
     user_data_64: int | None = None
     user_data_32: int | None = None
-    ledger: int | None = None
+    ledger: LedgerRef | None = None
     code: int | None = None
     timestamp_min: int = 0
     timestamp_max: int | None = None
@@ -228,14 +232,14 @@ class BalanceRow:
 
     timestamp: int
     transfer: Transfer
-    """The one carried out, or the pending one that expired."""
+    """The booked transfer, or the hold that expired."""
     expired: bool
     balances: Balances
 
 
 @dataclass(frozen=True)
 class SumRow:
-    """Sums of the settled transfers of an account in one period."""
+    """Sums of the transfers and captures of an account in one period."""
 
     period_start: int = 0
     """ns; 0 when time is not parted."""

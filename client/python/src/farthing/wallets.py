@@ -87,7 +87,7 @@ class SetAlert:
     """Funds must reach this before the next event. By default, a fifth above the threshold."""
     _: KW_ONLY
     ignore_holds: bool = False
-    """Count held funds too, so that only posted charges cause an event. ``rearm_at`` then defaults to ``below``."""
+    """Count held funds too, so that a hold alone causes no event. ``rearm_at`` then defaults to ``below``."""
 
 
 WalletChange = GrantCredit | RevokeCredit | SetLimit | SetAlert
