@@ -1,23 +1,47 @@
-"""Runs the Python samples of the manual. The blocks of one page form one program."""
+"""Runs the Python samples of the manual. The blocks of one page form one program, which gets an empty ledger."""
 
+import os
 import pathlib
 import re
 import subprocess
 import sys
+import textwrap
+
+import farthing
+import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-PAGES = [ROOT / "README.md", ROOT / "client/python/README.md", *sorted(ROOT.glob("docs/coding/**/*.md"))]
+GUIDES = [ROOT / "client/python/README.md", *sorted(ROOT.glob("docs/coding/**/*.md"))]
+
+
+def program(page):
+    return "\n".join(re.findall(r"^```python\n(.*?)^```", page.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL))
+
+
+def run(command, directory, settings=None):
+    environment = os.environ | (settings or {})
+    done = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, timeout=120)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
 
 
 def test_samples_run(cluster, tmp_path):
-    # The samples get their connection as the README says: from the output of `farthing cluster env`.
+    # The sample gets its connection as the README says: from the output of `farthing cluster env`.
     script = cluster.run("cluster", "env") + '\nexec "$0" -c "$1"'
-    ran = set()
-    for page in PAGES:
-        blocks = re.findall(r"^```python\n(.*?)^```", page.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL)
-        if blocks:
-            command = ["sh", "-c", script, sys.executable, "\n".join(blocks)]
-            done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=120)
-            assert done.returncode == 0, f"{page}: {done.stderr}"
-            ran.add(page.name)
-    assert ran >= {"README.md", "python.md"}
+    sample = program(ROOT / "README.md") or program(ROOT / "client/python/README.md")
+    assert sample and program(ROOT / "docs/coding/python.md")
+    run(["sh", "-c", script, sys.executable, sample], tmp_path)
+
+
+@pytest.mark.parametrize("page", list(filter(program, GUIDES)), ids=lambda page: str(page.relative_to(ROOT)))
+def test_samples_run_in_guide(page, dev, tmp_path):
+    settings = {"FARTHING_ENDPOINTS": ",".join(dev["endpoints"]), "FARTHING_IDENTITY": dev["identity"]}
+    run([sys.executable, "-c", program(page)], tmp_path, settings)
+
+
+def test_the_sample_of_the_package_docstring_runs(dev, capsys):
+    [sample] = re.findall(r"::\n\n((?:    .*\n|\n)+)", farthing.__doc__)
+    with farthing.Client(dev["endpoints"], identity=dev["identity"], deadline_s=60) as client:
+        assert all(client.create_ledgers([farthing.Ledger(840, "USD", scale=6)]))
+    exec(textwrap.dedent(sample), {"endpoints": dev["endpoints"], "directory": dev["identity"]})
+    assert capsys.readouterr().out == "4.996800\n"
