@@ -18,7 +18,7 @@ from farthing import Client, Leg, NewAccount, Refused
 from metered.calls import Calls
 from metered.settings import LEDGER, PROMOTIONS, PROVIDER, REVENUE, STRIPE
 from simulation import audit
-from simulation.__main__ import VICTIMS, now
+from simulation.__main__ import CALLS_MIN, VICTIMS, now
 from simulation.bank import Bank
 from simulation.customers import Customers
 from simulation.stack import ENVIRONMENT, EXAMPLE, Stack, endpoints, farthing
@@ -63,6 +63,12 @@ def test_a_month_with_crashes(request: pytest.FixtureRequest, tmp_path: Path) ->
     finally:
         if CALLS != SHORT:
             farthing(directory, "cluster", "down")
+
+
+def test_a_month_with_the_fewest_calls(tmp_path: Path) -> None:
+    command = [sys.executable, "-m", "simulation", tmp_path / "month", f"--calls={CALLS_MIN}"]
+    done = subprocess.run(command, cwd=EXAMPLE, env=ENVIRONMENT, stdout=subprocess.PIPE, text=True)
+    assert done.returncode == 0 and f"{CALLS_MIN} calls in" in done.stdout
 
 
 @pytest.mark.parametrize(

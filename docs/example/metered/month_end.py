@@ -11,7 +11,17 @@ from pathlib import Path
 
 from farthing import Client, Payouts, ReportAccounts, ReportRange
 
-from .settings import CENT, CUSTOMERS, LEDGER, OUR_BANK_ACCOUNT, PROVIDER, PROVIDER_BANK_ACCOUNT, REVENUE, connect, sign
+from .settings import (
+    CENT,
+    CURRENCY,
+    CUSTOMERS,
+    OUR_BANK_ACCOUNT,
+    PROVIDER,
+    PROVIDER_BANK_ACCOUNT,
+    REVENUE,
+    connect,
+    sign,
+)
 
 PAYOUT_CODE = 20
 
@@ -31,7 +41,7 @@ def pay_provider(client: Client, start_ns: int, end_ns: int) -> None:
             sign(f"payout/{start_ns}"),
             PROVIDER,
             amount,
-            "EUR",
+            CURRENCY,
             payer=OUR_BANK_ACCOUNT,
             payee=PROVIDER_BANK_ACCOUNT,
             remittance="Revenue share",
@@ -68,7 +78,7 @@ def write_books(client: Client, start_ns: int, end_ns: int, directory: Path) -> 
     write_csv(directory / "liabilities.csv", "cash credit expired_credit debt", rows)
 
     # An account with the metadata key gl_account has its own line. Others are grouped by the first part of their name.
-    accounts, period = ReportAccounts(ledger=LEDGER, account_key="gl_account"), ReportRange(start_ns, end_ns)
+    accounts, period = ReportAccounts(ledger=CURRENCY, account_key="gl_account"), ReportRange(start_ns, end_ns)
     (directory / "journal.csv").write_text(client.export_journal("csv", accounts, period), encoding="utf-8")
 
 

@@ -6,7 +6,7 @@ from os import environ
 
 from farthing import Client, Party
 
-LEDGER = 978
+LEDGER, CURRENCY = 978, "EUR"  # Only the setup needs the number.
 WALLET_CODE = 10  # Accounts with this code receive bank deposits; see rails.toml.
 CUSTOMERS = "customers:"
 CUSTOMER_NAME = "[a-z0-9-]{1,40}"

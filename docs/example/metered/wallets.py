@@ -8,7 +8,7 @@ from typing import Any
 from farthing import AccountUpdate, Declined, GrantCredit, NewAccount, SetAlert, SetLimit
 
 from .gateway import JsonClient
-from .settings import CUSTOMERS, DEPOSIT_BONUS, LEDGER, PROMOTIONS, REVENUE, WALLET_CODE, connect
+from .settings import CURRENCY, CUSTOMERS, DEPOSIT_BONUS, PROMOTIONS, REVENUE, WALLET_CODE, connect
 
 
 class Wallets:
@@ -18,7 +18,7 @@ class Wallets:
 
     def sign_up(self, customer: str, monthly_limit: str, alert_below: str, credit_life_s: int) -> None:
         wallet, plan = CUSTOMERS + customer, {"credit_life_s": str(credit_life_s)}
-        new = NewAccount(wallet, LEDGER, code=WALLET_CODE, overdraft_limit="0", metadata=plan)
+        new = NewAccount(wallet, CURRENCY, code=WALLET_CODE, overdraft_limit="0", metadata=plan)
         self.client.open_accounts([new])[0].check()
         self.client.change_wallet(SetLimit(f"limit/{customer}", wallet, monthly_limit, "month"))
         self.client.change_wallet(SetAlert(f"alert/{customer}", wallet, alert_below, ignore_holds=True))

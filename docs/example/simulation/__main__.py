@@ -1,6 +1,7 @@
 """Runs one month of the metered API on this machine, and audits it."""
 
 import argparse
+import math
 import shutil
 import signal
 import time
@@ -19,7 +20,8 @@ from .customers import DORMANT, REGULAR, Customers
 from .stack import Stack
 
 VICTIMS = ["leader", "gateway", "worker", "application", "sink", "webhook", "edge"]
-CALLERS_MAX = 128
+CALLS_MIN = 20
+CALLERS_MIN, CALLERS_MAX = 4, 128
 ROUND_CALLS_MAX = 5_000
 
 
@@ -40,14 +42,15 @@ def make_calls(stack: Stack, customers: Customers, calls: int, kill: bool) -> No
     for number in range(len(REGULAR)):
         customers.call(number)
     numbers = range(len(REGULAR), calls)
-    size = min(len(numbers) // len(VICTIMS) + 1, ROUND_CALLS_MAX)
-    rounds = range(0, len(numbers), size)
+    # Each victim needs a round, however few the calls are.
+    rounds = max(len(VICTIMS), math.ceil(len(numbers) / ROUND_CALLS_MAX))
     webhooks = processor.month_of_webhooks(stack, DORMANT)
-    pool = ThreadPoolExecutor(min(calls // 40, CALLERS_MAX))
+    pool = ThreadPoolExecutor(min(max(calls // 40, CALLERS_MIN), CALLERS_MAX))
     try:
-        for index, first in enumerate(rounds):
-            futures = [pool.submit(processor.deliver, stack, webhook) for webhook in webhooks[index :: len(rounds)]]
-            futures += [pool.submit(customers.call, number) for number in numbers[first : first + size]]
+        for index in range(rounds):
+            first, end = (len(numbers) * position // rounds for position in (index, index + 1))
+            futures = [pool.submit(processor.deliver, stack, webhook) for webhook in webhooks[index::rounds]]
+            futures += [pool.submit(customers.call, number) for number in numbers[first:end]]
             futures[len(futures) // 10].result()
             if kill:
                 stack.crash(VICTIMS[index % len(VICTIMS)])
@@ -123,11 +126,11 @@ def run(stack: Stack, calls: int, kill: bool) -> list[str]:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m simulation", description=__doc__)
     parser.add_argument("directory", type=Path, help="a new directory for all data and logs")
-    parser.add_argument("--calls", type=int, default=1_000, help="at least 1000, the default")
+    parser.add_argument("--calls", type=int, default=1_000, help=f"1000 by default, and at least {CALLS_MIN}")
     parser.add_argument("--kill", action="store_true", help="kill the leader, each service and the application")
     options = parser.parse_args()
-    if options.calls < 1_000:
-        parser.error("--calls must be at least 1000")
+    if options.calls < CALLS_MIN:
+        parser.error(f"--calls must be at least {CALLS_MIN}")
     if options.directory.exists():
         parser.error(f"{options.directory} already exists")
     if not shutil.which("farthing") or not shutil.which("farthing-edge"):

@@ -13,6 +13,8 @@ from .stack import Stack
 # One reaches its monthly limit. Another never calls, so its credit expires.
 CAPPED, DORMANT = "capped", "dormant"
 REGULAR = [f"team-{number}" for number in range(1, 9)]
+# The alert is at half a deposit, which must cover the hold of the longest text.
+TOP_UP_MIN = 6 * CENT
 WORDS = "account balance bank cash cent charge credit debit deposit fee hold ledger limit payout refund wallet".split()
 
 
@@ -20,7 +22,7 @@ class Customers:
     def __init__(self, stack: Stack, bank: Bank, calls: int) -> None:
         self.stack, self.bank, self.api = stack, bank, JsonClient(stack.url)
         # A call has about ten keywords, so each customer needs three or four deposits.
-        self.top_up = (KEYWORD_PRICE * 10 * calls / len(REGULAR) / 3).quantize(CENT)
+        self.top_up = max((KEYWORD_PRICE * 10 * calls / len(REGULAR) / 3).quantize(CENT), TOP_UP_MIN)
         self.tokens: dict[str, str] = {}
         self.notices: dict[str, str | None] = {}
         self.receipts: dict[str, str] = {}
