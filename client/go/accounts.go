@@ -37,6 +37,7 @@ type Account struct {
 }
 
 // CreateAccounts creates up to 8,189 accounts without names, and returns one outcome for each.
+// It serves plain transfers. [Client.OpenAccountsIn] replaces it for accounts with names.
 func (c *Client) CreateAccounts(ctx context.Context, accounts ...Account) ([]Outcome, error) {
 	if err := checkLimit("accounts", len(accounts), maxItems); err != nil {
 		return nil, err
@@ -49,11 +50,12 @@ func (c *Client) CreateAccounts(ctx context.Context, accounts ...Account) ([]Out
 }
 
 // LookupAccounts returns an account or nil for each of up to 8,189 ids.
+// It serves plain transfers. [Client.GetAccounts] takes names, and returns decimal balances.
 func (c *Client) LookupAccounts(ctx context.Context, ids ...ID) ([]*Account, error) {
 	return lookup(ctx, c, wire.LookupKind_LOOKUP_KIND_ACCOUNTS, ids, unpackAccount)
 }
 
-// NewAccount describes an account for [Client.OpenAccounts].
+// NewAccount describes an account for [Client.OpenAccountsIn] or [Client.OpenAccounts].
 type NewAccount struct {
 	Name        string // Unique and permanent, such as "users:42:wallet".
 	ID          ID     // The default is derived from the name.
@@ -62,7 +64,7 @@ type NewAccount struct {
 	Flags       AccountFlags
 	Description string
 	Metadata    map[string]string
-	// OverdraftLimit is how far debits may exceed credits. Not set = unlimited; "0" = prepaid.
+	// OverdraftLimit is how far debits may exceed credits. Not set = unlimited; "0" = a prepaid wallet.
 	OverdraftLimit Decimal
 	UserData128    ID
 	UserData64     uint64
@@ -89,6 +91,7 @@ type AccountResult struct {
 }
 
 // OpenAccounts creates up to 1,000 accounts independently. It is safe to repeat. Check every result.
+// Each account has a ledger's number; [Client.OpenAccountsIn] takes a currency instead.
 func (c *Client) OpenAccounts(ctx context.Context, accounts ...NewAccount) ([]AccountResult, error) {
 	request := &wire.OpenAccountsRequest{Accounts: convert(accounts, func(a NewAccount) *wire.NewAccount {
 		var flags []wire.AccountFlag

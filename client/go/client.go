@@ -1,7 +1,24 @@
 // Package farthing is the client of the Farthing ledger.
 //
-// Start with [NewClient] and [Client.Transact], which takes account names, an idempotency key and
-// [Decimal] amounts. [Client.CreateTransfers] is the faster, lower-level call, with ids and [Units].
+// Most applications need only [NewClient] and three calls:
+//
+//   - [Client.OpenAccountsIn] opens accounts and wallets by name, in a currency.
+//   - [Client.Transact] books a transfer, hold, capture, settlement, void or refund under an idempotency key.
+//   - [Client.GetWallet] reads a wallet's cash, credit and spending limits.
+//
+// A metered call holds an estimate, and then settles the actual cost by the hold's key:
+//
+//	hold := farthing.Leg{Kind: farthing.LegHold, Debit: "users:42", Credit: "revenue", Amount: farthing.MustDecimal("0.004")}
+//	if _, err := client.Transact(ctx, farthing.Transaction{Key: "call-1", Legs: []farthing.Leg{hold}}); err != nil {
+//		return err // An ErrDeclined with the reason "exceeds_credits" if the wallet cannot pay.
+//	}
+//	cost := farthing.Leg{Kind: farthing.LegCapture, Settle: true, OriginalKey: "call-1", Amount: farthing.MustDecimal("0.0027")}
+//	_, err := client.Transact(ctx, farthing.Transaction{Key: "call-1-cost", Legs: []farthing.Leg{cost}})
+//
+// After [ErrDeclined], the ledger has decided, and the key keeps that result. After [ErrInvalid] or [ErrRefused],
+// the request was refused and did not use its key.
+//
+// [Client.CreateTransfers] is the fast path for plain transfers, with ids and [Units] instead of names, keys and [Decimal] amounts.
 //
 // The client finds the leader, batches concurrent writes and retries until the context's deadline.
 // An error means that nothing was applied, unless it is [ErrUnknownOutcome].

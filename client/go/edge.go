@@ -101,6 +101,8 @@ func (e *Edge) Close() error {
 //
 // The error is nil only if it is paid. After [ErrDeclined], the receipt has the details.
 // After [ErrUnknownOutcome], call Pay again on this edge with the same Payment.
+//
+// Pay serves plain transfers. [Edge.PayKeyed] takes account names and a key.
 func (e *Edge) Pay(ctx context.Context, p *Payment) (Receipt, error) {
 	ctx, cancel := e.client.withDeadline(ctx)
 	defer cancel()

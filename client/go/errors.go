@@ -13,8 +13,9 @@ var (
 	// ORIGINAL_ARCHIVED: a retry gets those again.
 	ErrUnknownOutcome error = errorKind("outcome unknown; resend with the same ids or keys")
 	// ErrDeclined means that the ledger declined an item. Error.Reason is its status.
+	// A transaction's key keeps this result, and a repeat returns it.
 	ErrDeclined error = errorKind("declined")
-	// ErrInvalid means that the input is malformed or too large.
+	// ErrInvalid means that the call was refused, because its input is malformed or too large. It did not use its key.
 	ErrInvalid error = errorKind("invalid request")
 	// ErrIdentity means that a certificate or its key is missing or unusable.
 	ErrIdentity error = errorKind("unusable identity")
@@ -26,7 +27,7 @@ var (
 	ErrOverloaded error = errorKind("overloaded")
 	// ErrDeadline means that the call timed out or was cancelled, with no more specific cause.
 	ErrDeadline error = errorKind("timed out or cancelled")
-	// ErrRefused means that the server refused the call for Error.Reason.
+	// ErrRefused means that the server refused the call for Error.Reason, such as PERMISSION_DENIED. It did not use its key.
 	ErrRefused error = errorKind("refused")
 	// ErrClosed means that the client was closed.
 	ErrClosed error = errorKind("closed")

@@ -38,6 +38,8 @@ type EventQuery struct {
 // Events yields events in commit order and waits for new ones, also across failovers.
 // It ends with an error as soon as the context ends, the client closes, or a poll fails for good or times out.
 // To resume, set After to the last Sequence.
+//
+// It yields one event per transfer or account edit. Prefer [Client.DecodedEvents], which yields one per transaction.
 func (c *Client) Events(ctx context.Context, q EventQuery) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		request := &wire.PollEventsRequest{AfterSequence: q.After, Account: q.Account, Ledger: q.Ledger, Size: 1000, WaitMs: 2000}

@@ -19,7 +19,7 @@ type UnitBalances struct {
 
 // SumQuery selects and groups the posted transfers of one account.
 type SumQuery struct {
-	Account       ID
+	Account       ID // Only for the superseded [Client.SumTransfers].
 	Side          Side
 	Filter        Filter
 	ByCode        bool
@@ -35,6 +35,7 @@ type Sum struct {
 }
 
 // BalanceAt returns an account's totals at a timestamp, or now for 0. They are nil if it did not exist then.
+// It is superseded by [Client.BalanceOf], which also takes a name.
 func (c *Client) BalanceAt(ctx context.Context, account ID, timestamp uint64) (*UnitBalances, error) {
 	request := &wire.BalanceAtRequest{AccountId: account.String(), Timestamp: timestamp, Consistency: c.consistency}
 	var reply wire.BalanceAtReply
@@ -55,6 +56,7 @@ func (c *Client) BalanceAt(ctx context.Context, account ID, timestamp uint64) (*
 }
 
 // SumTransfers adds up an account's posted transfers, sorted by period and code. All sums are held in memory.
+// It is superseded by [Client.SumTransfersOf], which also takes a name.
 func (c *Client) SumTransfers(ctx context.Context, q SumQuery) ([]Sum, error) {
 	pager := newPager(c, "Queries/SumTransfers", func(page *wire.PageRequest) proto.Message {
 		return &wire.SumTransfersRequest{

@@ -36,7 +36,7 @@ func (c *Client) CreateLedgers(ctx context.Context, ledgers ...Ledger) ([]Outcom
 	}), nil
 }
 
-// LookupLedgers returns a ledger or nil for each number.
+// LookupLedgers returns a ledger or nil for each number. [Client.LedgerOf] takes a currency.
 func (c *Client) LookupLedgers(ctx context.Context, numbers ...uint32) ([]*Ledger, error) {
 	if len(numbers) == 0 {
 		return nil, nil
@@ -47,6 +47,10 @@ func (c *Client) LookupLedgers(ctx context.Context, numbers ...uint32) ([]*Ledge
 		if found.Ledger == nil {
 			return nil
 		}
-		return &Ledger{found.Ledger.Number, found.Ledger.Currency, uint8(found.Ledger.Scale)}
+		return new(ledgerFromWire(found.Ledger))
 	}), err)
+}
+
+func ledgerFromWire(l *wire.Ledger) Ledger {
+	return Ledger{l.GetNumber(), l.GetCurrency(), uint8(l.GetScale())}
 }

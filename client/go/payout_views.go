@@ -35,13 +35,13 @@ func (c *Client) FindPayout(ctx context.Context, id ID) (*PayoutView, error) {
 	return &view, nil
 }
 
-// ListPayouts lists all payouts that the caller may see, oldest first. [Payouts] creates and cancels them.
-// The parts of a divided payout are listed too, so leave the status "divided" out of sums.
+// ListPayouts is superseded by [Client.ListPayoutViews], which returns the same rows with each payout's progress.
 func (c *Client) ListPayouts(q PayoutQuery) Pager[PayoutSummary] {
 	return payoutPager(c, q, (*decoder).payoutSummary)
 }
 
-// ListPayoutViews is [Client.ListPayouts] with the progress of each payout.
+// ListPayoutViews lists all payouts that the caller may see, oldest first. [Payouts] creates and cancels them.
+// The parts of a divided payout are listed too, so leave the status "divided" out of sums.
 func (c *Client) ListPayoutViews(q PayoutQuery) Pager[PayoutView] {
 	return payoutPager(c, q, (*decoder).payoutView)
 }

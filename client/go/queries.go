@@ -76,6 +76,7 @@ func (c *Client) ListHolds(account string) Pager[*TransferView] {
 }
 
 // ListBalances lists the balances of an account, given by name or id, after each matching change.
+// It is superseded by [Client.ListStatement], which adds the opening and closing balance.
 func (c *Client) ListBalances(account string, filter Filter) Pager[BalanceChange] {
 	return newPager(c, "Billing/ListBalances", func(page *wire.PageRequest) proto.Message {
 		return &wire.ListBalancesRequest{Filter: filter.transfers(account, EitherSide), Page: page, Consistency: c.consistency}
@@ -87,6 +88,7 @@ func (d *decoder) balanceChange(r *wire.BalanceChange) BalanceChange {
 }
 
 // QueryAccounts lists accounts without names and metadata, oldest first.
+// It serves plain transfers. [Client.ListAccounts] returns names, metadata and decimal balances.
 func (c *Client) QueryAccounts(filter Filter) Pager[Account] {
 	return newPager(c, "Queries/QueryAccounts", func(page *wire.PageRequest) proto.Message {
 		return &wire.QueryAccountsRequest{Filter: filter.accounts(), Page: page, Consistency: c.consistency}
@@ -96,6 +98,7 @@ func (c *Client) QueryAccounts(filter Filter) Pager[Account] {
 }
 
 // QueryTransfers lists transfers without their transactions' details, oldest first. A nil account matches all.
+// It serves plain transfers. [Client.QueryTransfersOf] takes a name, and [Client.ListTransfers] also returns the details.
 func (c *Client) QueryTransfers(account *ID, side Side, filter Filter) Pager[Transfer] {
 	var reference string
 	if account != nil {

@@ -48,7 +48,7 @@ type TotalWithLabel struct {
 	Label string // For a service account or its code: the group in words. Not stable.
 }
 
-// Totals adds up balances at one point in the log, sorted by ledger and group. All groups are held in memory.
+// Totals is superseded by [Client.TotalsWithLabels], which returns the same rows with labels.
 func (c *Client) Totals(ctx context.Context, q TotalsQuery) ([]Total, error) {
 	rows, err := c.TotalsWithLabels(ctx, q)
 	var totals []Total
@@ -58,7 +58,8 @@ func (c *Client) Totals(ctx context.Context, q TotalsQuery) ([]Total, error) {
 	return totals, err
 }
 
-// TotalsWithLabels is [Client.Totals] with the labels of service accounts.
+// TotalsWithLabels adds up balances at one point in the log, sorted by ledger and group, with the labels
+// of service accounts. All groups are held in memory.
 func (c *Client) TotalsWithLabels(ctx context.Context, q TotalsQuery) ([]TotalWithLabel, error) {
 	pager := newPager(c, "Billing/ListTotals", func(page *wire.PageRequest) proto.Message {
 		return &wire.ListTotalsRequest{

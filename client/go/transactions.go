@@ -13,7 +13,7 @@ type LegKind int32
 const (
 	LegTransfer LegKind = iota // Moves Amount from Debit to Credit.
 	LegHold                    // Reserves Amount.
-	LegCapture                 // Posts the hold Original and releases the rest of it.
+	LegCapture                 // Captures at most the hold Original, and releases the rest. With Settle, it settles the hold.
 	LegVoid                    // Releases the hold Original.
 	LegRefund                  // Returns money that the transfer or capture Original moved.
 )
@@ -37,7 +37,7 @@ const (
 type Leg struct {
 	Kind           LegKind
 	Debit, Credit  string // Names or ids, for a transfer or hold.
-	Original       ID     // For a capture, void or refund.
+	Original       ID     // For a capture, settlement, void or refund. OriginalKey needs no id.
 	Amount         Decimal
 	All            bool   // Captures or refunds all that remains, instead of Amount.
 	TimeoutSeconds uint32 // For a hold; 0 = never expires.
@@ -53,7 +53,7 @@ type Leg struct {
 	OnShortfall     Shortfall
 	Spender         string // The label whose spending limits apply to the transaction.
 	CashOnly        bool   // A transfer or hold spends no granted credit.
-	Settle          bool   // A capture may exceed its hold, or follow its expiry. It counts as two legs.
+	Settle          bool   // With LegCapture: books the actual cost, also above the hold or after its expiry. It counts as two legs.
 	PayeeControls   bool   // Only Credit can capture or void the hold.
 	IncludeBalances bool   // The result has Balances and Movements.
 	// RiskDecline stores "risk_denied", "risk_review" or "risk_not_scored" as the result of the transaction's key,
@@ -66,7 +66,7 @@ type Leg struct {
 	// SuspenseAccount receives a transfer that Credit cannot take. Its [Movement] is then Suspended.
 	SuspenseAccount string
 	// OriginalKey replaces Original with the key of an earlier transaction of the same principal.
-	// An unknown key is an [ErrInvalid], and leaves the key of this transaction unused.
+	// An unknown key is refused with [ErrInvalid], and leaves the key of this transaction unused.
 	OriginalKey string
 	// OriginalIndex is a position in the TransferIDs of OriginalKey. It is required if that transaction
 	// has several holds or, for a refund, several payments.

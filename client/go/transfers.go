@@ -22,7 +22,7 @@ const (
 	TransferImported                                  // Carries its own past Timestamp.
 )
 
-// Transfer moves minor units between two accounts of a ledger.
+// Transfer is a plain transfer, which moves minor units between two accounts of a ledger.
 // A post or void inherits its unset accounts, ledger, code and user data from the pending transfer.
 type Transfer struct {
 	ID             ID // Required; see NewID. An id is applied at most once.
@@ -41,8 +41,9 @@ type Transfer struct {
 	AllowZero bool
 }
 
-// CreateTransfers applies up to 8,189 transfers in order, and returns one outcome for each.
+// CreateTransfers applies up to 8,189 plain transfers in order, and returns one outcome for each.
 // A declined transfer is not an error of the call: check every outcome.
+// It is the fast path. [Client.Transact] takes names, a key and decimal amounts.
 func (c *Client) CreateTransfers(ctx context.Context, transfers ...Transfer) ([]Outcome, error) {
 	if err := checkLimit("transfers", len(transfers), maxItems); err != nil {
 		return nil, err
@@ -59,6 +60,7 @@ func (c *Client) CreateTransfers(ctx context.Context, transfers ...Transfer) ([]
 }
 
 // LookupTransfers returns a transfer or nil for each of up to 8,189 ids.
+// It serves plain transfers. [Client.GetTransfers] adds names, keys, hold state and refunded amounts.
 func (c *Client) LookupTransfers(ctx context.Context, ids ...ID) ([]*Transfer, error) {
 	return lookup(ctx, c, wire.LookupKind_LOOKUP_KIND_TRANSFERS, ids, unpackTransfer)
 }

@@ -48,7 +48,7 @@ type TransferView struct {
 
 // Hold is the current state of a hold.
 type Hold struct {
-	State         string // "open", "posted", "voided" or "expired".
+	State         string // "open", "posted" (captured or settled), "voided" or "expired".
 	ResolvedBy    ID
 	PostedAmount  Decimal
 	ExpiresAt     uint64 // 0 = never.

@@ -52,14 +52,11 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 	case "query_accounts":
 		return rows(ctx, r, c.QueryAccounts(filter), func(a farthing.Account) any { return a.ID })
 	case "query_transfers":
-		var account *farthing.ID
+		pager := c.QueryTransfers(nil, named(sides, r.Side), filter)
 		if r.Account != "" {
-			account = new(farthing.ID)
-			if *account, err = farthing.ParseID(r.Account); err != nil {
-				return nil, err
-			}
+			pager = c.QueryTransfersOf(r.Account, named(sides, r.Side), filter)
 		}
-		return rows(ctx, r, c.QueryTransfers(account, named(sides, r.Side), filter), func(t farthing.Transfer) any { return t.ID })
+		return rows(ctx, r, pager, func(t farthing.Transfer) any { return t.ID })
 	case "open_accounts":
 		return accountResults(c.OpenAccounts(ctx, each(r.Items, item.newAccount)...))
 	case "update_accounts":
@@ -102,9 +99,9 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 		found, err := c.LookupLedgers(ctx, r.Numbers...)
 		return each(found, ledger), err
 	case "balance_at":
-		return with(ctx, r, d.balanceAt)
+		return d.balanceAt(ctx, r)
 	case "sum_transfers":
-		return with(ctx, r, d.sumTransfers)
+		return d.sumTransfers(ctx, r)
 	case "transact":
 		result, err := c.Transact(ctx, r.Item.transaction())
 		return transactionResult(result), err

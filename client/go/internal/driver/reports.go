@@ -6,10 +6,8 @@ import (
 	farthing "farthing.internal/farthing.git/client/go"
 )
 
-type accountID struct{ Account farthing.ID }
-
-func (d *driver) balanceAt(ctx context.Context, _ *request, fields accountID) (any, error) {
-	b, err := d.client.BalanceAt(ctx, fields.Account, 0)
+func (d *driver) balanceAt(ctx context.Context, r *request) (any, error) {
+	b, err := d.client.BalanceOf(ctx, r.Account, 0)
 	if b == nil {
 		return nil, err
 	}
@@ -19,8 +17,8 @@ func (d *driver) balanceAt(ctx context.Context, _ *request, fields accountID) (a
 	}, nil
 }
 
-func (d *driver) sumTransfers(ctx context.Context, _ *request, fields accountID) (any, error) {
-	sums, err := d.client.SumTransfers(ctx, farthing.SumQuery{Account: fields.Account})
+func (d *driver) sumTransfers(ctx context.Context, r *request) (any, error) {
+	sums, err := d.client.SumTransfersOf(ctx, r.Account, farthing.SumQuery{})
 	return each(sums, func(s farthing.Sum) object { return object{"debit_count": s.DebitCount, "credit_count": s.CreditCount} }), err
 }
 
