@@ -74,6 +74,12 @@ final class Check {
     return text(account);
   }
 
+  /** A ledger that was used without being created has an empty currency. */
+  static String currency(String currency) {
+    that(!currency.isEmpty(), "the currency is empty, expected one such as \"USD\"");
+    return currency;
+  }
+
   /** On the wire, an empty key means that there is none. */
   static String originalKey(String key) {
     that(!key.isEmpty(), "the original's key is empty");

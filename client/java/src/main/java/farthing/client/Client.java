@@ -19,8 +19,9 @@ import java.util.stream.Stream;
 /**
  * A thread-safe client of a Farthing cluster. Share one, so that it can batch concurrent writes.
  *
- * <p>Start with {@link #transact}, which takes account names, an idempotency key and decimal
- * amounts. {@link #createTransfers} is the faster, lower-level call, with ids and minor units.
+ * <p>Most applications need only {@link #openAccounts}, {@link #transact} and {@link Wallets#get}.
+ * They take account names, idempotency keys and decimal amounts. {@link #createTransfers} is the
+ * fast path for plain transfers, with ids and minor units.
  *
  * <p>A call retries until its timeout. Its future then fails with a {@link FarthingException},
  * which means that nothing was applied unless it is an {@link UnknownOutcomeException}. Cancelling
@@ -85,7 +86,10 @@ public final class Client implements AutoCloseable {
         IdentifyReply::getPrincipal);
   }
 
-  /** Returns the calls for credit grants, spending limits and low-balance alerts. */
+  /**
+   * Returns the calls for wallets, with their credit grants, spending limits and low-balance
+   * alerts.
+   */
   public Wallets wallets() {
     return new Wallets(reads, writes);
   }
@@ -118,14 +122,44 @@ public final class Client implements AutoCloseable {
     return reads.lookupLedger(number);
   }
 
+  /**
+   * Returns the only ledger whose currency is exactly this text, such as "USD". Use its number in
+   * filters and reports. If no ledger or several have the currency, the future fails with INVALID
+   * and lists the candidates. Every call reads the list of ledgers.
+   */
+  public CompletableFuture<Ledger> ledgerOf(String currency) {
+    return Futures.checked(
+        () -> {
+          Check.currency(currency);
+          return Currencies.read(reads).thenApply(found -> found.ledgerOf(currency));
+        });
+  }
+
   /** Lists ledgers by number. */
   public Pager<Ledger> listLedgers() {
     return reads.listLedgers();
   }
 
-  /** Opens up to 1,000 named accounts. A repeat is ok. */
+  /**
+   * Opens up to 1,000 named accounts, such as those of {@link NewAccount#inCurrency}. A repeat is
+   * ok.
+   */
   public CompletableFuture<List<AccountResult>> openAccounts(List<NewAccount> accounts) {
-    return Futures.checked(() -> writes.openAccounts(accounts, reads.options()));
+    return Futures.checked(() -> open(Check.items(accounts, Check.MAX_BILLING_ITEMS)));
+  }
+
+  private CompletableFuture<List<AccountResult>> open(List<NewAccount> accounts) {
+    if (accounts.stream().allMatch(account -> account.currency.isEmpty())) {
+      return writes.openAccounts(accounts, reads.options());
+    }
+    long start = System.nanoTime();
+    // A stale read could miss a second ledger with the currency, and an account never changes its
+    // ledger.
+    return Currencies.read(new Reads(reads.route(), reads.options(), Reads.LINEARIZABLE))
+        .thenCompose(
+            found ->
+                writes.openAccounts(
+                    Decode.each(accounts, found::resolve), reads.options().since(start)));
   }
 
   /** Applies up to 1,000 independent updates. */
@@ -198,15 +232,15 @@ public final class Client implements AutoCloseable {
     return reads.listHolds(account);
   }
 
-  /** Lists an account's balances after each change that matches the filter. */
+  /**
+   * Lists an account's balances after each change that matches the filter. It is superseded by
+   * {@link Reports#statement}, which adds the opening and closing balance.
+   */
   public Pager<BalanceChange> listBalances(String account, Filter filter) {
     return reads.listBalances(account, filter);
   }
 
-  /**
-   * Adds up balances at one point in the log, sorted by ledger and group. All groups are held in
-   * memory. {@link Reports#totalDetails} also returns their labels.
-   */
+  /** Superseded by {@link Reports#totalDetails}, which returns the same rows with labels. */
   public CompletableFuture<List<Total>> totals(TotalsQuery query) {
     return reads.totals(query).thenApply(rows -> Decode.each(rows, TotalDetails::total));
   }
@@ -224,6 +258,9 @@ public final class Client implements AutoCloseable {
    * failovers. It throws a {@link FarthingException} when a poll fails or times out, and a {@code
    * CancellationException} when the thread is interrupted. Closing it, from any thread, ends it at
    * once. To resume, pass the last sequence handled.
+   *
+   * <p>It has one event per transfer or account edit. Prefer {@link #decodedEvents}, which has one
+   * per transaction.
    */
   public Stream<Event> events(EventQuery query, long after) {
     return PageStream.of(
@@ -258,34 +295,49 @@ public final class Client implements AutoCloseable {
     return event;
   }
 
-  /** Creates up to 8,189 accounts without names. */
+  /**
+   * Creates up to 8,189 accounts without names, for plain transfers. {@link #openAccounts} replaces
+   * it for accounts with names.
+   */
   public CompletableFuture<List<Outcome>> createAccounts(List<Account> accounts) {
     return Futures.checked(() -> writes.accounts.create(accounts, reads.options()));
   }
 
-  /** Applies up to 8,189 transfers in order. */
+  /**
+   * Applies up to 8,189 plain transfers in order. It is the fast path. {@link #transact} takes
+   * names, a key and decimal amounts.
+   */
   public CompletableFuture<List<Outcome>> createTransfers(List<Transfer> transfers) {
     return Futures.checked(() -> writes.transfers.create(transfers, reads.options()));
   }
 
-  /** Looks up at most 8,189 accounts, without billing details. */
+  /**
+   * Looks up at most 8,189 accounts, for plain transfers. {@link #getAccounts} takes names, and
+   * returns decimal balances.
+   */
   public CompletableFuture<List<Optional<Account>>> lookupAccounts(List<UUID> ids) {
     return reads.lookupAccounts(ids);
   }
 
-  /** Looks up at most 8,189 transfers, without billing details. */
+  /**
+   * Looks up at most 8,189 plain transfers. {@link #getTransfers} adds names, keys, hold state and
+   * refunded amounts.
+   */
   public CompletableFuture<List<Optional<Transfer>>> lookupTransfers(List<UUID> ids) {
     return reads.lookupTransfers(ids);
   }
 
-  /** Lists accounts in creation order, without billing details. */
+  /**
+   * Lists accounts in creation order, for plain transfers. {@link #listAccounts} returns names,
+   * metadata and decimal balances.
+   */
   public Pager<Account> queryAccounts(Filter filter) {
     return reads.queryAccounts(filter);
   }
 
   /**
-   * Lists transfers in log order, without billing details. The query may have an account id and a
-   * filter.
+   * Lists plain transfers in log order. The query may have a filter and an account, by name or id.
+   * An unknown account has none. {@link #listTransfers} also returns names, keys and metadata.
    */
   public Pager<Transfer> queryTransfers(TransferQuery query) {
     return reads.queryTransfers(query);

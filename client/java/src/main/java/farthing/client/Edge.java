@@ -48,6 +48,8 @@ public final class Edge implements AutoCloseable {
    *
    * <p>Check {@link Receipt#paid}. After an {@link UnknownOutcomeException}, pass the same payment
    * to the same edge again.
+   *
+   * <p>It serves plain transfers. {@link #payKeyed} takes account names and a key.
    */
   public CompletableFuture<Receipt> pay(Payment payment) {
     if (!payment.busy.compareAndSet(false, true)) {

@@ -12,9 +12,14 @@ public sealed class FarthingException extends RuntimeException
   public enum Kind {
     /** The write may have been applied. Resend it with the same ids or keys. */
     UNKNOWN_OUTCOME,
-    /** The ledger or an edge declined an item. The reason is its status. */
+    /**
+     * The ledger or an edge declined an item. The reason is its status. A transaction's key keeps
+     * this result, and a repeat returns it.
+     */
     DECLINED,
-    /** The input is malformed or too large. */
+    /**
+     * The call was refused, because its input is malformed or too large. It did not use its key.
+     */
     INVALID,
     /** A certificate file is missing or unusable. */
     IDENTITY,
@@ -26,7 +31,10 @@ public sealed class FarthingException extends RuntimeException
     OVERLOADED,
     /** The call timed out with no more specific cause. */
     DEADLINE,
-    /** The server refused the call for another reason. */
+    /**
+     * The server refused the call for another reason, such as PERMISSION_DENIED. It did not use its
+     * key.
+     */
     REFUSED,
     /** The client was closed. */
     CLOSED

@@ -24,12 +24,16 @@ public final class Ids {
     return new UUID(high, random.getLeastSignificantBits());
   }
 
+  static boolean isId(String text) {
+    return FORMAT.matcher(text).matches();
+  }
+
   /**
    * Parses a UUID or 32 hexadecimal digits. Unlike {@link UUID#fromString}, it refuses missing
    * digits.
    */
   public static UUID parse(String text) {
-    Check.that(FORMAT.matcher(text).matches(), "an id must be a UUID or 32 hexadecimal digits");
+    Check.that(isId(text), "an id must be a UUID or 32 hexadecimal digits");
     String digits = text.replace("-", "");
     return new UUID(
         HexFormat.fromHexDigitsToLong(digits, 0, 16),

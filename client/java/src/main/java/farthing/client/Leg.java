@@ -55,12 +55,12 @@ public final class Leg {
         hold(debit, "", amount).wire.toBuilder().setControllingPayee(Check.account(payee)));
   }
 
-  /** Ends a hold at the actual cost, which may exceed it. The hold may have expired. */
+  /** Settles a hold at the actual cost, which may exceed it. The hold may have expired. */
   public static Leg settle(UUID hold, BigDecimal cost) {
     return new Leg(capture(hold, cost).wire.toBuilder().setSettle(true));
   }
 
-  /** Posts part of a hold and releases the rest. */
+  /** Captures at most the held amount, and releases the rest. */
   public static Leg capture(UUID hold, BigDecimal amount) {
     return new Leg(referring(Kind.CAPTURE, hold).setAmount(Amounts.format(amount)));
   }

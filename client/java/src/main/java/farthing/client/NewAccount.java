@@ -10,8 +10,12 @@ import java.util.stream.Stream;
 public final class NewAccount {
   final BillingOuterClass.NewAccount wire;
 
-  private NewAccount(BillingOuterClass.NewAccount.Builder builder) {
+  /** Stands for the ledger, unless it is empty. */
+  final String currency;
+
+  private NewAccount(BillingOuterClass.NewAccount.Builder builder, String currency) {
     wire = builder.build();
+    this.currency = currency;
   }
 
   /**
@@ -22,7 +26,19 @@ public final class NewAccount {
     return new NewAccount(
         BillingOuterClass.NewAccount.newBuilder()
             .setName(Check.text(name))
-            .setLedger(Check.unsigned32("ledger", ledger)));
+            .setLedger(Check.unsigned32("ledger", ledger)),
+        "");
+  }
+
+  /**
+   * Like {@link #of}, on the ledger of a currency such as "USD". {@link Client#openAccounts} finds
+   * the ledger as {@link Client#ledgerOf} does, and opens nothing if that fails.
+   */
+  public static NewAccount inCurrency(String name, String currency) {
+    // An overload of "of" would change how existing calls with a generic argument resolve.
+    return new NewAccount(
+        BillingOuterClass.NewAccount.newBuilder().setName(Check.text(name)),
+        Check.currency(currency));
   }
 
   public String name() {
@@ -31,43 +47,51 @@ public final class NewAccount {
 
   /** Sets the id, which is otherwise derived from the name. */
   public NewAccount withId(UUID id) {
-    return new NewAccount(wire.toBuilder().setId(id.toString()));
+    return with(wire.toBuilder().setId(id.toString()));
   }
 
   /** Sets how far debits may exceed credits. Zero makes a prepaid wallet. */
   public NewAccount withOverdraftLimit(BigDecimal limit) {
-    return new NewAccount(wire.toBuilder().setOverdraftLimit(Amounts.format(limit)));
+    return with(wire.toBuilder().setOverdraftLimit(Amounts.format(limit)));
   }
 
   /** Adds flags other than LINKED and IMPORTED. */
   public NewAccount withFlags(Account.Flag... flags) {
-    return new NewAccount(
+    return with(
         wire.toBuilder()
             .addAllFlagsValue(Stream.of(flags).map(flag -> flag.ordinal() + 1).toList()));
   }
 
   public NewAccount withCode(int code) {
-    return new NewAccount(wire.toBuilder().setCode(Check.code(code)));
+    return with(wire.toBuilder().setCode(Check.code(code)));
   }
 
   public NewAccount withDescription(String description) {
-    return new NewAccount(wire.toBuilder().setDescription(Check.text(description)));
+    return with(wire.toBuilder().setDescription(Check.text(description)));
   }
 
   /** Adds pairs, up to 16 in all. */
   public NewAccount withMetadata(Map<String, String> metadata) {
-    return new NewAccount(wire.toBuilder().putAllMetadata(Check.metadata(metadata)));
+    return with(wire.toBuilder().putAllMetadata(Check.metadata(metadata)));
   }
 
   public NewAccount withUserData128(UUID value) {
-    return new NewAccount(wire.toBuilder().setUserData128(value.toString()));
+    return with(wire.toBuilder().setUserData128(value.toString()));
   }
 
   public NewAccount withUserData64(long value) {
-    return new NewAccount(wire.toBuilder().setUserData64(value));
+    return with(wire.toBuilder().setUserData64(value));
   }
 
   public NewAccount withUserData32(int value) {
-    return new NewAccount(wire.toBuilder().setUserData32(value));
+    return with(wire.toBuilder().setUserData32(value));
+  }
+
+  NewAccount onLedger(long ledger) {
+    return new NewAccount(wire.toBuilder().setLedger(Check.unsigned32("ledger", ledger)), "");
+  }
+
+  private NewAccount with(BillingOuterClass.NewAccount.Builder builder) {
+    return new NewAccount(builder, currency);
   }
 }

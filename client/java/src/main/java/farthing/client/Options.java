@@ -13,6 +13,11 @@ record Options(long timeoutNanos, String traceparent) {
     return new Options(nanos, traceparent);
   }
 
+  /** Returns the options for a later request of a call that began at this {@code nanoTime}. */
+  Options since(long startNanos) {
+    return withTimeout(Math.max(0, timeoutNanos - (System.nanoTime() - startNanos)));
+  }
+
   /** The value often comes from an incoming request, whose bad header must not fail a payment. */
   Options withTraceparent(String value) {
     return new Options(

@@ -25,6 +25,7 @@ import farthing.v1.QueriesOuterClass.QueryAccountsReply;
 import farthing.v1.QueriesOuterClass.QueryAccountsRequest;
 import farthing.v1.QueriesOuterClass.QueryTransfersReply;
 import farthing.v1.QueriesOuterClass.QueryTransfersRequest;
+import farthing.v1.QueriesOuterClass.TransferFilter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,6 +35,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -127,11 +130,12 @@ record Reads(Route route, Options options, Consistency consistency) {
   }
 
   Pager<Transfer> queryTransfers(TransferQuery query) {
-    return pager(
+    return pagerById(
         "Queries/QueryTransfers",
-        page ->
+        query,
+        (filter, page) ->
             QueryTransfersRequest.newBuilder()
-                .setFilter(query.filterOnly())
+                .setFilter(filter)
                 .setPage(page)
                 .setConsistency(consistency),
         QueryTransfersReply.parser(),
@@ -285,6 +289,54 @@ record Reads(Route route, Options options, Consistency consistency) {
     return new Pager<>(
         page -> call(method, () -> request.apply(page), parser, decode),
         PageRequest.getDefaultInstance());
+  }
+
+  /** A pager for a method that takes only an account's id. An unknown name has no rows. */
+  <R, T> Pager<T> pagerById(
+      String method,
+      TransferQuery query,
+      BiFunction<TransferFilter, PageRequest, MessageLite.Builder> request,
+      Parser<R> parser,
+      Function<R, Pager.Page<T>> decode) {
+    // Names are permanent, so the id replaces the name for later pages.
+    var account = new AtomicReference<>(query.wire.getFilter().getAccountId());
+    return new Pager<>(
+        page ->
+            Futures.checked(
+                () -> {
+                  TransferFilter filter = query.filterOnly();
+                  return byId(
+                      account.get(),
+                      new Pager.Page<T>(List.of(), ""),
+                      (reads, id) -> {
+                        account.set(id);
+                        var resolved = filter.toBuilder().setAccountId(id).build();
+                        return reads.call(
+                            method, () -> request.apply(resolved, page), parser, decode);
+                      });
+                }),
+        PageRequest.getDefaultInstance());
+  }
+
+  /**
+   * Makes a read with the id of an account, or returns {@code unknown} if the caller sees no
+   * account with the name. An id, or the empty text of a filter without an account, needs no
+   * lookup.
+   */
+  <T> CompletableFuture<T> byId(
+      String account, T unknown, BiFunction<Reads, String, CompletableFuture<T>> read) {
+    if (account.isEmpty() || Ids.isId(account)) {
+      return read.apply(this, account);
+    }
+    long start = System.nanoTime();
+    return getAccounts(List.of(account))
+        .thenCompose(
+            found ->
+                found.get(0).isEmpty()
+                    ? CompletableFuture.completedFuture(unknown)
+                    : read.apply(
+                        new Reads(route, options.since(start), consistency),
+                        found.get(0).get().id().toString()));
   }
 
   static <R, T> Pager.Page<T> page(List<R> rows, Function<R, T> decode, String nextToken) {

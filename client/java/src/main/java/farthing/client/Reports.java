@@ -47,13 +47,31 @@ public final class Reports {
                 reply.getNextPageToken()));
   }
 
-  /** Returns the balances at a timestamp, or now with 0, if the account existed then. */
+  /**
+   * Returns the balances of an account, given by name or id, at a timestamp, or now with 0. They
+   * are empty if the account did not exist then, or the caller cannot see it.
+   */
+  public CompletableFuture<Optional<Balances>> balanceOf(String account, long timestamp) {
+    return Futures.checked(
+        () ->
+            reads.byId(
+                Check.account(account),
+                Optional.empty(),
+                (view, id) -> readBalances(view, id, timestamp)));
+  }
+
+  /** Superseded by {@link #balanceOf}, which also takes a name. */
   public CompletableFuture<Optional<Balances>> balanceAt(UUID account, long timestamp) {
+    return balanceOf(account.toString(), timestamp);
+  }
+
+  private static CompletableFuture<Optional<Balances>> readBalances(
+      Reads reads, String id, long timestamp) {
     return reads.call(
         "Queries/BalanceAt",
         () ->
             BalanceAtRequest.newBuilder()
-                .setAccountId(account.toString())
+                .setAccountId(id)
                 .setTimestamp(Check.range("timestamp", timestamp, Long.MAX_VALUE))
                 .setConsistency(reads.consistency()),
         BalanceAtReply.parser(),
@@ -66,17 +84,18 @@ public final class Reports {
   /**
    * Sums posted transfers, sorted by period and code.
    *
-   * @param query has an account id
+   * @param query has an account, by name or id; an unknown account has no sums
    * @param period whole seconds, aligned to the Unix epoch; zero for a single period
    */
   public CompletableFuture<List<TransferSum>> sumTransfers(
       TransferQuery query, Duration period, boolean byCode) {
     Pager<TransferSum> rows =
-        reads.pager(
+        reads.pagerById(
             "Queries/SumTransfers",
-            page ->
+            query,
+            (filter, page) ->
                 SumTransfersRequest.newBuilder()
-                    .setFilter(query.filterOnly())
+                    .setFilter(filter)
                     .setPeriodS(Check.seconds(period))
                     .setByCode(byCode)
                     .setPage(page)
@@ -95,20 +114,23 @@ public final class Reports {
         .thenApply(done -> List.copyOf(sums.values()));
   }
 
-  /**
-   * Lists the payouts that the caller may see, oldest first. The parts of a divided payout are
-   * listed too, so leave it out of sums.
-   */
+  /** Superseded by {@link #payoutDetails}, which returns the same rows with more fields. */
   public Pager<PayoutView> payouts(PayoutQuery query) {
     return payouts(query, PayoutView::from);
   }
 
-  /** Like {@link #payouts}, with each payout's account name, delivery attempts and parts. */
+  /**
+   * Lists the payouts that the caller may see, oldest first, with their account names, delivery
+   * attempts and parts. The parts of a divided payout are listed too, so leave it out of sums.
+   */
   public Pager<PayoutDetails> payoutDetails(PayoutQuery query) {
     return payouts(query, PayoutDetails::new);
   }
 
-  /** Like {@link Client#totals}, with the labels of service accounts. */
+  /**
+   * Adds up balances at one point in the log, sorted by ledger and group, with the labels of
+   * service accounts. All groups are held in memory.
+   */
   public CompletableFuture<List<TotalDetails>> totalDetails(TotalsQuery query) {
     return reads.totals(query);
   }

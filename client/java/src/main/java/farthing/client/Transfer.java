@@ -5,7 +5,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.UUID;
 
-/** Moves minor units between two accounts of a ledger. An id is applied at most once. */
+/**
+ * A plain transfer, which moves minor units between two accounts of a ledger. An id is applied at
+ * most once.
+ */
 @JsonAdapter(ResultAdapters.class)
 public final class Transfer extends PackedItem<Transfer> {
   private static final int DEBIT = 16;

@@ -33,7 +33,7 @@ public record TransferView(
   /**
    * The current state of a hold.
    *
-   * @param resolvedBy the transfer that posted or voided it, if known
+   * @param resolvedBy the transfer that captured, settled or voided it, if known
    * @param expiresAt a timestamp, or 0 for never
    */
   public record Hold(
@@ -47,6 +47,7 @@ public record TransferView(
     public enum State {
       UNKNOWN,
       OPEN,
+      /** Captured or settled. */
       POSTED,
       VOIDED,
       EXPIRED

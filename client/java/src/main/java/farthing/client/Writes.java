@@ -59,8 +59,7 @@ final class Writes {
         .start();
   }
 
-  CompletableFuture<List<AccountResult>> openAccounts(List<NewAccount> given, Options options) {
-    List<NewAccount> items = Check.items(given, Check.MAX_BILLING_ITEMS);
+  CompletableFuture<List<AccountResult>> openAccounts(List<NewAccount> items, Options options) {
     var request =
         OpenAccountsRequest.newBuilder()
             .addAllAccounts(Decode.each(items, item -> item.wire))

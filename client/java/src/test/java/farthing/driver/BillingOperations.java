@@ -32,7 +32,7 @@ final class BillingOperations {
       case "balance_at" ->
           client
               .reports()
-              .balanceAt(in.id("account"), 0)
+              .balanceOf(in.text("account"), 0)
               .thenApply(found -> found.map(Output::minorUnits));
       case "sum_transfers" ->
           client.reports().sumTransfers(in.transferQuery(), Duration.ZERO, false);
