@@ -13,7 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-from metered.settings import CARD_FEES, LEDGER, PROMOTIONS, PROVIDER, REVENUE, STRIPE, SUSPENSE, WALLET_CODE
+from metered.settings import CARD_FEES, CURRENCY, LEDGER, PROMOTIONS, PROVIDER, REVENUE, STRIPE, SUSPENSE, WALLET_CODE
 
 T = TypeVar("T")
 EXAMPLE = Path(__file__).resolve().parents[1]
@@ -79,12 +79,12 @@ class Stack:
 
     def create_ledger(self) -> None:
         self.farthing("cluster", "up", "--nodes=3")
-        self.farthing("ledger", "create", str(LEDGER), "--currency=EUR", "--scale=6")
+        self.farthing("ledger", "create", str(LEDGER), f"--currency={CURRENCY}", "--scale=6")
         for name, code in [(PROMOTIONS, WALLET_CODE), (REVENUE, 20), (PROVIDER, 30)]:
-            details = [f"--name={name}", f"--code={code}", f"--metadata=gl_account={name}"]
-            self.farthing("account", "create", f"--ledger={LEDGER}", *details, "--overdraft-limit=0")
+            details = [f"--code={code}", f"--metadata=gl_account={name}"]
+            self.farthing("wallet", "create", name, f"--ledger={CURRENCY}", *details)
         for name in [STRIPE, SUSPENSE, CARD_FEES]:
-            self.farthing("account", "create", f"--ledger={LEDGER}", f"--name={name}", "--code=40")
+            self.farthing("account", "create", name, f"--ledger={CURRENCY}", "--code=40")
         for principal, grants in ROLES.items():
             kind, name = principal.split("/")
             self.farthing("cert", kind, name)
