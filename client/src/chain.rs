@@ -38,6 +38,8 @@ pub enum ChainOutcome {
 impl Client {
     /// Links the transfers and applies all or none of them. It is safe to repeat with the same ids.
     ///
+    /// Prefer [`Billing::transact`](crate::billing::Billing::transact) with several legs, unless you need the fast path.
+    ///
     /// # Errors
     /// Those of [`create_transfers`](Self::create_transfers).
     pub async fn create_chain(&self, mut chain: Vec<Transfer>) -> Result<ChainOutcome, Error> {

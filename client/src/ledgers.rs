@@ -38,14 +38,21 @@ impl Client {
     /// # Errors
     /// See [`Error`].
     pub async fn ledgers(&self) -> Result<Vec<Ledger>, Error> {
+        self.ledgers_at(Consistency::Linearizable).await
+    }
+
+    pub(crate) async fn ledgers_at(&self, consistency: Consistency) -> Result<Vec<Ledger>, Error> {
         let mut all = Vec::new();
         let mut page_token = String::new();
         loop {
             let reply = self
-                .ask_for_ledgers(LookupLedgersRequest {
-                    page_token: page_token.clone(),
-                    ..LookupLedgersRequest::default()
-                })
+                .ask_for_ledgers(
+                    consistency,
+                    LookupLedgersRequest {
+                        page_token: page_token.clone(),
+                        ..LookupLedgersRequest::default()
+                    },
+                )
                 .await?;
             let next = reply.next_page_token.clone();
             all.extend(read(&reply)?.into_iter().flatten());
@@ -82,18 +89,9 @@ impl Client {
         }
         let request = LookupLedgersRequest {
             numbers: numbers.to_vec(),
-            consistency: consistency.into(),
             ..LookupLedgersRequest::default()
         };
-        let reply = match consistency {
-            Consistency::Linearizable => self.ask_for_ledgers(request).await?,
-            _ => {
-                self.ask_any(request, |channel, request| async move {
-                    LedgersClient::new(channel).lookup_ledgers(request).await
-                })
-                .await?
-            }
-        };
+        let reply = self.ask_for_ledgers(consistency, request).await?;
         let found = read(&reply)?;
         if found.len() == numbers.len() {
             Ok(found)
@@ -104,12 +102,17 @@ impl Client {
 
     async fn ask_for_ledgers(
         &self,
-        request: LookupLedgersRequest,
+        consistency: Consistency,
+        mut request: LookupLedgersRequest,
     ) -> Result<LookupLedgersReply, Error> {
-        self.ask_leader(Repeat::Always, request, |channel, request| async move {
+        request.consistency = consistency.into();
+        let call = |channel, request| async move {
             LedgersClient::new(channel).lookup_ledgers(request).await
-        })
-        .await
+        };
+        match consistency {
+            Consistency::Linearizable => self.ask_leader(Repeat::Always, request, call).await,
+            _ => self.ask_any(request, call).await,
+        }
     }
 }
 

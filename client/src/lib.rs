@@ -7,43 +7,38 @@
 //! how a node works, holds no state that must survive it, and never invents an outcome: when
 //! it cannot know, it says [`Error::UnknownOutcome`].
 //!
-//! Start reading at [`Client`]; then [`TransferBuilder`] for one transfer, [`Request`] for
-//! items of several kinds that succeed or fail together, [`Outcome`] for answers, [`Error`]
-//! for what can go wrong, [`ids`] for identities; [`queries`] for what happened, [`events`]
-//! for following what happens; [`settlement`] for posting later what is initiated now;
-//! [`edge`] for answers in microseconds out of reserved funds.
-//! [`billing`] adds account names, idempotency keys, refunds and reports, and [`payouts`] pays to bank accounts.
+//! Most applications need only these methods of [`billing::Billing`]:
+//!
+//! | Task | Method |
+//! |---|---|
+//! | Open an account or a wallet | [`open_account`](billing::Billing::open_account) |
+//! | Top up, charge, hold, settle or refund | [`transact`](billing::Billing::transact), with [`billing::Leg`]s |
+//! | Read a wallet | [`wallet`](billing::Billing::wallet) |
+//! | Find the result of a key | [`transaction`](billing::Billing::transaction) |
 //!
 //! ```no_run
-//! use farthing_client::{Account, AccountId, Client, Decimal, Ledger, format_id, ids};
+//! use farthing_client::billing::{Leg, Money, NewAccount, Transaction};
 //!
-//! # async fn example() -> Result<(), farthing_client::Error> {
-//! // One node is enough to find the others. The folder holds the client's certificate.
-//! // After `farthing cluster up --port 4001`.
-//! let client = Client::builder().endpoint("127.0.0.1:4001").identity("farthing-data/certs/client-admin");
-//! let client = client.connect().await?;
+//! # async fn example(client: farthing_client::Client) -> Result<(), farthing_client::Error> {
+//! let billing = client.billing();
+//! let usd = billing.ledger_of("USD").await?;
+//! billing.open_account(NewAccount::named("users:42", usd).prepaid()).await?;
 //!
-//! // An asset with cents, and two accounts on it.
-//! client.create_ledgers(&[Ledger::new(840, "USD", 2)]).await?;
-//! let account = || Account { id: AccountId(ids::new()), ledger: 840, code: 1, ..Account::default() };
-//! let (alice, bob) = (account(), account());
-//! client.create_accounts(vec![alice, bob]).await?;
-//!
-//! // The id is made before anything is sent; sending again can never pay twice.
-//! let payment = client
-//!     .transfer()
-//!     .debit(alice.id)
-//!     .credit(bob.id)
-//!     .amount(Decimal::new(12_50, 2))
-//!     .ledger(840)
-//!     .code(1);
-//! println!("paying under id {}", format_id(payment.transfer_id().0));
-//! let outcome = payment.send().await?;
-//! // Sent again after an unknown outcome, it may answer `exists`: then it is paid.
-//! assert!(outcome.is_success_or_exists(), "refused: {}", outcome.status);
+//! // Each key is applied at most once, so any of these calls can be repeated.
+//! let hold = Leg::hold("users:42", "revenue", "0.01".parse::<Money>()?).timeout_s(300);
+//! match billing.transact(Transaction::new("hold/1").leg(hold)).await {
+//!     Err(error) if error.declined() == Some("exceeds_credits") => return Ok(()),
+//!     held => held?,
+//! };
+//! let cost = Leg::settle_by_key("hold/1", "0.0042".parse::<Money>()?);
+//! billing.transact(Transaction::new("settle/1").leg(cost)).await?;
 //! # Ok(())
 //! # }
 //! ```
+//!
+//! [`Client::builder`] connects, [`Error`] says what can go wrong, and [`payouts`] pays to bank accounts.
+//! The rest is for special needs: plain transfers with numeric ids ([`TransferBuilder`], [`Request`], [`Outcome`], [`ids`]),
+//! their [`queries`], raw [`events`] and [`settlement`] worker, and payments at an [`edge`].
 
 mod accounts;
 mod admin;

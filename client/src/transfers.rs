@@ -47,11 +47,16 @@ impl Client {
     }
 
     /// Builds one transfer; its id is made here, before anything is sent.
+    ///
+    /// A plain transfer takes ids and spends no granted credit. Prefer [`Billing::transact`](crate::billing::Billing::transact)
+    /// unless you need the fast path.
     pub fn transfer(&self) -> TransferBuilder {
         TransferBuilder::new(self.clone())
     }
 
     /// Transfers by id, in the order asked; at most 8,189. Linearizable.
+    ///
+    /// Superseded by [`Billing::transfers`](crate::billing::Billing::transfers), which adds the state of holds and refunds.
     ///
     /// # Errors
     /// See [`Error`].
@@ -108,6 +113,8 @@ impl Client {
 
     /// Pending transfers and where they stand, in the order asked; at most 8,189.
     /// Linearizable. Transfers that never were pending are not found here.
+    ///
+    /// Superseded by [`Billing::transfers`](crate::billing::Billing::transfers), which also has the state of a hold.
     ///
     /// # Errors
     /// See [`Error`].

@@ -11,6 +11,8 @@ use crate::{AccountId, Consistency, Error, parse_id};
 
 const REFERENCES_MAX: usize = 1_000;
 const REFERENCE_BYTES_MAX: usize = 1 << 20;
+/// Ledgers that an error message lists.
+const CANDIDATES_MAX: usize = 8;
 
 impl Billing {
     /// An account by id or name; `None` if it does not exist or the caller may not read it.
@@ -115,6 +117,31 @@ impl Billing {
             .map(|account| parse_id(&account.id).map(AccountId))
             .transpose()
             .map_err(|error| unreadable(error.to_string()))
+    }
+
+    /// The number of the one ledger that has this currency, such as `USD`. It reads every ledger, so keep the result.
+    ///
+    /// # Errors
+    /// [`Error::InvalidRequest`] if no ledger has the currency, or several do.
+    pub async fn ledger_of(&self, currency: &str) -> Result<u32, Error> {
+        let mut ledgers = self.client.ledgers_at(self.consistency).await?;
+        ledgers.retain(|ledger| !currency.is_empty() && ledger.currency() == Some(currency));
+        let problem = match &ledgers[..] {
+            [only] => return Ok(only.ledger),
+            [] => format!("no ledger has the currency {currency}"),
+            several => {
+                let numbers: Vec<_> = several
+                    .iter()
+                    .take(CANDIDATES_MAX)
+                    .map(|ledger| ledger.ledger.to_string())
+                    .collect();
+                format!(
+                    "several ledgers have the currency {currency}; give a number, such as {}",
+                    numbers.join(" or ")
+                )
+            }
+        };
+        Err(Error::invalid("ledger", problem))
     }
 
     /// The caller's principal, such as `client/shop`; empty without TLS or an API key.

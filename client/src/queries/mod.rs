@@ -127,6 +127,8 @@ impl Client {
     }
 
     /// Every transfer that matches a filter, in the order of the log.
+    ///
+    /// Superseded by [`ListTransfersRequest`](crate::billing::ListTransfersRequest), which also takes names and metadata.
     pub fn query_transfers(
         &self,
         filter: TransferFilter,
@@ -162,6 +164,8 @@ impl Client {
     }
 
     /// Every account that matches a filter, in the order in which they were created.
+    ///
+    /// Superseded by [`ListAccountsRequest`](crate::billing::ListAccountsRequest), which also takes name prefixes and metadata.
     pub fn query_accounts(
         &self,
         filter: AccountFilter,
@@ -199,6 +203,8 @@ impl Client {
     }
 
     /// An account's balances after each change of them; nothing when there is no such account.
+    ///
+    /// Superseded by [`ListBalancesRequest`](crate::billing::ListBalancesRequest), which also takes a name.
     pub fn account_balances(
         &self,
         account: AccountId,
@@ -223,6 +229,9 @@ impl Client {
 
     /// The balances of an account at a time (ns; 0 = now), and the log index at which that is exact. `None` when the
     /// account did not exist at that time.
+    ///
+    /// Superseded by [`ListPeriodsRequest`](crate::billing::ListPeriodsRequest), which takes a name and has closing balances.
+    /// To keep this call, turn a name into an id with [`Billing::resolve`](crate::billing::Billing::resolve).
     ///
     /// # Errors
     /// See [`Error`].

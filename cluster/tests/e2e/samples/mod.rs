@@ -57,6 +57,7 @@ mod payment {
     fn pays_once() {
         if std::env::var_os("RUN_SAMPLE").is_some() {
             main().unwrap();
+            main().unwrap();
             return;
         }
         let cluster = one_node();
@@ -69,7 +70,7 @@ mod payment {
             .output();
         succeeded(child.unwrap());
         let transfers = cluster.ok(["transfer", "list"]);
-        assert_eq!(transfers.matches(" 12.50 ").count(), 1, "{transfers}");
+        assert_eq!(transfers.lines().count(), 1 + 4, "{transfers}");
     }
 }
 

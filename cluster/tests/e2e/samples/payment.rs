@@ -8,23 +8,28 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         .identity(std::env::var("FARTHING_IDENTITY")?)
         .connect()
         .await?;
-    Ok(charge(&client).await?)
-}
-
-async fn charge(client: &Client) -> Result<(), farthing_client::Error> {
-    client.create_ledgers(&[Ledger::new(840, "USD", 2)]).await?;
+    client.create_ledgers(&[Ledger::new(840, "USD", 6)]).await?;
     let billing = client.billing();
-    for name in ["users:42", "revenue"] {
-        billing.open_account(NewAccount::named(name, 840)).await?;
+    let usd = billing.ledger_of("USD").await?;
+    for name in ["bank", "revenue"] {
+        billing.open_account(NewAccount::named(name, usd)).await?;
     }
+    let wallet = NewAccount::named("users:42", usd).prepaid();
+    billing.open_account(wallet).await?;
 
-    let leg = Leg::transfer("users:42", "revenue", "12.50".parse::<Money>()?);
-    let invoice = Transaction::new("invoice-7").leg(leg);
-    billing.transact(invoice.clone()).await?;
-    // The key makes a repeat safe: it returns the first result.
-    assert!(billing.transact(invoice).await?.replayed);
+    let money = |text: &str| text.parse::<Money>();
+    let book = |key: &str, leg: Leg| billing.transact(Transaction::new(key).leg(leg));
+    book("top-up/1", Leg::transfer("bank", "users:42", money("5")?)).await?;
+    let hold = Leg::hold("users:42", "revenue", money("0.01")?);
+    book("hold/1", hold.timeout_s(300)).await?;
+    book("settle/1", Leg::settle_by_key("hold/1", money("0.0042")?)).await?;
+    let refund = Leg::refund_by_key("settle/1").amount(money("0.001")?);
+    book("refund/1", refund).await?;
 
-    let revenue = billing.account("revenue").await?;
-    assert_eq!(revenue.map(|view| view.balance).as_deref(), Some("12.5"));
+    let wallet = billing.wallet("users:42").await?.ok_or("no wallet")?;
+    assert_eq!(wallet.cash, "4.996800");
+
+    let too_much = book("hold/2", Leg::hold("users:42", "revenue", money("100")?)).await;
+    assert_eq!(too_much.unwrap_err().declined(), Some("exceeds_credits"));
     Ok(())
 }
