@@ -8,6 +8,7 @@ mod cache;
 mod input;
 mod json;
 mod keys;
+mod ledger_ref;
 mod observe;
 mod original;
 mod output;

@@ -9,22 +9,22 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::input::{Json, MetadataFilter, Order, Paging, Path, Query};
+use crate::ledger_ref::{LedgerFilter, LedgerRef};
 use crate::output::{Created, Page, page};
 use crate::problem::Problem;
 use crate::scalars::{
-    AccountRef, Amount, Code, Description, Id, Key, Metadata, MetadataKey, Name, Number, Positive,
-    Time,
+    AccountRef, Amount, Code, Description, Id, Key, Metadata, MetadataKey, Name, Number, Time,
 };
 use crate::sessions::Session;
 use crate::views::Account;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("examples" = [{"name": "users:42:wallet", "ledger": 840, "overdraft_limit": "0"}]))]
+#[schemars(extend("examples" = [{"name": "users:42:wallet", "ledger": "USD", "overdraft_limit": "0"}]))]
 pub(super) struct NewAccount {
     /// Unique in the cluster and permanent.
     name: Name,
-    ledger: Positive,
+    ledger: LedgerRef,
     /// Derived from the name by default. Set it if your role is limited to a range of ids.
     id: Option<Id>,
     /// Your own category; 1 by default.
@@ -57,7 +57,7 @@ pub(super) struct AccountUpdate {
 #[serde(deny_unknown_fields)]
 pub(super) struct AccountSearch {
     name_prefix: Option<Name>,
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
     code: Option<Code>,
     /// Earliest creation time, inclusive.
     since: Option<Time>,
@@ -94,7 +94,7 @@ pub(super) async fn create_account(
     let mut account = wire::NewAccount {
         id: new.id.unwrap_or_default().0,
         name: new.name.0,
-        ledger: new.ledger.0,
+        ledger: new.ledger.resolve(&session.billing).await?,
         code: new.code.unwrap_or_default().0,
         description: new.description.unwrap_or_default().0,
         metadata: new.metadata.unwrap_or_default().0,
@@ -149,7 +149,7 @@ pub(super) async fn list_accounts(
 ) -> Result<Json<Page<Account>>, Problem> {
     let request = ListAccountsRequest {
         filter: Some(AccountFilter {
-            ledger: search.ledger.unwrap_or_default().0,
+            ledger: LedgerFilter::resolve(search.ledger, &session.billing).await?,
             code: search.code.unwrap_or_default().0,
             timestamp_min: search.since.unwrap_or_default().0,
             timestamp_max: search.until.unwrap_or_default().0,

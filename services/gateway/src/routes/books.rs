@@ -14,9 +14,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::api::Operation;
 use crate::input::{Input, Json, Query, Received};
+use crate::ledger_ref::LedgerFilter;
 use crate::output::Download;
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Code, MetadataKey, Name, Number, Positive, Text};
+use crate::scalars::{AccountRef, Code, MetadataKey, Name, Number, Text};
 use crate::sessions::Session;
 use crate::views::{Decimal, Timestamp, non_empty};
 
@@ -43,7 +44,7 @@ pub(super) struct Accounts {
     /// Only this account.
     account: Option<AccountRef>,
     name_prefix: Option<Name>,
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
     code: Option<Code>,
     /// By ledger by default, and a journal by name.
     group_by: Option<GroupBy>,
@@ -75,22 +76,22 @@ impl Input for Accounts {
 }
 
 impl Accounts {
-    fn request(self) -> Option<ReportAccounts> {
+    async fn request(self, session: &Session) -> Result<Option<ReportAccounts>, Problem> {
         let grouping = match self.group_by {
             Some(GroupBy::Ledger) | None => Grouping::Ledger,
             Some(GroupBy::Code) => Grouping::Code,
             Some(GroupBy::Name) => Grouping::Name,
             Some(GroupBy::Account) => Grouping::Account,
         };
-        Some(ReportAccounts {
+        Ok(Some(ReportAccounts {
             account: self.account.unwrap_or_default().0,
             name_prefix: self.name_prefix.unwrap_or_default().0,
-            ledger: self.ledger.unwrap_or_default().0,
+            ledger: LedgerFilter::resolve(self.ledger, &session.billing).await?,
             code: self.code.unwrap_or_default().0,
             group_by: grouping.into(),
             name_depth: self.name_depth.unwrap_or_default().0,
             account_key: self.account_key.unwrap_or_default().0,
-        })
+        }))
     }
 }
 
@@ -237,7 +238,7 @@ pub(super) async fn get_periods(
     (paging, accounts, range): (ReportPaging, Accounts, Range),
 ) -> Result<Json<Report<PeriodRow>>, Problem> {
     let request = ListPeriodsRequest {
-        accounts: accounts.request(),
+        accounts: accounts.request(&session).await?,
         range: range.request(),
         ..Default::default()
     };
@@ -295,7 +296,7 @@ pub(super) async fn get_liabilities(
     (paging, accounts, Query(time)): (ReportPaging, Accounts, Query<AsOf>),
 ) -> Result<Json<Report<LiabilityRow>>, Problem> {
     let request = ListLiabilitiesRequest {
-        accounts: accounts.request(),
+        accounts: accounts.request(&session).await?,
         as_of: time.as_of.unwrap_or_default().0,
         time_zone: time.time_zone.unwrap_or_default().0,
         ..Default::default()
@@ -403,7 +404,7 @@ pub(super) async fn get_usage(
     ),
 ) -> Result<Json<Usage>, Problem> {
     let request = ListUsageRequest {
-        accounts: accounts.request(),
+        accounts: accounts.request(&session).await?,
         range: range.request(),
         by_transaction: flags.by_transaction.unwrap_or(false),
         by_spender: flags.by_spender.unwrap_or(false),
@@ -435,15 +436,19 @@ pub(super) struct JournalOptions {
 
 type JournalInput = (Accounts, Range, Query<JournalOptions>);
 
-fn journal((accounts, range, Query(options)): JournalInput, format: &str) -> ListJournalRequest {
-    ListJournalRequest {
-        accounts: accounts.request(),
+async fn journal(
+    session: &Session,
+    (accounts, range, Query(options)): JournalInput,
+    format: &str,
+) -> Result<ListJournalRequest, Problem> {
+    Ok(ListJournalRequest {
+        accounts: accounts.request(session).await?,
         range: range.request(),
         include_opening: options.include_opening.unwrap_or(false),
         decimals: options.decimals.map(|decimals| decimals.0),
         format: format.to_owned(),
         ..Default::default()
-    }
+    })
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -480,7 +485,9 @@ pub(super) async fn get_journal(
     (paging, input): (ReportPaging, JournalInput),
 ) -> Result<Json<Report<JournalLine>>, Problem> {
     paging
-        .read(&session, journal(input, ""), |page| page.progress)
+        .read(&session, journal(&session, input, "").await?, |page| {
+            page.progress
+        })
         .await
         .map(Json)
 }
@@ -503,7 +510,7 @@ pub(super) async fn get_journal_csv(
     session: Arc<Session>,
     input: JournalInput,
 ) -> Result<Download<true>, Problem> {
-    download(&session, journal(input, "csv"))
+    download(&session, journal(&session, input, "csv").await?)
         .await
         .map(Download)
 }
@@ -512,7 +519,7 @@ pub(super) async fn get_journal_hledger(
     session: Arc<Session>,
     input: JournalInput,
 ) -> Result<Download<false>, Problem> {
-    download(&session, journal(input, "hledger"))
+    download(&session, journal(&session, input, "hledger").await?)
         .await
         .map(Download)
 }

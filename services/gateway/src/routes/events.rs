@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 
 use self::feed::{Batch, Events, Feed, StreamHeaders, message, respond};
 use crate::input::Query;
+use crate::ledger_ref::LedgerFilter;
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Positive, Sequence};
+use crate::scalars::{AccountRef, Sequence};
 use crate::sessions::Session;
 use crate::views::{AccountDetails, Timestamp, Transfer};
 
@@ -22,7 +23,7 @@ pub(super) struct EventSearch {
     /// Start after this sequence; 0 by default. The Last-Event-ID header overrides it.
     after: Option<Sequence>,
     account: Option<AccountRef>,
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
 }
 
 /// In a stream, this is the `data` of a message whose `id` is the sequence.
@@ -107,7 +108,7 @@ pub(super) async fn list_events(
 ) -> Result<Events<EventList>, Problem> {
     let request = PollEventsRequest {
         account: search.account.unwrap_or_default().0,
-        ledger: search.ledger.unwrap_or_default().0,
+        ledger: LedgerFilter::resolve(search.ledger, &session.billing).await?,
         ..Default::default()
     };
     respond(session, headers, search.after, request).await

@@ -193,6 +193,9 @@ pub(super) async fn find_payouts(
     session: Arc<Session>,
     (paging, Query(search)): (Paging, Query<PayoutSearch>),
 ) -> Result<Json<Page<PayoutSummary>>, Problem> {
-    let found = session.billing.page(search.request(paging)).await?;
+    let found = session
+        .billing
+        .page(search.request(&session, paging).await?)
+        .await?;
     Ok(page(found.payouts, found.next_page_token))
 }

@@ -48,13 +48,13 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/transactions/{key}", transactions::get_transaction, "Get the result of a key; 409 if it was declined");
     api.add(Post, "/v1/transactions/{id}/refund", lifecycle::refund_transaction, "Refund what remains of every leg, by the id of any leg or by key");
     api.add(Post, "/v1/bulk/transactions", bulk::create_transactions, "Apply up to 1,000 independent transactions");
-    api.add(Post, "/v1/transfers", transactions::create_transfer, "Move money");
+    api.add(Post, "/v1/transfers", transactions::create_transfer, "Charge or top up: a transaction with one leg");
     api.add(Get, "/v1/transfers", transfers::list_transfers, "Search transfers of all kinds");
     api.add(Get, "/v1/transfers/{id}", transfers::get_transfer, "Get a transfer of any kind");
     api.add(Post, "/v1/transfers/{id}/refund", transactions::refund_transfer, "Refund a transfer or capture");
     api.add(Post, "/v1/holds", transactions::create_hold, "Reserve money");
     api.add(Get, "/v1/holds/{id}", transfers::get_hold, "Get a hold and its state");
-    api.add(Post, "/v1/holds/{id}/capture", transactions::capture_hold, "Post a hold and release the rest");
+    api.add(Post, "/v1/holds/{id}/capture", transactions::capture_hold, "Capture a hold and release the rest");
     api.add(Post, "/v1/holds/{id}/settle", transactions::settle_hold, "End a hold at its actual cost, also above it or after its expiry");
     api.add(Post, "/v1/holds/{id}/void", transactions::void_hold, "Release a hold");
 

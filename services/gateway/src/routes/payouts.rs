@@ -17,9 +17,10 @@ use serde::{Deserialize, Serialize};
 use super::risk::{self, RiskContext};
 use crate::input::{Json, Order, Paging, Path, Query};
 use crate::json::Object;
+use crate::ledger_ref::LedgerFilter;
 use crate::output::{Created, Page, page};
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Amount, Code, Currency, Id, Key, Number, Positive, Text};
+use crate::scalars::{AccountRef, Amount, Code, Currency, Id, Key, Number, Text};
 use crate::scoring::Debit;
 use crate::sessions::Session;
 use crate::views::{Decimal, Timestamp, non_empty};
@@ -280,20 +281,24 @@ pub(super) struct PayoutSearch {
     account: Option<AccountRef>,
     /// `ready`, `sent`, `review`, `paid`, `divided`, `failed`, `cancelled` or `returned`.
     status: Option<Text<1, 16>>,
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
     /// Oldest first by default.
     order: Option<Order>,
 }
 
 impl PayoutSearch {
-    pub(super) fn request(self, paging: Paging) -> ListPayoutsRequest {
-        ListPayoutsRequest {
+    pub(super) async fn request(
+        self,
+        session: &Session,
+        paging: Paging,
+    ) -> Result<ListPayoutsRequest, Problem> {
+        Ok(ListPayoutsRequest {
             account: self.account.unwrap_or_default().0,
             status: self.status.unwrap_or_default().0,
-            ledger: self.ledger.unwrap_or_default().0,
+            ledger: LedgerFilter::resolve(self.ledger, &session.billing).await?,
             page: Some(paging.request(self.order)),
             ..Default::default()
-        }
+        })
     }
 }
 
@@ -342,7 +347,10 @@ pub(super) async fn list_payouts(
     session: Arc<Session>,
     (paging, Query(search)): (Paging, Query<PayoutSearch>),
 ) -> Result<Json<Page<PayoutSummary>>, Problem> {
-    let mut found = session.billing.page(search.request(paging)).await?;
+    let mut found = session
+        .billing
+        .page(search.request(&session, paging).await?)
+        .await?;
     found.payouts.retain(|payout| {
         parse_id(&payout.id).is_ok_and(|id| payout_id::belongs_to(id, &session.principal))
     });

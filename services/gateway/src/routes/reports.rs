@@ -7,9 +7,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::input::{Json, Paging, Query};
+use crate::ledger_ref::LedgerFilter;
 use crate::output::{Page, page};
 use crate::problem::Problem;
-use crate::scalars::{Code, Name, Number, Positive, Time};
+use crate::scalars::{Code, Name, Number, Time};
 use crate::sessions::Session;
 use crate::views::{Decimal, Totals, non_empty};
 
@@ -32,7 +33,7 @@ pub(super) struct TotalsQuery {
     group_by: Option<GroupBy>,
     /// How many colon-separated parts of the name form a group; 1 by default.
     name_depth: Option<Number<1, 255>>,
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
     code: Option<Code>,
     name_prefix: Option<Name>,
     /// Now by default.
@@ -42,7 +43,7 @@ pub(super) struct TotalsQuery {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct TrialBalanceQuery {
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
     code: Option<Code>,
     name_prefix: Option<Name>,
     /// Now by default.
@@ -97,7 +98,7 @@ pub(super) async fn get_totals(
     let request = ListTotalsRequest {
         group_by: grouping.into(),
         name_depth: query.name_depth.unwrap_or_default().0,
-        ledger: query.ledger.unwrap_or_default().0,
+        ledger: LedgerFilter::resolve(query.ledger, &session.billing).await?,
         code: query.code.unwrap_or_default().0,
         name_prefix: query.name_prefix.unwrap_or_default().0,
         as_of: query.as_of.unwrap_or_default().0,
@@ -123,7 +124,7 @@ pub(super) async fn get_trial_balance(
 ) -> Result<Json<Page<ReportRow>>, Problem> {
     let request = ListTotalsRequest {
         group_by: Grouping::Account.into(),
-        ledger: query.ledger.unwrap_or_default().0,
+        ledger: LedgerFilter::resolve(query.ledger, &session.billing).await?,
         code: query.code.unwrap_or_default().0,
         name_prefix: query.name_prefix.unwrap_or_default().0,
         as_of: query.as_of.unwrap_or_default().0,

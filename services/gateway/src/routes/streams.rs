@@ -10,9 +10,10 @@ use serde::{Deserialize, Serialize};
 use super::risk::{self, RiskContext};
 use crate::input::{Json, Paging, Path, Query};
 use crate::json::Object;
+use crate::ledger_ref::LedgerFilter;
 use crate::output::{Created, Page, page};
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Amount, Id, Key, Positive, Text};
+use crate::scalars::{AccountRef, Amount, Id, Key, Text};
 use crate::scoring::Debit;
 use crate::sessions::Session;
 use crate::views::{Decimal, Timestamp, non_empty};
@@ -216,7 +217,7 @@ pub(super) struct StreamSearch {
     account: Option<AccountRef>,
     /// `running`, `dry`, `paused` or `closed`.
     state: Option<Text<1, 16>>,
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
 }
 
 pub(super) async fn list_streams(
@@ -226,7 +227,7 @@ pub(super) async fn list_streams(
     let request = ListStreamsRequest {
         account: search.account.unwrap_or_default().0,
         state: search.state.unwrap_or_default().0,
-        ledger: search.ledger.unwrap_or_default().0,
+        ledger: LedgerFilter::resolve(search.ledger, &session.billing).await?,
         page: Some(paging.request(None)),
         ..Default::default()
     };

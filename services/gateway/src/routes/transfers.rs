@@ -11,9 +11,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::input::{Json, MetadataFilter, Order, Paging, Path, Query};
+use crate::ledger_ref::LedgerFilter;
 use crate::output::{Page, page};
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Code, Id, Positive, Time};
+use crate::scalars::{AccountRef, Code, Id, Time};
 use crate::sessions::Session;
 use crate::views::{Decimal, Timestamp, Totals, Transfer};
 
@@ -33,7 +34,7 @@ pub(super) struct TransferSearch {
     side: Option<Side>,
     /// Only refunds of this transfer.
     refund_of: Option<Id>,
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
     code: Option<Code>,
     /// Earliest time, inclusive.
     since: Option<Time>,
@@ -148,7 +149,7 @@ pub(super) async fn list_transfers(
     let request = ListTransfersRequest {
         filter: Some(TransferFilter {
             account_id: account.clone(),
-            ledger: search.ledger.unwrap_or_default().0,
+            ledger: LedgerFilter::resolve(search.ledger, &session.billing).await?,
             ..filter(search.side, search.code, search.since, search.until)
         }),
         metadata: metadata.0,

@@ -13,8 +13,9 @@ use serde_json::value::RawValue;
 
 use super::feed::{Batch, Events, Feed, StreamHeaders, message, respond};
 use crate::input::Query;
+use crate::ledger_ref::LedgerFilter;
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Positive, Sequence, Text};
+use crate::scalars::{AccountRef, Sequence, Text};
 use crate::sessions::Session;
 
 type List = Text<1, 2_048>;
@@ -25,7 +26,7 @@ pub(crate) struct DecodedSearch {
     /// Start after this sequence; 0 by default. The Last-Event-ID header overrides it.
     after: Option<Sequence>,
     account: Option<AccountRef>,
-    ledger: Option<Positive>,
+    ledger: Option<LedgerFilter>,
     /// Comma-separated kinds, such as hold.expired, or families, such as hold.
     kind: Option<List>,
     /// Comma-separated prefixes of account names.
@@ -115,7 +116,7 @@ pub(crate) async fn list_decoded_events(
     };
     let request = PollDecodedEventsRequest {
         account: search.account.unwrap_or_default().0,
-        ledger: search.ledger.unwrap_or_default().0,
+        ledger: LedgerFilter::resolve(search.ledger, &session.billing).await?,
         kinds: items(search.kind),
         name_prefixes: items(search.name_prefix),
         ..Default::default()
