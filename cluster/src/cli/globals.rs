@@ -10,7 +10,7 @@ use farthing_client::{Client, Consistency};
 use super::items::Freshness;
 use super::values::duration;
 use crate::connect::{self, Way};
-use crate::failure::Failure;
+use crate::failure::{Code, Failure};
 use crate::local::{Layout, Tethers};
 use crate::output::{Format, Printer};
 
@@ -76,6 +76,9 @@ pub(super) struct Globals {
     /// present].
     #[arg(long, global = true, value_name = "FOLDER")]
     pub(super) identity: Option<PathBuf>,
+    /// File with an API key. The command then has the roles and idempotency keys of that key's client.
+    #[arg(long, global = true, value_name = "FILE")]
+    pub(super) api_key_file: Option<PathBuf>,
     /// Timeout per request, such as 10s or 500ms.
     #[arg(long, global = true, default_value = "10s", value_parser = duration, value_name = "TIME")]
     pub(super) deadline: Duration,
@@ -112,8 +115,19 @@ impl Globals {
     /// The way to the endpoints given, else to the local cluster.
     ///
     /// # Errors
-    /// [`crate::failure::Code::NoCluster`] when there are neither.
+    /// [`Code::NoCluster`] when there are neither. [`Code::Usage`] with an API key, which the caller would ignore.
     pub(super) fn way(&self) -> Result<Way, Failure> {
+        if self.api_key_file.is_some() {
+            return Err(
+                Failure::new(Code::Usage, "this command cannot use an API key").advise(
+                    "omit --api-key-file, and pass the client's certificate with --identity",
+                ),
+            );
+        }
+        self.certificate_way()
+    }
+
+    pub(super) fn certificate_way(&self) -> Result<Way, Failure> {
         let layout = self.layout();
         let endpoints = if self.endpoints.is_empty() {
             layout.existing()?.endpoints()
@@ -135,8 +149,12 @@ impl Globals {
         if freshness.consistency() == Consistency::Linearizable {
             return self.connect().await;
         }
-        let client = self.way()?.client().deadline(self.deadline).build();
-        client.map_err(connect::failure)
+        let client = self
+            .certificate_way()?
+            .client()
+            .deadline(self.deadline)
+            .build();
+        self.with_api_key(client.map_err(connect::failure)?).await
     }
 
     /// A client of the cluster.
@@ -144,7 +162,28 @@ impl Globals {
     /// # Errors
     /// As [`Globals::way`], and when no node answers.
     pub(super) async fn connect(&self) -> Result<Client, Failure> {
-        let way = self.way()?;
+        self.with_api_key(self.connect_by_certificate().await?)
+            .await
+    }
+
+    async fn with_api_key(&self, client: Client) -> Result<Client, Failure> {
+        let Some(path) = &self.api_key_file else {
+            return Ok(client);
+        };
+        let text =
+            std::fs::read_to_string(path).map_err(|error| Failure::io("read", path, &error))?;
+        let key = text.trim_start_matches('\u{feff}').trim();
+        // A node of 0.1.0 would ignore the key, and apply the certificate's roles.
+        client
+            .billing()
+            .identify_key(key)
+            .await
+            .map_err(connect::failure)?;
+        client.with_api_key(key).map_err(connect::failure)
+    }
+
+    async fn connect_by_certificate(&self) -> Result<Client, Failure> {
+        let way = self.certificate_way()?;
         let kept = self.kept.lock().clone();
         if let Some(kept) = kept
             && kept.way == way

@@ -108,6 +108,10 @@ impl Language {
     pub(super) fn parse(&self, words: &[String]) -> Result<(Globals, Said), clap::Error> {
         let matches = self.command().try_get_matches_from(words)?;
         let mut settings = Globals::from_arg_matches(&matches)?;
+        settings.identity = settings.identity.or_else(|| self.globals.identity.clone());
+        settings.api_key_file = settings
+            .api_key_file
+            .or_else(|| self.globals.api_key_file.clone());
         settings.kept = self.globals.kept.clone();
         settings.tethers = self.globals.tethers.clone();
         let in_demo = matches

@@ -20,7 +20,7 @@ use super::values::{duration, moment};
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, tell};
 
-/// How long a payment has, unless it is said otherwise; that of `farthing workflow start`.
+/// How long a payment has, unless it is said otherwise; that of `farthing payout create`.
 const A_DAY: Duration = Duration::from_secs(86_400);
 /// The price lists are an answer too: nobody waits long for more.
 const KNOWN_WITHIN: Duration = Duration::from_secs(2);
@@ -207,7 +207,7 @@ impl Question {
 
 /// What workers have learned about rails, when there is a cluster to ask.
 async fn known(globals: &Globals) -> Option<route::State> {
-    globals.way().ok()?;
+    globals.certificate_way().ok()?;
     let asked = async { learned(&globals.connect().await.ok()?).await.ok() };
     let known = tokio::time::timeout(KNOWN_WITHIN, asked).await;
     match known.ok().flatten() {
