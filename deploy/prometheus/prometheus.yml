@@ -14,7 +14,7 @@ scrape_configs:
       server_name: node.farthing.internal
     static_configs:
       - targets: ["10.0.0.1:4003", "10.0.0.2:4003", "10.0.0.3:4003"]
-  # On the machines on which `farthing workflow run --metrics 127.0.0.1:9402` and `farthing treasury run --metrics 127.0.0.1:9403` work.
+  # On the machines on which `farthing payout run --metrics 127.0.0.1:9402` and `farthing treasury run --metrics 127.0.0.1:9403` work.
   - job_name: farthing-payments
     static_configs:
       - targets: ["127.0.0.1:9402"]

@@ -104,7 +104,9 @@ impl Code {
             Self::CheckFailed => {
                 "A check failed: the books do not balance, digests differ, or a statement does not match its account."
             }
-            Self::ItemRefused => "The cluster refused an item; the status names the rule.",
+            Self::ItemRefused => {
+                "The ledger declined an item, or its key or id was used before with other content."
+            }
             Self::Usage => "A flag, configuration file or value is invalid.",
             Self::NoCluster => {
                 "No cluster is configured in the directory, and no endpoints are given."

@@ -7,7 +7,7 @@ pub(super) fn transfer_entries() -> Vec<Entry> {
         text(
             "The idempotency key was used with other content.",
             "The key was reused, or a retry changed the transaction or account update. A name and its id count as different.",
-            "Check the first result (`farthing transfer get --key KEY`). Send retries unchanged.",
+            "Check the first result (`farthing transaction get --key KEY`). Send retries unchanged.",
         )
         .entry(Kind::Transfer, None, "key_conflict"),
         text(
@@ -43,7 +43,7 @@ pub(super) fn transfer_entries() -> Vec<Entry> {
         text(
             "The original cannot be refunded.",
             "It is a hold, a void, a refund, returned credit, or a grant without `remainder_to`.",
-            "Void an open hold, or refund the transfer that posted it. End a free grant with `farthing credit revoke`.",
+            "Void an open hold, or refund its capture. End a free grant with `farthing credit revoke`.",
         )
         .entry(Kind::Transfer, None, "not_refundable"),
         text(
@@ -61,7 +61,7 @@ pub(super) fn transfer_entries() -> Vec<Entry> {
         text(
             "The payment stream is closed and can only be settled.",
             "The payer or the payee closed it.",
-            "Check it with `farthing stream show ID`, or open a new stream.",
+            "Check it with `farthing stream get ID`, or open a new stream.",
         )
         .entry(Kind::Transfer, None, "stream_closed"),
     ]
@@ -120,7 +120,7 @@ pub(super) fn account_entries() -> Vec<Entry> {
         text(
             "Open holds reserve funds of the account to close.",
             "A hold, a payout or an edge allowance has not ended.",
-            "End what `farthing account holds` lists, or freeze the account instead.",
+            "End what `farthing hold list` lists, or freeze the account instead.",
         )
         .entry(Kind::Account, None, "account_has_holds"),
         text(

@@ -18,7 +18,7 @@ fn words(status: Status) -> Text {
             "Nothing.",
         ),
         Status::LinkedEventFailed => text(
-            "Another item in the linked chain was refused, so this one was not applied.",
+            "Another item in the linked chain was declined, so this one was not applied.",
             "Linked items succeed or fail together.",
             "Find the item in the chain with a different status, fix it, and resend the chain.",
         ),

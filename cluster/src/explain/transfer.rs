@@ -9,7 +9,7 @@ pub(super) fn entries() -> Vec<Entry> {
         let mut entry = words(*status).entry(Kind::Transfer, Some(status.code()), status.name());
         if status.is_transient() {
             entry.advice.push_str(
-                " This id cannot be reused, so that a late duplicate cannot succeed: retry with a new id.",
+                " The decline is final, so that a late duplicate cannot succeed: try again with a new key (for a plain transfer, a new id).",
             );
         }
         entry
@@ -140,8 +140,8 @@ fn words(status: Status) -> Text {
             "Treat it as success.",
         ),
         Status::IdAlreadyFailed => text(
-            "The id failed earlier with a transient error and cannot be reused.",
-            "An id refused because of the ledger's state stays refused, so that a late duplicate cannot succeed after the \
+            "The id was declined earlier and cannot be reused.",
+            "A declined id stays declined, so that a late duplicate cannot succeed after the \
              client saw it fail.",
             "To retry the payment, use a new id.",
         ),
@@ -177,18 +177,18 @@ fn words(status: Status) -> Text {
         ),
         Status::PendingIdMustBeZero => text(
             "A `pending_id` is given, and the transfer is neither a post nor a void.",
-            "Only posts and voids refer to a pending transfer. A flag is missing, or the field was set by mistake.",
+            "Only posts and voids refer to a hold. A flag is missing, or the field was set by mistake.",
             "Set the flag for post or void, or leave the field 0.",
         ),
         Status::PendingIdMustNotBeZero => text(
             "A post or a void without a `pending_id`.",
             NOT_FILLED_IN,
-            "Set it to the pending transfer's id.",
+            "Set it to the hold's id.",
         ),
         Status::PendingIdMustNotBeIntMax => text(
             "The `pending_id` is 2^128 - 1.",
             "The maximum value is reserved.",
-            "Set it to the pending transfer's id.",
+            "Set it to the hold's id.",
         ),
         Status::PendingIdMustBeDifferent => text(
             "The `pending_id` is the transfer's own id.",
@@ -196,9 +196,9 @@ fn words(status: Status) -> Text {
             "Give the post or void its own id.",
         ),
         Status::TimeoutReservedForPendingTransfer => text(
-            "A timeout is given, and the transfer is not pending.",
-            "Only pending transfers expire.",
-            "Leave the timeout 0, or make the transfer pending.",
+            "A timeout is given, and the transfer is not a hold.",
+            "Only holds expire.",
+            "Leave the timeout 0, or make the transfer a hold.",
         ),
         Status::ClosingTransferMustBePending => text(
             "A transfer that closes an account is not pending.",
@@ -217,18 +217,18 @@ fn words(status: Status) -> Text {
         ),
         Status::DebitAccountNotFound => text(
             "There is no such debit account.",
-            "It was never created, or the id is wrong.",
-            "Create the account, or correct the id.",
+            "It was never created, or its name or id is wrong.",
+            "Create the account, or correct its name or id.",
         ),
         Status::CreditAccountNotFound => text(
             "There is no such credit account.",
-            "It was never created, or the id is wrong.",
-            "Create the account, or correct the id.",
+            "It was never created, or its name or id is wrong.",
+            "Create the account, or correct its name or id.",
         ),
         Status::AccountsMustHaveTheSameLedger => text(
             "The accounts are on different ledgers.",
             "A ledger holds one asset; a transfer cannot convert currencies.",
-            "Use two linked transfers, one on each ledger.",
+            "Use a transaction with two legs, one on each ledger.",
         ),
         Status::TransferMustHaveTheSameLedgerAsAccounts => text(
             "The transfer's ledger differs from its accounts' ledger.",
@@ -236,59 +236,59 @@ fn words(status: Status) -> Text {
             "Use the accounts' ledger (`farthing account get` shows it).",
         ),
         Status::PendingTransferNotFound => text(
-            "There is no such pending transfer.",
-            "It was never created, or the `pending_id` is wrong.",
-            "Create the pending transfer first, or correct the `pending_id`.",
+            "There is no such hold.",
+            "It was declined or never created, or its id is wrong.",
+            "Create the hold first, or correct its id.",
         ),
         Status::PendingTransferNotPending => text(
-            "The transfer named by `pending_id` was never pending.",
-            "It was posted immediately.",
-            "Correct the `pending_id`. To undo a posted transfer, create a reverse transfer.",
+            "The transfer to capture, settle or void is not a hold.",
+            "It moved its amount at once.",
+            "Correct the id. To undo a payment, refund it.",
         ),
         Status::PendingTransferHasDifferentDebitAccountId => text(
-            "The pending transfer has another debit account.",
-            "Accounts set on a post or void must match the pending transfer.",
+            "The hold has another debit account.",
+            "Accounts set on a capture or void must match the hold.",
             "Omit or correct the accounts.",
         ),
         Status::PendingTransferHasDifferentCreditAccountId => text(
-            "The pending transfer has another credit account.",
-            "Accounts set on a post or void must match the pending transfer.",
+            "The hold has another credit account.",
+            "Accounts set on a capture or void must match the hold.",
             "Omit or correct the accounts.",
         ),
         Status::PendingTransferHasDifferentLedger => text(
-            "The pending transfer is on another ledger.",
-            "A ledger set on a post or void must match the pending transfer.",
+            "The hold is on another ledger.",
+            "A ledger set on a capture or void must match the hold.",
             "Omit or correct the ledger.",
         ),
         Status::PendingTransferHasDifferentCode => text(
-            "The pending transfer has another code.",
-            "A code set on a post or void must match the pending transfer.",
+            "The hold has another code.",
+            "A code set on a capture or void must match the hold.",
             "Omit or correct the code.",
         ),
         Status::ExceedsPendingTransferAmount => text(
-            "The post is for more than was reserved.",
-            "A post takes the reserved amount or less.",
-            "Post at most the reserved amount, and move the rest in a separate transfer.",
+            "The capture is for more than was held.",
+            "A capture takes the held amount or less.",
+            "Use `farthing hold settle`, which can exceed the hold.",
         ),
         Status::PendingTransferHasDifferentAmount => text(
-            "The void's amount differs from the reserved amount.",
-            "A void releases all that was reserved.",
-            "Omit the amount. To capture part of it, post that part, which releases the rest.",
+            "The void's amount differs from the held amount.",
+            "A void releases the whole hold.",
+            "Omit the amount. Or capture part of the hold, which releases the rest.",
         ),
         Status::PendingTransferAlreadyPosted => text(
-            "The pending transfer is already posted.",
-            "A transfer with another id posted it.",
-            "Check which post is correct. To undo a post, create a reverse transfer.",
+            "The hold is already captured or settled.",
+            "A request with another key or id ended it.",
+            "`farthing transfer get ID` shows what ended the hold. To undo that, refund it.",
         ),
         Status::PendingTransferAlreadyVoided => text(
-            "The pending transfer is already voided.",
-            "A transfer with another id voided it.",
-            "To move the money anyway, create a separate transfer, or settle the hold with `--incurred`.",
+            "The hold is already voided.",
+            "A request with another key or id voided it.",
+            "To move the money anyway, create a transaction, or settle the hold with `--incurred`.",
         ),
         Status::PendingTransferExpired => text(
-            "The pending transfer expired and its amount was released.",
-            "It was neither posted nor voided in time.",
-            "Reserve again, with a longer timeout.",
+            "The hold expired and its amount was released.",
+            "It was not captured, settled or voided in time.",
+            "Use `farthing hold settle`, which also works after the expiry. Give later holds a longer timeout.",
         ),
         Status::ImportedEventTimestampMustNotRegress => text(
             "The imported timestamp is not later than every transfer's, or equals an account's.",
@@ -312,12 +312,12 @@ fn words(status: Status) -> Text {
         ),
         Status::DebitAccountAlreadyClosed => text(
             "The debit account is frozen or closed.",
-            "It was frozen or closed, or created closed.",
+            "The status is the same for both; `farthing account get` shows which it is.",
             "Run `farthing account unfreeze` or `reopen`. Book a cost or chargeback that has already happened with `--incurred`.",
         ),
         Status::CreditAccountAlreadyClosed => text(
             "The credit account is frozen or closed.",
-            "It was frozen or closed, or created closed.",
+            "The status is the same for both; `farthing account get` shows which it is.",
             "Run `farthing account unfreeze` or `reopen`. For a top-up that is already paid, pass `--suspense ACCOUNT`.",
         ),
         Status::OverflowsDebitsPending => {
@@ -344,14 +344,14 @@ fn words(status: Status) -> Text {
             "Use a shorter timeout, or none.",
         ),
         Status::ExceedsCredits => text(
-            "The debit account's debits would exceed its credits.",
-            "The account has `debits_must_not_exceed_credits` set and insufficient funds; pending debits count. Or a spending limit is reached, or its granted credit cannot pay this transfer.",
-            "Check `farthing limit list` and `credit list`. Credit the account first, reduce the amount, or move the available balance (`--balancing-debit`). Book a cost that has already happened with `--incurred`.",
+            "The paying account cannot cover the amount.",
+            "Its available funds are too low, a spending limit is reached, or its granted credit cannot pay this payee. Holds count as spent.",
+            "`farthing account declines ACCOUNT` shows which, and `farthing wallet get ACCOUNT` what is available. Top up the wallet, raise the limit or charge less. `--on-shortfall collect` takes what there is, and `--incurred` books a cost that has already happened.",
         ),
         Status::ExceedsDebits => text(
             "The credit account's credits would exceed its debits.",
-            "The account has `credits_must_not_exceed_debits` set and an insufficient debit balance; pending credits count.",
-            "Debit the account first, reduce the amount, or move the available balance (`--balancing-credit`).",
+            "The account has `credits_must_not_exceed_debits` set and too small a debit balance. Holds in its favour count.",
+            "Debit the account first, or reduce the amount.",
         ),
     }
 }

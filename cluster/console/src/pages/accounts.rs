@@ -28,8 +28,8 @@ const COLUMNS: [&str; 10] = [
     "Code",
     "Debits",
     "Credits",
-    "Pending debits",
-    "Pending credits",
+    "Held",
+    "Incoming holds",
 ];
 
 /// Accounts in the order in which they were created.
@@ -170,7 +170,7 @@ pub(in super::super) async fn one(
         false => html! {},
     };
     let sections = Box::pin(customer.sections()).await;
-    let names = ["Debits", "Credits", "Pending debits", "Pending credits"];
+    let names = ["Debits", "Credits", "Held", "Incoming holds"];
     Ok(document(
         &format!("Account {title}"),
         &html! {

@@ -19,7 +19,7 @@ const COLUMNS: [&str; 8] = [
     "Decision p50, p99",
     "Response p50, p99",
     "Accepted",
-    "Refused",
+    "Declined",
     "Unsettled",
     "Reserved",
     "Unusable",

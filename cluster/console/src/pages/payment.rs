@@ -81,7 +81,7 @@ pub(in super::super) async fn page(
 
 /// What somebody can do about it.
 fn advice(workflow: &Workflow, now: u64) -> Markup {
-    let command = |verb: &str| html! { code { "farthing workflow " (verb) " " (id(workflow.id)) } };
+    let command = |verb: &str| html! { code { "farthing payout " (verb) " " (id(workflow.id)) } };
     html! {
         @match need(workflow, now) {
             None => {},
@@ -94,7 +94,7 @@ fn advice(workflow: &Workflow, now: u64) -> Markup {
                 (command("dismiss")) " dismisses it."
             },
             Some(Need::Stuck) => p.banner role="status" {
-                "The payout is stuck. Either no " code { "farthing workflow run" } " is running, or the ledger refuses the next step because an account was closed or a transfer below was resolved manually."
+                "The payout is stuck. Either no " code { "farthing payout run" } " is running, or the ledger declines the next step because an account was closed or a transfer below was resolved manually."
             },
         }
     }

@@ -156,7 +156,7 @@ async fn look(shared: &Shared) -> Result<Markup, Error> {
         .saturating_add(cash.debits_pending)
     };
     Ok(html! {
-        @if rows.is_empty() { p { "No rail has an account yet: " code { "farthing workflow run" } " creates them." } }
+        @if rows.is_empty() { p { "No rail has an account yet: " code { "farthing payout run" } " creates them." } }
         @else { div.wide { table {
             thead { tr {
                 th scope="col" { "Bank account" }

@@ -30,8 +30,8 @@ const COLUMNS: [&str; 8] = [
     "Debits",
     "Credits",
     "Balance",
-    "Pending debits",
-    "Pending credits",
+    "Held",
+    "Incoming holds",
 ];
 
 #[derive(Default, Deserialize)]
@@ -172,7 +172,7 @@ pub(crate) async fn page(
                     }
                 } } }
             } }
-            p { "A balance is posted credits minus posted debits." }
+            p { "A balance is credits minus debits, without holds." }
         }
         (form.more(next))
     };

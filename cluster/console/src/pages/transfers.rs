@@ -145,7 +145,7 @@ pub(super) fn kind(transfer: &Transfer, view: &TransferView) -> Markup {
 fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
     match view.hold.as_ref().map(|hold| hold.state()) {
         Some(HoldState::Open) => "hold open",
-        Some(HoldState::Posted) => "hold posted",
+        Some(HoldState::Posted) => "hold captured",
         Some(HoldState::Voided) => "hold voided",
         Some(HoldState::Expired) => "hold expired",
         _ if view.kind() == LegKind::Refund => "refund",
@@ -156,9 +156,9 @@ fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
 /// Which part of a two-phase transfer it is.
 fn phase(transfer: &Transfer) -> &'static str {
     let phases = [
-        (TransferFlags::PENDING, "pending"),
-        (TransferFlags::POST_PENDING_TRANSFER, "posts"),
-        (TransferFlags::VOID_PENDING_TRANSFER, "voids"),
+        (TransferFlags::PENDING, "hold"),
+        (TransferFlags::POST_PENDING_TRANSFER, "capture"),
+        (TransferFlags::VOID_PENDING_TRANSFER, "void"),
     ];
     let phase = phases
         .into_iter()
@@ -196,14 +196,14 @@ pub(in super::super) async fn one(
                 div { dt { "Code" } dd { (transfer.code) } }
                 @if !state.is_empty() { div { dt { "State" } dd { (state) } } }
                 @if let Some(hold) = &view.hold {
-                    @if !hold.posted_amount.is_empty() { div { dt { "Posted" } dd { (amount(&hold.posted_amount, view.scale, &view.currency)) } } }
+                    @if !hold.posted_amount.is_empty() { div { dt { "Captured" } dd { (amount(&hold.posted_amount, view.scale, &view.currency)) } } }
                     @if !hold.resolved_by.is_empty() { div { dt { "Resolved by" } dd { (link(&hold.resolved_by)) } } }
                 }
                 (super::wallet::draw(&view))
                 @if is_refunded { div { dt { "Refunded" } dd { (amount(&view.refunded, view.scale, &view.currency)) } } }
                 @if view.kind() == LegKind::Refund { div { dt { "Refund of" } dd { (link(&view.original_id)) } } }
                 @if !view.key.is_empty() { div { dt { "Idempotency key" } dd { (view.key) } } }
-                @if pending != 0 { div { dt { "Pending transfer" } dd { a href=(format!("/transfers/{}", id(pending))) { (id(pending)) } } } }
+                @if pending != 0 { div { dt { "Hold" } dd { a href=(format!("/transfers/{}", id(pending))) { (id(pending)) } } } }
                 @if transfer.timeout != 0 { div { dt { "Timeout" } dd { (transfer.timeout) " s" } } }
                 @if transfer.user_data_128 != 0 { div { dt { "User data, 128 bits" } dd { (id(transfer.user_data_128)) } } }
                 @if transfer.user_data_64 != 0 { div { dt { "User data, 64 bits" } dd { (transfer.user_data_64) } } }

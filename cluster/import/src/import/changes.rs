@@ -96,7 +96,7 @@ impl Changes {
 
     /// Why the file is refused. `overlaps` says that other rows of it are booked already.
     pub(super) fn refusal(&self, overlaps: bool) -> Option<Failure> {
-        const CORRECT: &str = "a booked transfer is final: correct it with `farthing transfer create`, by booking the difference \
+        const CORRECT: &str = "a booked transfer is final: correct it with `farthing transaction create`, by booking the difference \
             or by reversing it and booking the right one. --skip-changed imports only the new rows";
         let first = self.rows.first()?;
         let mut advice = if self.in_file > 0 {
@@ -110,7 +110,7 @@ impl Changes {
             )
         } else {
             "if these are other payments that reuse ids, give the ids a prefix, or use --namespace NAME, which also opens separate accounts. \
-             If they correct booked payments, use `farthing transfer create` instead".to_owned()
+             If they correct booked payments, use `farthing transaction create` instead".to_owned()
         };
         let accounts = [
             Status::ExistsWithDifferentDebitAccountId,

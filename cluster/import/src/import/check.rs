@@ -269,7 +269,7 @@ pub(super) fn ledger_refused(plan: &Plan, status: CreateLedgerStatus) -> Failure
     );
     Failure::new(Code::ItemRefused, what)
         .because("the number is registered with another currency or scale")
-        .advise("set --ledger, --currency and --scale to a ledger in the file's currency (`farthing ledger list`), or choose an unused number")
+        .advise("give the file's currency as the ledger, as in --ledger USD, or choose an unused number; see `farthing ledger list`")
 }
 
 async fn read_progress(

@@ -109,14 +109,14 @@ impl Payout {
         let money = match action {
             Action::Cancel | Action::Retry if is_held || sent.is_some() => {
                 return Err(
-                    "an order may be with a rail; wait for its outcome, or record it with `farthing workflow tell`",
+                    "an order may be with a rail; wait for its outcome, or record it with `farthing payout tell`",
                 );
             }
             Action::Retry if !workflow.may_reinitiate(now) => {
                 return Err("a returned ACH entry may be sent again only twice, within 180 days");
             }
             Action::Cancel if matches!(workflow.phase, Phase::Divided { .. }) => {
-                return Err("cancel its parts, which `farthing payout show` lists");
+                return Err("cancel its parts, which `farthing payout get` lists");
             }
             Action::Cancel => workflow
                 .give_up(true, now)
@@ -168,7 +168,7 @@ impl Payout {
             }
             Action::Unpaid if is_held && self.safety.in_progress => {
                 return Err(
-                    "a rail accepted one of its orders and may still pay; see `farthing workflow show`",
+                    "a rail accepted one of its orders and may still pay; see `farthing payout get`",
                 );
             }
             Action::Unpaid if sent.as_ref().is_some_and(|it| it.may_arrive(now)) => {

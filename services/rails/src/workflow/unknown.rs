@@ -122,7 +122,7 @@ impl Carrier {
 
     pub(super) fn alert(&self, payout: &Payout) {
         error!(id = %format_id(payout.workflow.id),
-            "the outcome of a payout is unknown and its funds stay reserved: ask the bank, then run `farthing workflow tell`");
+            "the outcome of a payout is unknown and its funds stay reserved: ask the bank, then run `farthing payout tell`");
         lock(&self.progress).stuck += 1;
     }
 }

@@ -279,7 +279,7 @@ fn the_reference_tells_what_scrapers_see() {
     let silent: Arc<dyn Adapter> = Arc::new(Silent);
     drop(calls.count(BTreeMap::from([("slow".to_owned(), silent)])));
     let text = format!(
-        "{BEGIN}From `farthing workflow run --metrics 127.0.0.1:9402`, in OpenMetrics 1.0 format.\n\n{}\n## The treasury\n\n\
+        "{BEGIN}From `farthing payout run --metrics 127.0.0.1:9402`, in OpenMetrics 1.0 format.\n\n{}\n## The treasury\n\n\
          From `farthing treasury run --metrics 127.0.0.1:9403`, in the same format.\n\n{}",
         table(&page(&of_payments(&calls))),
         table(&page(&of_treasury()))
