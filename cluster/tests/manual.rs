@@ -151,3 +151,49 @@ fn standard_terms_find_their_page() {
         );
     }
 }
+
+/// `PAGE:LINE: TEXT` for each line that matches, outside the pages that `exempt` names.
+fn lines_matching(pattern: &str, exempt: &[&str]) -> String {
+    let pattern = regex::Regex::new(pattern).unwrap();
+    let mut found = String::new();
+    for page in pages()
+        .iter()
+        .filter(|page| !exempt.contains(&page.name.as_str()))
+    {
+        for (number, line) in (1..).zip(page.text.lines()) {
+            if let Some(text) = pattern.find(line) {
+                found += &format!("{}:{number}: {}\n", page.name, text.as_str());
+            }
+        }
+    }
+    found
+}
+
+#[test]
+fn samples_have_no_wildcards() {
+    let found = lines_matching(
+        r"\[\.\.\]|\[(CWD|ROOT|EXE)\]",
+        &["docs/internals/testing.md"],
+    );
+    assert!(found.is_empty(), "{found}");
+}
+
+#[test]
+fn the_manual_has_no_diary() {
+    let pattern = r"(?i)\b(4567548|db213702|452279d2|pre-?release|(missed|against a) target)\b|\b(at|commit) `?[0-9a-f]{0,3}[0-9][0-9a-f]{4,6}`?[ ,.)]";
+    let found = lines_matching(
+        pattern,
+        &["docs/internals/disk.md", "docs/internals/testing.md"],
+    );
+    assert!(found.is_empty(), "{found}");
+}
+
+#[test]
+fn guides_use_no_superseded_spelling() {
+    let pattern = r"(farthing |`)(workflow \w|account (holds|alert)|transfer settle|(payout|stream) (start|show)|transfer (create|chain|get)\b[^`]* --key )|--whole-transaction|--about|--phase";
+    let found = lines_matching(
+        pattern,
+        &["docs/concepts/glossary.md", "docs/reference/cli.md"],
+    );
+    assert!(found.is_empty(), "{found}");
+}

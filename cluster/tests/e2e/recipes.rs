@@ -1,11 +1,14 @@
 //! Runs the `console` blocks of the manual, each page against a fresh cluster.
 //!
 //! A page runs in a temporary directory that holds the files of `PAGE.in/`, and the cluster as `farthing-data`.
-//! `TRYCMD=overwrite` writes the current output into the pages.
+//! Pages show real output. Before it is compared, wildcards replace what differs between runs.
+//! `TRYCMD=overwrite` writes the current output into the pages, and `FARTHING_PAGE` selects one page.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+
+use regex::Regex;
 
 use crate::e2e::support::{Cluster, node_environment};
 use crate::manual::{Page, pages, root};
@@ -43,6 +46,53 @@ fn binary(command: &str) -> (String, PathBuf) {
     (name.to_owned(), path)
 }
 
+/// Ids, times, addresses and digests.
+const VOLATILE: &str = r"
+    [0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12} | \b[0-9a-f]{16,}\b
+    | 20\d\d-\d\d-\d\d[T\ ]\d\d:\d\d:\d\d\.\d+Z?
+    | 127\.\d+\.\d+\.\d+(:\d+)?";
+/// Before a block whose numbers, and so its spacing, also differ between runs.
+const NUMBERS_VARY: &str = "<!-- numbers vary -->";
+const NUMBERS: &str =
+    r"[\d.,]*\d(\ ?(ns|µs|us|ms|s|B|[kKMG]i?B)\b)? | \s{2,} | ^\s | leader | follower";
+
+/// The page with a wildcard for each volatile value in the output of its commands.
+fn masked(text: &str) -> String {
+    let volatile = Regex::new(&format!("(?x) {VOLATILE}")).unwrap();
+    // trycmd matches nothing with two wildcards in a row, so one covers a whole run.
+    let varying = Regex::new(&format!("(?x) (?: {VOLATILE} | {NUMBERS} )+")).unwrap();
+    let (mut mask, mut numbers_vary) = (None, false);
+    let mut masked = String::new();
+    for line in text.lines() {
+        let is_command = ["$ ", "> ", "? "]
+            .iter()
+            .any(|start| line.starts_with(start));
+        match (line, mask) {
+            (NUMBERS_VARY, _) => numbers_vary = true,
+            ("```console", _) => mask = Some(if numbers_vary { &varying } else { &volatile }),
+            ("```", _) => (mask, numbers_vary) = (None, false),
+            (_, Some(mask)) if !is_command => {
+                masked += &format!("{}\n", mask.replace_all(line, "[..]"));
+                continue;
+            }
+            _ => {}
+        }
+        masked += &format!("{line}\n");
+    }
+    masked
+}
+
+#[test]
+fn only_volatile_output_is_masked() {
+    let id = "0199c82c-c000-7f3a-8a5e-1b2c3d4e5f60";
+    let block =
+        format!("```console\n$ farthing get {id}\n{id}  2027-01-04T12:00:00.000001Z  0.002\n```\n");
+    let expected = |amount| format!("```console\n$ farthing get {id}\n{amount}\n```\n");
+    assert_eq!(masked(&block), expected("[..]  [..]  0.002"));
+    let varying = masked(&format!("{NUMBERS_VARY}\n{block}{block}"));
+    assert!(varying.ends_with(&(expected("[..]") + &masked(&block))));
+}
+
 fn run_page(page: &Page) {
     let transcript = page.blocks("console").concat();
     let needs_peers = page.name.starts_with("docs/operating/") || transcript.contains(" cluster ");
@@ -53,7 +103,13 @@ fn run_page(page: &Page) {
     // trycmd runs PAGE.md inside PAGE.in, so a copy of both keeps new files out of the repository.
     let original = root().join(&page.name);
     let copy = cluster.path().join(original.file_name().unwrap());
-    fs::write(&copy, &page.text).unwrap();
+    let overwrites = std::env::var("TRYCMD").is_ok_and(|mode| mode == "overwrite");
+    let expected = if overwrites {
+        page.text.clone()
+    } else {
+        masked(&page.text)
+    };
+    fs::write(&copy, expected).unwrap();
     fs::create_dir(copy.with_extension("in")).unwrap();
     let work = WorkingDirectory(copy.with_extension("in"));
     std::os::unix::fs::symlink(&data, work.0.join("farthing-data")).unwrap();
@@ -83,7 +139,7 @@ fn run_page(page: &Page) {
         .run();
 
     let text = fs::read_to_string(&copy).unwrap();
-    if text != page.text {
+    if overwrites && text != page.text {
         fs::write(&original, text).unwrap();
     }
 }
@@ -95,6 +151,10 @@ fn run_section(section: usize) {
         first == Some(section) && !page.blocks("console").is_empty()
     });
     assert!(!pages.is_empty(), "no page has a console block");
+    if let Ok(only) = std::env::var("FARTHING_PAGE") {
+        assert!(root().join(&only).is_file(), "there is no page {only}");
+        pages.retain(|page| page.name == only);
+    }
     // Every page runs even after a failure, so that one run reports them all.
     let failed: Vec<&str> = pages
         .iter()
