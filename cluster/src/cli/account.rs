@@ -10,6 +10,7 @@ use super::account_update::Update;
 use super::globals::Globals;
 use super::items::{Freshness, UserData, created_or_refused};
 use super::keyed::declined;
+use super::ledger_ref::LedgerRef;
 use super::listing::AccountList;
 use super::notes::Notes;
 use super::statement::{Statement, Sums};
@@ -25,13 +26,14 @@ use farthing_ledger::{Account, AccountFlags, AccountId};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum AccountCommand {
-    /// Create an account.
+    /// Create an account, such as revenue. For a customer who prepays, use `farthing wallet create`.
     Create(Box<Create>),
     /// Change an account's description, metadata or overdraft limit, or name it.
     Update(Box<Update>),
     #[command(flatten)]
     State(Box<StateCommand>),
-    /// Show or set the level below which a wallet emits a low-balance event.
+    /// Superseded by `farthing wallet alert`.
+    #[command(hide = true)]
     Alert(Box<super::wallet::Alert>),
     /// Show accounts with their balances.
     Get {
@@ -41,7 +43,8 @@ pub(super) enum AccountCommand {
     },
     /// List accounts that match the filters, by default oldest first.
     List(Box<AccountList>),
-    /// List the open holds of an account, newest first.
+    /// Superseded by `farthing hold list`.
+    #[command(hide = true)]
     Holds(Holds),
     /// List the transfers of an account, oldest first.
     History(Box<History>),
@@ -57,14 +60,17 @@ pub(super) enum AccountCommand {
 
 #[derive(Debug, Args)]
 pub(super) struct Create {
-    /// Ledger number.
-    #[arg(long, value_name = "NUMBER")]
-    ledger: u32,
+    /// A unique, permanent name such as revenue:api. Commands take it in place of the id.
+    #[arg(value_name = "NAME")]
+    account: Option<String>,
+    /// Its currency, such as USD, or its ledger's number.
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: LedgerRef,
     /// User-defined account type, from 1.
     #[arg(long, default_value_t = 1, value_name = "NUMBER")]
     code: u16,
-    /// A unique, permanent name such as users:42:wallet, usable in place of the id.
-    #[arg(long, value_name = "NAME")]
+    /// The same as NAME.
+    #[arg(long, conflicts_with = "account", value_name = "NAME")]
     name: Option<String>,
     /// How far debits may exceed credits; 0 makes a prepaid wallet. Implies --debits-must-not-exceed-credits.
     #[arg(
@@ -78,10 +84,10 @@ pub(super) struct Create {
     /// The id [default: derived from the name, or generated and printed before sending].
     #[arg(long, value_parser = NewId::parse, value_name = "ID")]
     id: Option<NewId>,
-    /// Refuse transfers that would make its debits exceed its credits.
+    /// Decline transfers that would make its debits exceed its credits.
     #[arg(long)]
     debits_must_not_exceed_credits: bool,
-    /// Refuse transfers that would make its credits exceed its debits.
+    /// Decline transfers that would make its credits exceed its debits.
     #[arg(long)]
     credits_must_not_exceed_debits: bool,
     /// Record the balances after every transfer.
@@ -96,20 +102,25 @@ pub(super) struct Create {
 
 impl Create {
     fn has_details(&self) -> bool {
-        self.name.is_some() || self.overdraft_limit.is_some() || !self.notes.is_empty()
+        self.account.is_some()
+            || self.name.is_some()
+            || self.overdraft_limit.is_some()
+            || !self.notes.is_empty()
     }
 
     /// Creates the account together with its details.
     async fn open(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
         let metadata = self.notes.metadata()?;
-        let id = match (&self.name, self.id) {
+        let name = self.account.clone().or_else(|| self.name.clone());
+        let ledger = self.ledger.resolve(client).await?;
+        let id = match (&name, self.id) {
             (Some(_), None) => String::new(),
             _ => crate::output::uuid(chosen_id(client, "account", self.id).await?),
         };
-        let plain = convert::account::to_wire(&self.account(0), 0);
+        let plain = convert::account::to_wire(&self.account(0, ledger), 0);
         let account = wire::NewAccount {
             id,
-            name: self.name.unwrap_or_default(),
+            name: name.unwrap_or_default(),
             ledger: plain.ledger,
             code: plain.code,
             flags: plain.flags,
@@ -120,18 +131,10 @@ impl Create {
             user_data_64: plain.user_data_64,
             user_data_32: plain.user_data_32,
         };
-        let opened = client.billing().open_account(account).await;
-        let opened = opened.map_err(|error| match error.declined() {
-            Some(status) => declined("account", status, None),
-            None => failure(error),
-        })?;
-        if opened.replayed {
-            printer.say("An identical account already exists.")?;
-        }
-        print_result(printer, opened.result)
+        open(client, printer, account).await
     }
 
-    fn account(&self, id: u128) -> Account {
+    fn account(&self, id: u128, ledger: u32) -> Account {
         let flags = [
             (
                 self.debits_must_not_exceed_credits,
@@ -146,7 +149,7 @@ impl Create {
         ];
         Account {
             id: AccountId(id),
-            ledger: self.ledger,
+            ledger,
             code: self.code,
             flags: flags
                 .into_iter()
@@ -179,15 +182,16 @@ impl AccountCommand {
         match self {
             Self::Create(create) if create.has_details() => create.open(&client, printer).await,
             Self::Create(create) => {
+                let ledger = create.ledger.resolve(&client).await?;
                 let id = chosen_id(&client, "account", create.id).await?;
-                let account = create.account(id);
+                let account = create.account(id, ledger);
                 let outcomes = client
                     .create_accounts(vec![account])
                     .await
                     .map_err(failure)?;
                 let answer = outcomes.first().map(|outcome| outcome.status.into());
                 created_or_refused("account", printer, answer)?;
-                warn_if_unregistered(&client, create.ledger).await;
+                warn_if_unregistered(&client, ledger).await;
                 show(&client, printer, &[AccountRef::Id(account.id)]).await
             }
             Self::Update(update) => update.run(&client, printer).await,
@@ -203,6 +207,22 @@ impl AccountCommand {
             Self::Sums(sums) => sums.run(&client, printer).await,
         }
     }
+}
+
+pub(super) async fn open(
+    client: &Client,
+    printer: Printer,
+    account: wire::NewAccount,
+) -> Result<ExitCode, Failure> {
+    let opened = client.billing().open_account(account).await;
+    let opened = opened.map_err(|error| match error.declined() {
+        Some(status) => declined("account", status, None),
+        None => failure(error),
+    })?;
+    if opened.replayed {
+        printer.say("An identical account already exists.")?;
+    }
+    print_result(printer, opened.result)
 }
 
 /// The account exists by now, so a failed lookup must not fail the command.

@@ -7,6 +7,7 @@ use farthing_ledger::billing::is_name;
 
 use super::bank::cash_account;
 use super::items::Freshness;
+use super::ledger_ref::{LedgerRef, optional_ledger};
 use super::values;
 use super::views::is_unsupported;
 use crate::connect::failure;
@@ -20,7 +21,7 @@ pub(super) enum AccountRef {
     /// `bank/NAME` or `bank/NAME/LEDGER`. No account name has a slash.
     Bank {
         name: String,
-        ledger: Option<u32>,
+        ledger: Option<LedgerRef>,
     },
 }
 
@@ -30,10 +31,9 @@ impl AccountRef {
             let (name, ledger) = rest.split_once('/').unzip();
             return Ok(Self::Bank {
                 name: name.unwrap_or(rest).to_owned(),
-                ledger: ledger
-                    .map(str::parse)
-                    .transpose()
-                    .map_err(|_| "expected bank/NAME, or bank/NAME/LEDGER with a ledger number")?,
+                ledger: ledger.map(LedgerRef::parse).transpose().map_err(
+                    |_| "expected bank/NAME, or bank/NAME/LEDGER with a currency or ledger number",
+                )?,
             });
         }
         match values::id(text) {
@@ -53,7 +53,8 @@ impl AccountRef {
             Self::Id(id) => return Ok(Some(*id)),
             Self::Name(name) => name,
             Self::Bank { name, ledger } => {
-                return Ok(Some(cash_account(client, name, *ledger).await?.id));
+                let ledger = optional_ledger(ledger.as_ref(), client, freshness).await?;
+                return Ok(Some(cash_account(client, name, ledger).await?.id));
             }
         };
         match freshness.billing(client).resolve(name).await {

@@ -32,7 +32,7 @@ pub(super) struct AccountRow {
 }
 
 /// What the billing calls add to an account.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 struct Details {
     name: String,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -44,7 +44,17 @@ struct Details {
     metadata: BTreeMap<String, String>,
     version: u64,
     state: String,
+    #[serde(skip)]
+    currency: String,
 }
+
+/// CSV's headings of an account's totals, and those for people.
+pub(super) const TOTALS: [(&str, &str); 4] = [
+    ("debits posted", "debits"),
+    ("credits posted", "credits"),
+    ("debits pending", "held"),
+    ("credits pending", "incoming holds"),
+];
 
 const FLAG_NAMES: [(AccountFlags, &str); 6] = [
     (AccountFlags::LINKED, "linked"),
@@ -77,6 +87,7 @@ impl AccountRow {
                 metadata: view.metadata,
                 version: view.version,
                 state: view.state,
+                currency: view.currency,
             }),
             ..Self::of(&account.map_err(unreadable)?, scale as u8)
         })
@@ -145,8 +156,8 @@ impl Accounts {
         rows.collect::<Result<_, _>>().map(Self)
     }
 
-    /// A service account's label can stand in for the name that it lacks.
-    fn tabulate(&self, with_labels: bool) -> Table {
+    /// The released columns of CSV.
+    fn tabulate(&self) -> Table {
         let mut table = Table::new(&[
             ("id", Align::Left),
             ("ledger", Align::Right),
@@ -184,10 +195,7 @@ impl Accounts {
             ];
             if let Some(details) = &row.details {
                 cells.extend([
-                    match with_labels && details.name.is_empty() {
-                        true => details.label.clone(),
-                        false => details.name.clone(),
-                    },
+                    details.name.clone(),
                     details.balance.clone(),
                     details.available.clone(),
                     details.overdraft_limit.clone().unwrap_or_default(),
@@ -203,36 +211,66 @@ impl Accounts {
 
 impl Report for Accounts {
     fn table(&self) -> Table {
-        self.tabulate(false)
+        self.tabulate()
     }
 
     fn display_table(&self) -> Table {
-        let mut columns = vec![
-            "id",
-            "name",
-            "ledger",
-            "code",
-            "debits posted",
-            "credits posted",
-            "debits pending",
-            "credits pending",
-            "balance",
-            "available",
+        let optional = [
+            ("name", Align::Left),
+            ("ledger", Align::Left),
+            ("code", Align::Right),
+            ("debits", Align::Right),
+            ("credits", Align::Right),
+            ("balance", Align::Right),
+            ("held", Align::Right),
+            ("incoming holds", Align::Right),
+            ("available", Align::Right),
+            ("overdraft limit", Align::Right),
+            ("flags", Align::Left),
+            ("description", Align::Left),
+            ("metadata", Align::Left),
         ];
-        let mut limits = self
-            .0
-            .iter()
-            .filter_map(|row| row.details.as_ref()?.overdraft_limit.as_ref());
-        if limits.any(|limit| !limit.trim_matches(['0', '.']).is_empty()) {
-            columns.push("overdraft limit");
+        let mut table = Table::new(&[&[("id", Align::Left)], &optional[..]].concat());
+        let has_codes = self.0.iter().any(|row| row.code != 1);
+        let none = Details::default();
+        for row in &self.0 {
+            let details = row.details.as_ref().unwrap_or(&none);
+            let or =
+                |text: &str, other: &str| if text.is_empty() { other } else { text }.to_owned();
+            let unless_zero = |amount: &str| {
+                if amount.trim_matches(['0', '.']).is_empty() {
+                    ""
+                } else {
+                    amount
+                }
+                .to_owned()
+            };
+            let flags = row.flags.iter().map(|flag| match *flag {
+                "debits_must_not_exceed_credits" => "wallet",
+                "closed" if details.state == "frozen" => "frozen",
+                flag => flag,
+            });
+            table.row(vec![
+                row.id.clone(),
+                or(&details.name, &details.label),
+                or(&details.currency, &row.ledger.to_string()),
+                if has_codes {
+                    row.code.to_string()
+                } else {
+                    String::new()
+                },
+                row.debits_posted.clone(),
+                row.credits_posted.clone(),
+                details.balance.clone(),
+                row.debits_pending.clone(),
+                unless_zero(&row.credits_pending),
+                details.available.clone(),
+                unless_zero(details.overdraft_limit.as_deref().unwrap_or_default()),
+                flags.collect::<Vec<_>>().join(" "),
+                details.description.clone(),
+                metadata_text(&details.metadata),
+            ]);
         }
-        columns.extend(["flags", "description", "metadata"]);
-        self.tabulate(true).select(&columns).without_empty(&[
-            "name",
-            "balance",
-            "available",
-            "description",
-            "metadata",
-        ])
+        table.without_empty(&optional.map(|(name, _)| name))
     }
 }

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Parser};
+use farthing_client::billing::wire;
 use farthing_client::{ChainOutcome, Client};
 use farthing_ledger::billing::LEGS_MAX;
 
@@ -11,7 +12,7 @@ use super::original::Original;
 use super::prompt::words;
 use super::refund::RefundTerms;
 use super::transfer::{Create, show};
-use super::wallet::cause;
+use super::wallet::{SettleTerms, cause};
 use crate::cli::new_id::chosen_id;
 use crate::failure::{Code, Failure};
 use crate::output::Printer;
@@ -44,9 +45,40 @@ struct RefundLink {
     terms: RefundTerms,
 }
 
-fn is_refund(text: &str) -> bool {
-    text.split_whitespace()
-        .any(|word| word.starts_with("refund="))
+/// One settlement of a transaction.
+#[derive(Debug, Parser)]
+#[command(name = "settle", no_binary_name = true, disable_help_flag = true)]
+struct SettleLink {
+    #[arg(long, value_parser = Original::parse)]
+    settle: Original,
+    #[command(flatten)]
+    terms: SettleTerms,
+}
+
+fn has_word(text: &str, prefix: &str) -> bool {
+    text.split_whitespace().any(|word| word.starts_with(prefix))
+}
+
+/// Plain transfers cannot refund or settle.
+fn is_plain(text: &str) -> bool {
+    !has_word(text, "refund=") && !has_word(text, "settle=")
+}
+
+/// The leg at `place`, from 0, of a transaction.
+pub(super) async fn parse_leg(
+    client: &Client,
+    place: usize,
+    text: &str,
+) -> Result<wire::Leg, Failure> {
+    if has_word(text, "refund=") {
+        let link: RefundLink = parse(place, text)?;
+        Ok(link.terms.leg(&link.refund))
+    } else if has_word(text, "settle=") {
+        let link: SettleLink = parse(place, text)?;
+        Ok(link.terms.leg(&link.settle))
+    } else {
+        parse::<Link>(place, text)?.create.leg(client).await
+    }
 }
 
 fn parse<T: Parser>(place: usize, text: &str) -> Result<T, Failure> {
@@ -61,34 +93,31 @@ fn wrong(place: usize, why: &str) -> Failure {
     let why = why.strip_prefix("error: ").unwrap_or(why);
     Failure::new(Code::Usage, format!("transfer {}: {why}", place + 1))
         .advise(
-            "quote each transfer, using the flag names of `farthing transfer create`: \"debit=1 credit=2 amount=5 \
-             ledger=840 code=1\"",
+            "quote each transfer, and write its flags without dashes: \"debit=users:42 credit=revenue amount=5\"",
         )
 }
 
 impl Chain {
-    pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
-        let links = self.transfers.iter().enumerate();
-        if self.keyed.is_used() || self.transfers.iter().any(|text| is_refund(text)) {
-            let mut legs = Vec::new();
-            for (place, text) in links {
-                legs.push(if is_refund(text) {
-                    let link: RefundLink = parse(place, text)?;
-                    link.terms.leg(&link.refund)
-                } else {
-                    parse::<Link>(place, text)?.create.leg()?
-                });
-            }
-            return self.keyed.transact(client, printer, legs).await;
+    async fn transact(&self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+        let mut legs = Vec::new();
+        for (place, text) in self.transfers.iter().enumerate() {
+            legs.push(parse_leg(client, place, text).await?);
         }
+        self.keyed.transact(client, printer, legs).await
+    }
+
+    pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+        if self.keyed.is_used() || !self.transfers.iter().all(|text| is_plain(text)) {
+            return self.transact(client, printer).await;
+        }
+        let links = self.transfers.iter().enumerate();
         let links: Vec<Create> = links
             .map(|(place, text)| parse::<Link>(place, text).map(|link| link.create))
             .collect::<Result<_, _>>()?;
         let fits_transaction = links.len() <= LEGS_MAX && links.iter().all(Create::is_leg);
         for link in &links {
             if link.has_keyed_options() || (fits_transaction && link.needs_key(client).await?) {
-                let legs = links.iter().map(Create::leg).collect::<Result<_, _>>()?;
-                return self.keyed.transact(client, printer, legs).await;
+                return self.transact(client, printer).await;
             }
         }
         let (mut transfers, mut ids) = (Vec::new(), Vec::new());
@@ -108,7 +137,7 @@ impl Chain {
             }
             ChainOutcome::Differs { index, field } => {
                 let what = format!(
-                    "the chain was refused: it reuses an id, but transfer {} has a different {field}",
+                    "the chain conflicts with an earlier one: it reuses an id, but transfer {} has a different {field}",
                     index + 1
                 );
                 return Err(Failure::new(Code::ItemRefused, what).advise(
@@ -118,7 +147,7 @@ impl Chain {
             ChainOutcome::Refused { index, status } => {
                 let (number, name, code) = (index + 1, status.name(), status.code());
                 let what = format!(
-                    "the chain was refused at transfer {number}: {name} ({code}); nothing was applied"
+                    "the chain was declined at transfer {number}: {name} ({code}); nothing was applied"
                 );
                 let advice = format!("see `farthing explain {name}`");
                 transfers.truncate(number);

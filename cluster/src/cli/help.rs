@@ -4,28 +4,54 @@ use std::fmt::Write as _;
 
 use clap::Command;
 
-const HEADINGS: [&str; 6] = [
-    "Ledger",
-    "Payment",
-    "Event",
-    "Operations",
-    "Security",
-    "Other",
+/// Each heading with its commands, the most used first. A command that is missing here is listed under the last.
+const SECTIONS: [(&str, &[&str]); 7] = [
+    (
+        "Main",
+        &[
+            "ledger",
+            "account",
+            "wallet",
+            "transaction",
+            "hold",
+            "payout",
+            "report",
+            "explain",
+        ],
+    ),
+    (
+        "Billing",
+        &[
+            "credit",
+            "limit",
+            "stream",
+            "transfer",
+            "import",
+            "reconcile",
+        ],
+    ),
+    ("Service", &["gateway", "events", "sink", "edge", "risk"]),
+    ("Bank", &["bank", "rails", "treasury"]),
+    (
+        "Operations",
+        &[
+            "dev", "cluster", "top", "console", "backup", "archive", "verify", "bench", "config",
+            "inspect",
+        ],
+    ),
+    ("Security", &["cert", "role", "api-key", "audit"]),
+    ("Other", &[]),
 ];
 
-/// The heading of a command. The fallback ensures that a new command is listed.
-fn heading_of(name: &str) -> &'static str {
-    match name {
-        "ledger" | "account" | "transfer" | "transaction" | "report" | "import" | "reconcile"
-        | "id" => "Ledger",
-        "credit" | "limit" | "stream" | "workflow" | "rails" | "bank" | "treasury" | "edge"
-        | "risk" | "gateway" => "Payment",
-        "events" | "sink" => "Event",
-        "cluster" | "top" | "console" | "backup" | "archive" | "verify" | "bench" | "config"
-        | "inspect" => "Operations",
-        "cert" | "role" | "api-key" | "audit" => "Security",
-        _ => "Other",
-    }
+/// The section of a command, and its place there.
+fn position(name: &str) -> (usize, usize) {
+    let found = SECTIONS
+        .iter()
+        .enumerate()
+        .find_map(|(section, (_, names))| {
+            Some((section, names.iter().position(|listed| *listed == name)?))
+        });
+    found.unwrap_or((SECTIONS.len() - 1, 0))
 }
 
 /// Replaces the flat command list with one section per heading.
@@ -35,31 +61,26 @@ pub(super) fn grouped(command: Command) -> Command {
     let mut rows: Vec<(&str, String)> = command
         .get_subcommands()
         .filter(|sub| !sub.is_hide_set())
-        .map(|sub| (sub.get_name(), summary(sub)))
+        .map(|sub| {
+            (
+                sub.get_name(),
+                sub.get_about().map(ToString::to_string).unwrap_or_default(),
+            )
+        })
         .collect();
     // clap adds this command later, when it builds the tree.
     rows.push(("help", "Print help for a command".to_owned()));
+    rows.sort_by_key(|(name, _)| position(name));
     let width = rows.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
-    for heading in HEADINGS {
+    for (section, (heading, _)) in SECTIONS.iter().enumerate() {
         // The compatibility tests discover commands under headings that end in "commands:".
         let _ = writeln!(template, "\n{header}{heading} commands:{header:#}");
-        for (name, about) in rows.iter().filter(|(name, _)| heading_of(name) == heading) {
+        for (name, about) in rows.iter().filter(|(name, _)| position(name).0 == section) {
             let _ = writeln!(template, "  {literal}{name:width$}{literal:#}  {about}");
         }
     }
     let _ = writeln!(template, "\n{header}Global options:{header:#}");
     template.push_str("{options}{after-help}");
     command.help_template(template)
-}
-
-fn summary(command: &Command) -> String {
-    let mut text = command
-        .get_about()
-        .map(ToString::to_string)
-        .unwrap_or_default();
-    for alias in command.get_visible_aliases() {
-        let _ = write!(text, " [alias: {alias}]");
-    }
-    text
 }

@@ -5,10 +5,13 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args};
+use farthing_client::Client;
 use farthing_table::TableFlags;
 use serde::Serialize;
 
 use super::globals::Globals;
+use super::items::scales;
+use super::ledger_ref::LedgerRef;
 use super::values::duration;
 use crate::failure::{Code, Failure};
 use crate::import::{self, Columns, ImportReport, Options, Plan, Settings};
@@ -122,15 +125,15 @@ pub(super) struct ImportArgs {
     /// Do not take this column for a status, description or reference; repeatable.
     #[arg(long, value_name = "NAME", help_heading = "Columns")]
     ignore_column: Vec<String>,
-    /// Ledger number; created if missing.
-    #[arg(long, default_value_t = 840, value_name = "NUMBER")]
-    ledger: u32,
-    /// Currency of the ledger.
-    #[arg(long, default_value = "USD", value_name = "CODE")]
-    currency: String,
-    /// Decimal places of the ledger, 0 to 38.
-    #[arg(long, default_value_t = 2, value_name = "DIGITS")]
-    scale: u8,
+    /// The currency of an existing ledger, or a ledger number, which is created if missing.
+    #[arg(long, default_value = "840", value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: LedgerRef,
+    /// Currency of the ledger [default: that which --ledger names, or USD].
+    #[arg(long, value_name = "CODE")]
+    currency: Option<String>,
+    /// Decimal places of the ledger, 0 to 38 [default: those of the currency that --ledger names, or 2].
+    #[arg(long, value_name = "DIGITS")]
+    scale: Option<u8>,
     /// Code of the transfers.
     #[arg(long, default_value_t = 1, value_name = "NUMBER")]
     code: u16,
@@ -218,11 +221,19 @@ impl ImportArgs {
         settings
     }
 
-    fn options(self) -> Options {
+    async fn options(self, client: &Client) -> Result<Options, Failure> {
+        let ledger = self.ledger.resolve(client).await?;
+        let (currency, scale) = match self.ledger {
+            LedgerRef::Number(_) => ("USD".to_owned(), 2),
+            LedgerRef::Currency(currency) => (
+                currency,
+                scales(client, [ledger].into_iter()).await?[&ledger],
+            ),
+        };
         let kind = |given: Option<String>, column: &str| {
             given.unwrap_or_else(|| Columns::kind_of(column).to_owned())
         };
-        Options {
+        Ok(Options {
             plan: Plan {
                 debit_kind: kind(self.debit_kind, &self.debit_column),
                 credit_kind: kind(self.credit_kind, &self.credit_column),
@@ -233,9 +244,9 @@ impl ImportArgs {
                     credit: self.credit_column,
                     amount: self.amount_column,
                 },
-                ledger: self.ledger,
-                currency: self.currency,
-                scale: self.scale,
+                ledger,
+                currency: self.currency.unwrap_or(currency),
+                scale: self.scale.unwrap_or(scale),
                 code: self.code,
                 debit_account_code: self.debit_code,
                 credit_account_code: self.credit_code,
@@ -246,7 +257,7 @@ impl ImportArgs {
             in_flight: self.in_flight as usize,
             top: self.top,
             patience: self.patience,
-        }
+        })
     }
 
     pub(super) async fn run(
@@ -256,7 +267,7 @@ impl ImportArgs {
     ) -> Result<ExitCode, Failure> {
         let client = globals.connect().await?;
         let (settings, dry_run) = (self.settings(), self.dry_run);
-        let checked = import::check(&client, &self.options(), &settings).await?;
+        let checked = import::check(&client, &self.options(&client).await?, &settings).await?;
         let preview = checked.preview();
         if dry_run {
             printer.print(&preview)?;
@@ -282,7 +293,7 @@ impl ImportArgs {
         if refused > 0 {
             return Err(Failure::new(
                 Code::ItemRefused,
-                format!("the ledger refused {refused} of the payments"),
+                format!("the ledger declined {refused} of the payments"),
             )
             .advise("the report lists their statuses and lines. A decline for lack of funds or a closed account is final: to book such a row later, give it a new id"));
         }

@@ -11,6 +11,7 @@ use farthing_client::{Client, Consistency};
 use farthing_ledger::{CreateAccountStatus, CreateLedgerStatus, CreateTransferStatus};
 
 use super::values::id;
+use super::wallet::cause;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, uuid};
@@ -109,11 +110,20 @@ pub(super) fn created_or_refused(
     match answer {
         Some(Answer::Created) => Ok(()),
         Some(Answer::Exists) => printer.say(&format!("An identical {what} already exists.")),
-        Some(Answer::Refused { name, number }) => Err(Failure::new(
-            Code::ItemRefused,
-            format!("the {what} was refused: {name} ({number})"),
-        )
-        .advise(format!("see `farthing explain {name}`"))),
+        Some(Answer::Refused { name, number }) => {
+            // The first use of the id may have paid, so a conflict is no decline.
+            let outcome = if name.starts_with("exists_") {
+                "conflicts with an earlier one"
+            } else {
+                "was declined"
+            };
+            let failure = Failure::new(
+                Code::ItemRefused,
+                format!("the {what} {outcome}: {name} ({number})"),
+            );
+            Err(cause::add(failure, cause::meaning(name))
+                .advise(format!("see `farthing explain {name}`")))
+        }
         None => Err(Failure::new(
             Code::Internal,
             format!("no response for the {what}"),

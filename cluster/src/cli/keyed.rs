@@ -17,9 +17,9 @@ use crate::output::{self, Printer, uuid};
 
 #[derive(Debug, Args)]
 pub(super) struct Keyed {
-    /// Idempotency key, at most 255 bytes. A repeat returns the first result, even a decline [default: generated when
-    /// needed, and printed before sending].
-    #[arg(long, value_name = "KEY")]
+    /// Idempotency key, at most 255 bytes. A repeat returns the first result, even a decline [default: generated, and
+    /// printed before sending].
+    #[arg(long, display_order = 0, value_name = "KEY")]
     key: Option<String>,
     #[command(flatten)]
     pub(super) notes: Notes,
@@ -264,13 +264,15 @@ async fn print(
 
 pub(super) fn declined(what: &str, status: &str, failed_leg: Option<u32>) -> Failure {
     let leg = failed_leg
-        .map(|leg| format!(" at transfer {}", leg + 1))
+        .map(|leg| format!(" at leg {}", leg + 1))
         .unwrap_or_default();
-    Failure::new(
-        Code::ItemRefused,
-        format!("the {what} was refused{leg}: {status}"),
-    )
-    .advise(format!("see `farthing explain {status}`"))
+    let what = match status {
+        // The first use of the key may have paid, so this is no decline.
+        "key_conflict" => format!("the {what} conflicts with an earlier one: {status}"),
+        _ => format!("the {what} was declined{leg}: {status}"),
+    };
+    let failure = Failure::new(Code::ItemRefused, what);
+    cause::add(failure, cause::meaning(status)).advise(format!("see `farthing explain {status}`"))
 }
 
 /// Says whether a retry needs the same key or a new one.

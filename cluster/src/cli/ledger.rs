@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::globals::Globals;
 use super::items::created_or_refused;
+use super::ledger_ref::LedgerRef;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Align, Printer, Report, Table};
@@ -25,11 +26,11 @@ pub(super) enum LedgerCommand {
         #[arg(long, value_name = "DIGITS")]
         scale: u8,
     },
-    /// Show ledgers by number.
+    /// Show ledgers.
     Get {
-        /// Ledger numbers.
-        #[arg(required = true)]
-        numbers: Vec<u32>,
+        /// Currencies or ledger numbers.
+        #[arg(required = true, value_parser = LedgerRef::parse)]
+        ledgers: Vec<LedgerRef>,
     },
     /// List all ledgers.
     List,
@@ -102,7 +103,11 @@ impl LedgerCommand {
                     ledgers.into_iter().flatten().map(Into::into).collect(),
                 ))?;
             }
-            Self::Get { numbers } => {
+            Self::Get { ledgers } => {
+                let mut numbers = Vec::new();
+                for ledger in &ledgers {
+                    numbers.push(ledger.resolve(&client).await?);
+                }
                 let found = client.lookup_ledgers(&numbers).await.map_err(failure)?;
                 let missing: Vec<String> = numbers
                     .iter()

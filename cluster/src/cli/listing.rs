@@ -11,6 +11,7 @@ use futures::{Stream, StreamExt};
 
 use super::account_rows::Accounts;
 use super::items::Freshness;
+use super::ledger_ref::{LedgerRef, optional_ledger};
 use super::notes::MetadataFilter;
 use super::values::{id, moment};
 use crate::connect::failure;
@@ -35,9 +36,9 @@ pub(super) struct Carries {
     /// Filter by 32-bit user data.
     #[arg(long, value_name = "NUMBER")]
     user_data_32: Option<u32>,
-    /// Filter by ledger.
-    #[arg(long, value_name = "NUMBER")]
-    ledger: Option<u32>,
+    /// Filter by ledger: its currency or number.
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     /// Filter by code.
     #[arg(long, value_name = "NUMBER")]
     code: Option<u16>,
@@ -47,12 +48,14 @@ pub(super) struct Carries {
 
 impl Carries {
     /// Transfers that carry it, of an account.
-    pub(super) fn transfers(
+    pub(super) async fn transfers(
         &self,
+        client: &Client,
+        freshness: Freshness,
         account: Option<AccountId>,
         side: Option<Side>,
-    ) -> TransferFilter {
-        TransferFilter {
+    ) -> Result<TransferFilter, Failure> {
+        Ok(TransferFilter {
             account_id: account,
             sides: match side {
                 None => Sides::Both,
@@ -62,11 +65,11 @@ impl Carries {
             user_data_128: self.user_data_128,
             user_data_64: self.user_data_64,
             user_data_32: self.user_data_32,
-            ledger: self.ledger,
+            ledger: optional_ledger(self.ledger.as_ref(), client, freshness).await?,
             code: self.code,
             timestamp_min: self.range.from,
             timestamp_max: self.range.to,
-        }
+        })
     }
 }
 
@@ -210,7 +213,8 @@ impl AccountList {
             user_data_128: self.carries.user_data_128,
             user_data_64: self.carries.user_data_64,
             user_data_32: self.carries.user_data_32,
-            ledger: self.carries.ledger,
+            ledger: optional_ledger(self.carries.ledger.as_ref(), client, self.extent.freshness)
+                .await?,
             code: self.carries.code,
             timestamp_min: self.carries.range.from,
             timestamp_max: self.carries.range.to,

@@ -29,12 +29,14 @@ mod globals;
 mod grant;
 mod health;
 mod help;
+mod hold;
 mod id;
 mod import;
 mod inspect;
 mod items;
 mod keyed;
 mod ledger;
+mod ledger_ref;
 mod listing;
 mod man;
 pub mod metrics;
@@ -59,12 +61,14 @@ mod stream;
 mod stream_rows;
 mod support;
 mod top;
+mod transaction;
 mod transfer;
 mod transfer_details;
 mod transfer_list;
 mod transfer_rows;
 mod treasury;
 mod values;
+mod variables;
 mod verify;
 mod views;
 mod wallet;
@@ -80,6 +84,7 @@ use crate::output::{self, Format};
 
 use globals::{Globals, OutputFlag};
 use resources::Resources;
+use variables::with_environment;
 
 /// Command line for Farthing, a replicated double-entry ledger.
 #[derive(Debug, Parser)]
@@ -167,15 +172,21 @@ enum Everyday {
     /// Register and list ledgers, each with a currency and scale.
     #[command(subcommand)]
     Ledger(ledger::LedgerCommand),
-    /// Create, update and look up accounts.
+    /// Create accounts, and show their balances, statements and declines.
     #[command(subcommand)]
     Account(account::AccountCommand),
-    /// Create, refund and look up transfers.
+    /// Create prepaid wallets, and show what they can spend.
+    #[command(subcommand)]
+    Wallet(wallet::WalletCommand),
+    /// Charge, top up, refund, and look up by key.
+    #[command(subcommand)]
+    Transaction(transaction::TransactionCommand),
+    /// Reserve funds, then settle, capture or void.
+    #[command(subcommand)]
+    Hold(hold::HoldCommand),
+    /// List transfers, and create plain ones with numeric ids.
     #[command(subcommand)]
     Transfer(transfer::TransferCommand),
-    /// Find any client's transaction, by id or key.
-    #[command(subcommand)]
-    Transaction(support::TransactionCommand),
     /// Pay continuously, at a rate per second.
     #[command(subcommand)]
     Stream(stream::StreamCommand),
@@ -194,8 +205,11 @@ enum Everyday {
     /// Stream events to files, webhooks, NATS JetStream or Kafka (CDC).
     #[command(subcommand)]
     Sink(sink::SinkCommand),
-    /// Start, inspect and process payouts.
-    #[command(subcommand, visible_alias = "payout")]
+    /// Pay to bank accounts, and follow each payout.
+    #[command(subcommand)]
+    Payout(workflow::WorkflowCommand),
+    /// Superseded by `farthing payout`.
+    #[command(subcommand, hide = true)]
     Workflow(workflow::WorkflowCommand),
     /// Show payment rails, fees and routing.
     #[command(subcommand)]
@@ -245,7 +259,8 @@ impl Everyday {
             Self::Gateway(args) => Some(args.resources),
             Self::Backup(backup::BackupCommand::Follow(args)) => Some(args.resources),
             Self::Sink(sink::SinkCommand::Run(kind)) => Some(kind.flags().state.resources),
-            Self::Workflow(workflow::WorkflowCommand::Run(args)) => Some(args.state.resources),
+            Self::Payout(workflow::WorkflowCommand::Run(args))
+            | Self::Workflow(workflow::WorkflowCommand::Run(args)) => Some(args.state.resources),
             Self::Treasury(treasury::TreasuryCommand::Run(args)) if !args.once => {
                 Some(args.state.resources)
             }
@@ -272,13 +287,15 @@ impl Everyday {
             Self::Account(command) => command.run(globals, printer).await,
             Self::Transfer(command) => command.run(globals, printer).await,
             Self::Transaction(command) => command.run(globals, printer).await,
+            Self::Hold(command) => command.run(globals, printer).await,
+            Self::Wallet(command) => command.run(globals, printer).await,
             Self::Credit(command) => command.run(globals, printer).await,
             Self::Limit(command) => command.run(globals, printer).await,
             Self::Stream(command) => command.run(globals, printer).await,
             Self::Report(command) => command.run(globals, printer).await,
             Self::Events(command) => command.run(globals, printer).await,
             Self::Sink(command) => command.run(globals, printer).await,
-            Self::Workflow(command) => command.run(globals, printer).await,
+            Self::Payout(command) | Self::Workflow(command) => command.run(globals, printer).await,
             Self::Rails(command) => command.run(globals, printer).await,
             Self::Bank(command) => command.run(globals, printer).await,
             Self::Treasury(command) => command.run(globals, printer).await,
@@ -298,26 +315,6 @@ impl Everyday {
 #[must_use]
 pub fn command() -> Command {
     help::grouped(with_environment(Cli::command(), "FARTHING"))
-}
-
-/// Gives each flag of a command and of its subcommands the variable `FARTHING_<SUBCOMMANDS>_<FLAG>`, unless the flag
-/// names one itself. Done in one place so that no flag can be forgotten.
-fn with_environment(command: Command, prefix: &str) -> Command {
-    command
-        .mut_args(|arg| {
-            let Some(long) = arg.get_long() else {
-                return arg;
-            };
-            if arg.get_env().is_some() || matches!(long, "help" | "version") {
-                return arg;
-            }
-            let variable = format!("{prefix}_{}", long.replace('-', "_").to_uppercase());
-            arg.env(variable)
-        })
-        .mut_subcommands(|subcommand| {
-            let name = subcommand.get_name().replace('-', "_").to_uppercase();
-            with_environment(subcommand, &format!("{prefix}_{name}"))
-        })
 }
 
 /// Runs the program: parses the command line, does what it says, prints what came of it.

@@ -1,6 +1,8 @@
 //! The id of something that a command creates.
 
+use farthing_client::services::payout_id;
 use farthing_client::{AccountId, Client, TransferId, ids};
+use farthing_ledger::billing::KEY_BYTES_MAX;
 
 use super::values;
 use crate::connect::failure;
@@ -25,6 +27,35 @@ impl NewId {
             .filter(|decimal| *decimal != value && !text.starts_with('0'));
         Ok(Self { value, decimal })
     }
+}
+
+/// The commands whose key becomes an id. Each has keys of its own.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum KeyScope {
+    /// Shared with the gateway, so that either finds a payout that the other created.
+    Payout,
+    Queue,
+}
+
+pub(super) fn key(text: &str) -> Result<String, String> {
+    match text.len() {
+        1..=KEY_BYTES_MAX => Ok(text.to_owned()),
+        _ => Err(format!("expected 1 to {KEY_BYTES_MAX} bytes")),
+    }
+}
+
+/// The id that one of this client's keys stands for.
+pub(super) async fn id_of_key(
+    client: &Client,
+    scope: KeyScope,
+    key: &str,
+) -> Result<u128, Failure> {
+    let principal = client.billing().identify().await.map_err(failure)?;
+    Ok(match scope {
+        KeyScope::Payout => payout_id::derive(&principal, key),
+        // No principal has this prefix.
+        KeyScope::Queue => payout_id::derive(&format!("queue/{principal}"), key),
+    })
 }
 
 /// The given id, or a new one that is printed before anything is sent, so that the command can be repeated with it.

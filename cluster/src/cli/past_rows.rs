@@ -152,7 +152,9 @@ impl Report for BalanceRows {
     }
 
     fn display_table(&self) -> Table {
-        self.table().without_empty(&["description"])
+        self.table()
+            .without_empty(&["description"])
+            .reworded(&super::account_rows::TOTALS)
     }
 }
 

@@ -1,4 +1,4 @@
-//! `farthing transfer refund`.
+//! `farthing transaction refund` and `farthing transfer refund`.
 
 use std::process::ExitCode;
 
@@ -10,12 +10,12 @@ use super::items::UserData;
 use super::keyed::{Keyed, report};
 use super::original::Original;
 use super::wallet::Shortfall;
-use crate::failure::Failure;
+use crate::failure::{Code, Failure};
 use crate::output::Printer;
 
 #[derive(Debug, Args)]
 pub(super) struct Refund {
-    /// The transfer to refund: its id, or key:KEY. For a hold, give its key or the transfer that posted it.
+    /// The transfer to refund: its id, or key:KEY. For a hold, give its key or the id of its capture.
     #[arg(value_parser = Original::parse, value_name = "ID")]
     original: Original,
     /// Refund what remains of every transfer of its transaction, atomically.
@@ -60,6 +60,29 @@ impl RefundTerms {
 }
 
 impl Refund {
+    /// Selects every leg, unless the caller has chosen one transfer.
+    pub(super) fn whole_by_default(mut self) -> Result<Self, Failure> {
+        let leg = self.terms.leg(&self.original);
+        if leg.amount.is_some() || leg.original_index.is_some() {
+            return Ok(self);
+        }
+        let mut bare = wire::Leg {
+            kind: LegKind::Refund.into(),
+            ..wire::Leg::default()
+        };
+        self.original.add_to(&mut bare);
+        // Refunding only the first leg would look like success.
+        if leg != bare {
+            return Err(Failure::new(
+                Code::Usage,
+                "--incurred, --on-shortfall, --code and --user-data-* apply to one transfer",
+            )
+            .advise("add --amount, or choose the transfer with --original-index"));
+        }
+        self.whole_transaction = true;
+        Ok(self)
+    }
+
     pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
         let leg = self.terms.leg(&self.original);
         if self.whole_transaction {

@@ -73,7 +73,10 @@ impl Statement {
             return Ok(ExitCode::SUCCESS);
         }
         let metadata = self.metadata.pairs()?;
-        let filter = self.carries.transfers(Some(account), self.side);
+        let filter = self
+            .carries
+            .transfers(client, self.extent.freshness, Some(account), self.side)
+            .await?;
         let by_time_only = TransferFilter {
             account_id: filter.account_id,
             timestamp_min: filter.timestamp_min,
@@ -145,7 +148,10 @@ impl Sums {
             }
         };
         let (account, scale) = existing(client, &self.account, self.freshness).await?;
-        let filter = self.carries.transfers(Some(account.id), None);
+        let filter = self
+            .carries
+            .transfers(client, self.freshness, Some(account.id), None)
+            .await?;
         let options = QueryOptions {
             consistency: self.freshness.consistency(),
             ..QueryOptions::default()

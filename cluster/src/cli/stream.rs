@@ -11,6 +11,7 @@ use super::account_ref::AccountRef;
 use super::globals::Globals;
 use super::items::Freshness;
 use super::keyed::{key_or_new, keyed_failure};
+use super::ledger_ref::{LedgerRef, optional_ledger};
 use super::listing::Extent;
 use super::stream_rows::{Receipt, Stream, Streams};
 use super::values::id;
@@ -66,6 +67,7 @@ pub(super) enum StreamCommand {
     /// List streams, oldest first.
     List(List),
     /// Show what has accrued and when the stream runs dry.
+    #[command(name = "get", alias = "show")]
     Show {
         /// The stream's id.
         #[arg(value_parser = id, value_name = "ID")]
@@ -92,9 +94,9 @@ pub(super) struct List {
     /// Only streams in this state.
     #[arg(long, value_parser = ["running", "dry", "paused", "closed"], value_name = "STATE")]
     state: Option<String>,
-    /// Filter by ledger.
-    #[arg(long, value_name = "NUMBER")]
-    ledger: Option<u32>,
+    /// Filter by ledger: its currency or number.
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     #[command(flatten)]
     extent: Extent,
 }
@@ -111,7 +113,9 @@ impl List {
                     .map(|account| account.to_string())
                     .unwrap_or_default(),
                 state: self.state.unwrap_or_default(),
-                ledger: self.ledger.unwrap_or(0),
+                ledger: optional_ledger(self.ledger.as_ref(), client, self.extent.freshness)
+                    .await?
+                    .unwrap_or(0),
                 page: Some(self.extent.page()),
                 consistency: None,
             });

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use clap::{ArgGroup, Args, Subcommand};
+use clap::{ArgGroup, Args};
 use farthing_client::Client;
 use farthing_client::billing::{
     DeclineView, ListDeclinesRequest, PageRequest, PayoutView, TransactionView,
@@ -11,7 +11,6 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use serde::Serialize;
 
 use super::account_ref::AccountRef;
-use super::globals::Globals;
 use super::report::Dates;
 use super::rows::{Column, Row, Rows};
 use super::transfer_rows::Transfers;
@@ -25,31 +24,24 @@ use crate::output::{self, Printer, Report, Table, printable, uuid};
 /// Keys belong to their client, so the same key from anyone else is a new payment.
 pub(super) const NOT_FOUND_ADVICE: &str = "a request may still be in flight. Only the client that sent it can safely repeat it: from any other, it would be paid twice";
 
-#[derive(Debug, Subcommand)]
-pub(super) enum TransactionCommand {
-    /// Show a transaction with all its legs, or why it was declined.
-    #[command(group = ArgGroup::new("what").required(true).args(["id", "key"]))]
-    Get {
-        /// The id of the transaction, or of any of its transfers.
-        #[arg(value_parser = id)]
-        id: Option<u128>,
-        /// Its idempotency key. With the `support` permission, every client's keys are searched.
-        #[arg(long, value_name = "KEY")]
-        key: Option<String>,
-        /// Search only this client's keys.
-        #[arg(long, requires = "key", conflicts_with = "id", value_name = "NAME")]
-        client: Option<String>,
-    },
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("what").required(true).args(["id", "key"]))]
+pub(super) struct Find {
+    /// The id of the transaction, or of any of its transfers.
+    #[arg(value_parser = id)]
+    id: Option<u128>,
+    /// Its idempotency key. With the `support` permission, every client's keys are searched.
+    #[arg(long, value_name = "KEY")]
+    key: Option<String>,
+    /// Search only this client's keys.
+    #[arg(long, requires = "key", conflicts_with = "id", value_name = "NAME")]
+    client: Option<String>,
 }
 
-impl TransactionCommand {
-    pub(super) async fn run(
-        self,
-        globals: &Globals,
-        printer: Printer,
-    ) -> Result<ExitCode, Failure> {
-        let Self::Get { id, key, client } = self;
-        let billing = globals.connect().await?.billing();
+impl Find {
+    pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+        let billing = client.billing();
+        let Self { id, key, client } = self;
         let found = match key {
             Some(key) => {
                 let found = billing

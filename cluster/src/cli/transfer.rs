@@ -8,6 +8,7 @@ use super::chain::Chain;
 use super::globals::Globals;
 use super::items::{Freshness, UserData, created_or_refused, missing, missing_is_failure, scales};
 use super::keyed::{Charge, show_key, write_failure};
+use super::ledger_ref::{LedgerRef, optional_ledger};
 use super::original::Original;
 use super::refund::Refund;
 use super::statement::existing;
@@ -26,25 +27,33 @@ use farthing_ledger::{AMOUNT_MAX, AccountId, Transfer, TransferFlags, TransferId
 
 #[derive(Debug, Subcommand)]
 pub(super) enum TransferCommand {
-    /// Move an amount from one account to another, or post or void a pending transfer.
+    /// Create a plain transfer, whose id makes a retry safe.
+    ///
+    /// A plain transfer spends no granted credit. To charge a wallet, use `farthing transaction create` or `farthing hold`.
+    /// They supersede --key and the other flags that make this command send a transaction.
     Create {
         #[command(flatten)]
         create: Box<Create>,
         #[command(flatten)]
         keyed: Charge,
     },
-    /// Create linked transfers atomically: all or none.
+    /// Create linked plain transfers: all or none.
+    ///
+    /// `farthing transaction create --leg` supersedes this command with --key.
     Chain(Chain),
-    /// Return all or part of a transfer. Refunds never add up to more than it moved.
+    /// Refund all or part of one transfer, plain or not.
+    ///
+    /// `farthing transaction refund` supersedes --whole-transaction.
     Refund(Box<Refund>),
-    /// End a hold at its actual cost, also above it or after its expiry.
+    /// Superseded by `farthing hold settle`.
+    #[command(hide = true)]
     Settle(Box<Settle>),
     /// Show transfers with their hold state and refunded amount.
     Get {
         /// Ids: UUID, hexadecimal or decimal.
         #[arg(required_unless_present = "key", value_parser = id)]
         ids: Vec<u128>,
-        /// Show the result of one of your idempotency keys instead.
+        /// Show the result of one of your keys. Superseded by `farthing transaction get --key`, which needs `read`.
         #[arg(long, conflicts_with = "ids", value_name = "KEY")]
         key: Option<String>,
     },
@@ -65,28 +74,28 @@ pub(super) struct Create {
     /// Decimal text in the ledger's unit; `all` with --post or --void; `max` (as much as possible) with --balancing-*.
     #[arg(long, required_unless_present_any = ["post", "void"], value_name = "AMOUNT")]
     amount: Option<String>,
-    /// Ledger number of both accounts [default: that of the debit account].
-    #[arg(long, value_name = "NUMBER")]
-    ledger: Option<u32>,
-    /// User-defined transfer type, from 1 [default: that of the pending transfer, or 1].
+    /// The currency or ledger number of both accounts [default: that of the debit account].
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
+    /// User-defined transfer type, from 1 [default: that of the hold, or 1].
     #[arg(long, value_name = "NUMBER")]
     code: Option<u16>,
     /// The id [default: generated and printed before sending].
     #[arg(long, value_parser = NewId::parse, value_name = "ID")]
     pub(super) id: Option<NewId>,
-    /// Only reserve the amount; post or void it later.
-    #[arg(long)]
+    /// Make it a hold: reserve the amount, and post or void it later.
+    #[arg(long, alias = "hold")]
     pending: bool,
-    /// Only the credit account can post or void it (with --pending).
+    /// Only the credit account can capture or void it (with --pending).
     #[arg(long, requires = "pending", conflicts_with_all = ["id", "post", "void"])]
     payee_controls: bool,
-    /// A pending transfer expires after this time; whole seconds.
+    /// The hold expires after this time; whole seconds.
     #[arg(long, value_parser = duration, requires = "pending", value_name = "TIME")]
     timeout: Option<Duration>,
-    /// Post this pending transfer (its id, or key:KEY): the whole amount, or the one given.
-    #[arg(long, value_parser = Original::parse, value_name = "ID")]
+    /// Capture this hold (its id, or key:KEY): the whole amount, or the one given.
+    #[arg(long, alias = "capture", value_parser = Original::parse, value_name = "ID")]
     post: Option<Original>,
-    /// Void this pending transfer (its id, or key:KEY).
+    /// Void this hold (its id, or key:KEY).
     #[arg(long, value_parser = Original::parse, value_name = "ID")]
     void: Option<Original>,
     /// With key:KEY, the original's position among that key's transfers, from 0. Required if several qualify.
@@ -160,22 +169,18 @@ impl Create {
         }
     }
 
-    fn timeout_s(&self) -> Result<u32, Failure> {
-        let timeout = self.timeout.unwrap_or_default();
-        let whole = timeout.subsec_nanos() == 0;
-        u32::try_from(timeout.as_secs())
-            .ok()
-            .filter(|_| whole)
-            .ok_or_else(|| {
-                Failure::new(
-                    Code::Usage,
-                    "--timeout must be whole seconds, at most 2^32 - 1",
-                )
-            })
+    /// The transfer as part of a keyed transaction.
+    pub(super) async fn leg(&self, client: &Client) -> Result<wire::Leg, Failure> {
+        let mut leg = self.leg_on_any_ledger()?;
+        leg.ledger = self.ledger(client).await?.unwrap_or(0);
+        Ok(leg)
     }
 
-    /// The transfer as part of a keyed transaction.
-    pub(super) fn leg(&self) -> Result<wire::Leg, Failure> {
+    async fn ledger(&self, client: &Client) -> Result<Option<u32>, Failure> {
+        optional_ledger(self.ledger.as_ref(), client, Freshness::default()).await
+    }
+
+    fn leg_on_any_ledger(&self) -> Result<wire::Leg, Failure> {
         let conflict = |flags: &str| {
             Failure::new(
                 Code::Usage,
@@ -221,8 +226,7 @@ impl Create {
                 .filter(|amount| original.is_none() || amount != "all"),
             original_index: self.original_index,
             code: self.code.map_or(0, u32::from),
-            timeout_s: self.timeout_s()?,
-            ledger: self.ledger.unwrap_or(0),
+            timeout_s: timeout_s(self.timeout)?,
             ..self.user_data.leg()
         };
         if let Some(original) = original {
@@ -238,7 +242,7 @@ impl Create {
     /// Whether a transaction accepts it as written.
     pub(super) fn is_leg(&self) -> bool {
         let names_accounts = self.debit.is_some() || self.credit.is_some();
-        self.leg().is_ok_and(|leg| {
+        self.leg_on_any_ledger().is_ok_and(|leg| {
             self.original().is_none()
                 || (!names_accounts && (self.post.is_some() || leg.amount.is_none()))
         })
@@ -280,7 +284,7 @@ impl Create {
         let resolves_hold = self.original().is_some();
         let debit = resolve_optional(self.debit.as_ref(), client).await?;
         let credit = resolve_optional(self.credit.as_ref(), client).await?;
-        let ledger = match (self.ledger, debit) {
+        let ledger = match (self.ledger(client).await?, debit) {
             (None, Some(debit)) if !resolves_hold => Some(
                 existing(client, &AccountRef::Id(debit), Freshness::default())
                     .await?
@@ -308,13 +312,27 @@ impl Create {
             user_data_128: self.user_data.user_data_128,
             user_data_64: self.user_data.user_data_64,
             user_data_32: self.user_data.user_data_32,
-            timeout: self.timeout_s()?,
+            timeout: timeout_s(self.timeout)?,
             ledger: ledger.unwrap_or(0),
             code: self.code.unwrap_or(if resolves_hold { 0 } else { 1 }),
             flags: self.flags(),
             timestamp: 0,
         })
     }
+}
+
+pub(super) fn timeout_s(timeout: Option<Duration>) -> Result<u32, Failure> {
+    let timeout = timeout.unwrap_or_default();
+    let whole = timeout.subsec_nanos() == 0;
+    u32::try_from(timeout.as_secs())
+        .ok()
+        .filter(|_| whole)
+        .ok_or_else(|| {
+            Failure::new(
+                Code::Usage,
+                "--timeout must be whole seconds, at most 2^32 - 1",
+            )
+        })
 }
 
 async fn ledger_of(client: &Client, id: TransferId) -> Result<u32, Failure> {
@@ -324,12 +342,7 @@ async fn ledger_of(client: &Client, id: TransferId) -> Result<u32, Failure> {
         .flatten()
         .next()
         .map(|transfer| transfer.ledger)
-        .ok_or_else(|| {
-            Failure::new(
-                Code::NotFound,
-                format!("pending transfer {} not found", uuid(id.0)),
-            )
-        })
+        .ok_or_else(|| Failure::new(Code::NotFound, format!("hold {} not found", uuid(id.0))))
 }
 
 impl TransferCommand {
@@ -347,7 +360,8 @@ impl TransferCommand {
             Self::Create { create, keyed }
                 if keyed.is_used() || create.needs_key(&client).await? =>
             {
-                keyed.transact(&client, printer, vec![create.leg()?]).await
+                let legs = vec![create.leg(&client).await?];
+                keyed.transact(&client, printer, legs).await
             }
             Self::Create { create, .. } => {
                 let id = chosen_id(&client, "transfer", create.id).await?;

@@ -99,8 +99,20 @@ impl Details {
         Draw::cell(self.draw.as_ref(), &self.spender)
     }
 
-    pub(super) fn cells(&self) -> [String; 9] {
-        let hold = self.hold.clone().unwrap_or_default();
+    pub(super) fn is_refund(&self) -> bool {
+        self.refund_of.is_some()
+    }
+
+    pub(super) fn has_key(&self) -> bool {
+        !self.key.is_empty()
+    }
+
+    /// `captured` is the word for a hold in that state.
+    pub(super) fn cells(&self, captured: &'static str) -> [String; 9] {
+        let mut hold = self.hold.clone().unwrap_or_default();
+        if hold.state == "posted" {
+            hold.state = captured;
+        }
         let is_refunded = !self.refunded.trim_matches(['0', '.']).is_empty();
         [
             match hold.payee_controls {

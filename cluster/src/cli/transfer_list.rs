@@ -54,7 +54,10 @@ impl TransferList {
                 uuid(id.0)
             ));
         }
-        let filter = self.carries.transfers(account, self.side);
+        let filter = self
+            .carries
+            .transfers(client, freshness, account, self.side)
+            .await?;
         let (transfers, archived) = if self.refund_of.is_none() && metadata.is_empty() {
             let found = client.query_transfers(filter, self.extent.options());
             let found = self.extent.history(found).await.map_err(range_failure)?;

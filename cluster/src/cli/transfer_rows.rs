@@ -52,6 +52,13 @@ const FLAG_NAMES: [(TransferFlags, &str); 9] = [
     (TransferFlags::IMPORTED, "imported"),
 ];
 
+/// The flags that decide a transfer's kind.
+const KINDS: [(&str, &str); 3] = [
+    ("pending", "hold"),
+    ("post_pending_transfer", "capture"),
+    ("void_pending_transfer", "void"),
+];
+
 impl TransferRow {
     fn from_wire(transfer: &wire::Transfer, scale: u8) -> Result<Self, Failure> {
         let transfer = convert::transfer::stored_from_wire(transfer, scale).map_err(unreadable)?;
@@ -146,8 +153,8 @@ impl Transfers {
         rows.collect::<Result<_, _>>().map(Self)
     }
 
-    /// Account names either replace the ids or follow in columns of their own.
-    fn tabulate(&self, names_replace_ids: bool) -> Table {
+    /// The released columns of CSV.
+    fn tabulate(&self) -> Table {
         let mut columns = vec![
             ("id", Align::Left),
             ("debit account", Align::Left),
@@ -158,50 +165,28 @@ impl Transfers {
             ("flags", Align::Left),
         ];
         columns.extend(COLUMNS);
-        if !names_replace_ids {
-            let added = [
-                "debit name",
-                "credit name",
-                "currency",
-                "transaction",
-                "label",
-            ];
-            columns.extend(added.map(|name| (name, Align::Left)));
-        } else {
-            columns.push(("wallet", Align::Left));
-        }
+        let added = [
+            "debit name",
+            "credit name",
+            "currency",
+            "transaction",
+            "label",
+        ];
+        columns.extend(added.map(|name| (name, Align::Left)));
         let mut table = Table::new(&columns);
-        let account = |id: &str, name: &str, label: &str| {
-            let words = [name, label]
-                .into_iter()
-                .find(|words| names_replace_ids && !words.is_empty());
-            words.unwrap_or(id).to_owned()
-        };
         let none = Details::default();
         for row in &self.0 {
             let details = row.details.as_ref().unwrap_or(&none);
             let mut cells = vec![
                 row.id.clone(),
-                account(
-                    &row.debit_account_id,
-                    &details.debit_account_name,
-                    &details.debit_account_label,
-                ),
-                account(
-                    &row.credit_account_id,
-                    &details.credit_account_name,
-                    &details.credit_account_label,
-                ),
+                row.debit_account_id.clone(),
+                row.credit_account_id.clone(),
                 row.amount.clone(),
                 row.ledger.to_string(),
-                match names_replace_ids && !details.label.is_empty() {
-                    true => details.label.clone(),
-                    false => row.code.to_string(),
-                },
+                row.code.to_string(),
                 row.flags.join(" "),
             ];
-            cells.extend(details.cells());
-            cells.extend(names_replace_ids.then(|| details.wallet_text()));
+            cells.extend(details.cells("posted"));
             cells.extend([
                 details.debit_account_name.clone(),
                 details.credit_account_name.clone(),
@@ -214,6 +199,85 @@ impl Transfers {
         table
     }
 
+    /// Names replace ids, and a kind replaces the flags that imply it.
+    fn tabulate_for_people(&self) -> Table {
+        let mut optional = vec![("code", Align::Right), ("flags", Align::Left)];
+        optional.extend(COLUMNS.map(|(name, align)| match name {
+            "posted" => ("captured", align),
+            "resolved by" => ("ended by", align),
+            _ => (name, align),
+        }));
+        optional.push(("wallet", Align::Left));
+        let always = [
+            ("id", Align::Left),
+            ("kind", Align::Left),
+            ("debit account", Align::Left),
+            ("credit account", Align::Left),
+            ("amount", Align::Right),
+            ("ledger", Align::Left),
+        ];
+        let mut table = Table::new(&[&always[..], &optional].concat());
+        let first = |texts: &[&str]| {
+            texts
+                .iter()
+                .find(|text| !text.is_empty())
+                .map(ToString::to_string)
+                .unwrap_or_default()
+        };
+        let has_codes = self.0.iter().any(|row| row.code != 1);
+        let none = Details::default();
+        for row in &self.0 {
+            let details = row.details.as_ref().unwrap_or(&none);
+            let kind = KINDS.iter().find(|(flag, _)| row.flags.contains(flag));
+            let kind = kind.map_or(
+                if details.is_refund() {
+                    "refund"
+                } else {
+                    "transfer"
+                },
+                |(_, kind)| kind,
+            );
+            let is_implied = |flag: &str| {
+                KINDS.iter().any(|(implied, _)| *implied == flag)
+                    || (flag == "linked" && details.has_key())
+            };
+            let flags: Vec<_> = row
+                .flags
+                .iter()
+                .copied()
+                .filter(|flag| !is_implied(flag))
+                .collect();
+            let code = if has_codes {
+                row.code.to_string()
+            } else {
+                String::new()
+            };
+            let mut cells = vec![
+                row.id.clone(),
+                kind.to_owned(),
+                first(&[
+                    &details.debit_account_name,
+                    &details.debit_account_label,
+                    &row.debit_account_id,
+                ]),
+                first(&[
+                    &details.credit_account_name,
+                    &details.credit_account_label,
+                    &row.credit_account_id,
+                ]),
+                row.amount.clone(),
+                first(&[&details.currency, &row.ledger.to_string()]),
+                first(&[&details.label, &code]),
+                flags.join(" "),
+            ];
+            cells.extend(details.cells("captured"));
+            cells.push(details.wallet_text());
+            table.row(cells);
+        }
+        let optional: Vec<_> = optional.iter().map(|(name, _)| *name).collect();
+        table.without_empty(&optional)
+    }
+
     fn times(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|row| moment_text(row.timestamp))
     }
@@ -221,13 +285,11 @@ impl Transfers {
 
 impl Report for Transfers {
     fn table(&self) -> Table {
-        self.tabulate(false)
+        self.tabulate()
     }
 
     fn display_table(&self) -> Table {
-        self.tabulate(true)
-            .without_empty(&COLUMNS.map(|(name, _)| name))
-            .without_empty(&["wallet"])
+        self.tabulate_for_people()
     }
 }
 

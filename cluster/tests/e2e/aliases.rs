@@ -20,20 +20,38 @@ fn assert_fails(output: &Output, status: i32, message: &str) {
 #[test]
 fn the_help_lists_every_command_once() {
     let help = succeeded(Command::new(FARTHING).arg("-h").output().unwrap());
-    assert!(help.contains("\nLedger commands:\n"), "{help}");
-    assert!(help.contains("[alias: payout]"), "{help}");
+    let (_, first) = help.split_once(" commands:\n").unwrap();
+    let first = first.lines().take_while(|line| !line.is_empty());
+    let first: Vec<_> = first
+        .filter_map(|line| line.split_whitespace().next())
+        .collect();
+    assert_eq!(
+        first.join(" "),
+        "ledger account wallet transaction hold payout report explain"
+    );
     for command in cli::command().get_subcommands() {
         let row = format!("\n  {} ", command.get_name());
-        assert_eq!(help.matches(&row).count(), 1, "{row}: {help}");
+        let expected = usize::from(command.get_name() != "workflow");
+        assert_eq!(help.matches(&row).count(), expected, "{row}: {help}");
     }
 }
 
 #[test]
 fn payout_keeps_the_variables_of_workflow() {
-    let output = Command::new(FARTHING)
-        .args(["payout", "list", "--help"])
-        .output();
-    assert!(succeeded(output.unwrap()).contains("FARTHING_WORKFLOW_LIST_LIMIT"));
+    let rejected = |command: &str, variables: &[(&str, &str)]| {
+        let output = Command::new(FARTHING)
+            .args([command, "list"])
+            .envs(variables.iter().copied())
+            .output();
+        String::from_utf8(output.unwrap().stderr).unwrap()
+    };
+    let (old, new) = (
+        ("FARTHING_WORKFLOW_LIST_PHASE", "old"),
+        ("FARTHING_PAYOUT_LIST_STATUS", "new"),
+    );
+    assert!(rejected("payout", &[old]).contains("invalid value 'old'"));
+    assert!(rejected("payout", &[old, new]).contains("invalid value 'new'"));
+    assert!(rejected("workflow", &[old, new]).contains("invalid value 'old'"));
 }
 
 #[test]

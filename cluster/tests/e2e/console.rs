@@ -152,7 +152,7 @@ fn pages_show_names_balances_and_hold_state() {
         "75.00 USD",
         "68.00 USD",
         "hold open",
-        "hold posted",
+        "hold captured",
         "shop:sales",
         "&lt;b&gt;room",
     ] {

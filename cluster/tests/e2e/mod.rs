@@ -44,4 +44,5 @@ mod terminal;
 mod treasury;
 mod upgrade;
 mod vectors;
+mod vocabulary;
 mod workflows;

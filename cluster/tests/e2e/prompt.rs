@@ -99,12 +99,12 @@ fn a_terminal_completes_remembers_explains_and_can_be_interrupted() {
     // What is written again while a line is typed looks like a prompt, so answers are waited for.
     // The prompt is awaited too: until it appears, the terminal itself consumes Ctrl-C and Ctrl-D.
     repl.write("acc\tge\t1\r");
-    let said = repl.wait_for(&mut at, "978");
+    let said = repl.wait_for(&mut at, "EUR");
     assert!(said.contains("account get"), "completed: {said}");
     repl.wait_for(&mut at, "farthing> ");
     repl.write("explain exceeds_cr\t\r");
     repl.wait_for(&mut at, "exceeds_credits (54)");
-    repl.wait_for(&mut at, "--balancing-debit");
+    repl.wait_for(&mut at, "--on-shortfall");
     // Two lines at once, as a bracketed paste and as plain input.
     for (text, last) in [
         (
@@ -118,7 +118,7 @@ fn a_terminal_completes_remembers_explains_and_can_be_interrupted() {
     ] {
         repl.wait_for(&mut at, "farthing> ");
         repl.write(text);
-        repl.wait_for(&mut at, "978");
+        repl.wait_for(&mut at, "EUR");
         repl.wait_for(&mut at, last);
     }
     // A wrong line is told, and the prompt goes on.
@@ -138,7 +138,7 @@ fn a_terminal_completes_remembers_explains_and_can_be_interrupted() {
     cluster.ok(["cluster", "kill", "leader"]);
     repl.wait_for(&mut at, "farthing> ");
     repl.write("account get 1\r");
-    repl.wait_for(&mut at, "978");
+    repl.wait_for(&mut at, "EUR");
     repl.wait_for(&mut at, "farthing> ");
     repl.write("\u{4}");
     assert!(repl.end().success());
@@ -151,7 +151,7 @@ fn a_terminal_completes_remembers_explains_and_can_be_interrupted() {
     let (mut repl, mut at) = (begin(), 0);
     repl.wait_for(&mut at, "farthing> ");
     repl.write("\u{1b}[A\r");
-    repl.wait_for(&mut at, "978");
+    repl.wait_for(&mut at, "EUR");
     repl.wait_for(&mut at, "farthing> ");
     repl.write("exit\r");
     assert!(repl.end().success());

@@ -90,6 +90,20 @@ impl Table {
         self.keep(&positions)
     }
 
+    /// Replaces headings, and labels in the first column, where CSV must keep an older word. Each pair is old, then new.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reworded(mut self, words: &[(&str, &str)]) -> Self {
+        let headings = self.columns.iter_mut().map(|(heading, _)| heading);
+        let labels = self.rows.iter_mut().filter_map(|row| row.first_mut());
+        for text in headings.chain(labels) {
+            if let Some((_, new)) = words.iter().find(|(old, _)| old == text) {
+                *text = (*new).to_owned();
+            }
+        }
+        self
+    }
+
     fn keep(mut self, positions: &[usize]) -> Self {
         self.columns = positions
             .iter()

@@ -16,6 +16,7 @@ use super::refused;
 use crate::cli::account_ref::AccountRef;
 use crate::cli::items::Freshness;
 use crate::cli::keyed::Keyed;
+use crate::cli::ledger_ref::{LedgerRef, optional_ledger};
 use crate::cli::statement::existing;
 use crate::failure::{Code, Failure};
 use crate::output::{Align, Printer, Report, Table, uuid};
@@ -55,9 +56,9 @@ pub(in crate::cli) struct Fund {
     /// The account that is credited for the money, such as equity: its name or id.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     from: AccountRef,
-    /// Ledger number of both accounts [default: that of --from].
-    #[arg(long, value_name = "NUMBER")]
-    ledger: Option<u32>,
+    /// The currency or ledger number of both accounts [default: that of --from].
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     #[command(flatten)]
     keyed: Keyed,
 }
@@ -74,7 +75,8 @@ impl Fund {
                 .because("funding only records money, and tells no bank to send it")
                 .advise("use `farthing treasury` to move money between your bank accounts"));
         }
-        if let Some(ledger) = self.ledger.filter(|ledger| *ledger != source.ledger) {
+        let ledger = optional_ledger(self.ledger.as_ref(), client, Freshness::default()).await?;
+        if let Some(ledger) = ledger.filter(|ledger| *ledger != source.ledger) {
             return Err(Failure::new(
                 Code::Usage,
                 format!(

@@ -11,6 +11,7 @@ use super::super::items::scales;
 use super::super::values::duration;
 use super::At;
 use crate::cli::account_ref::AccountRef;
+use crate::cli::ledger_ref::LedgerRef;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 
@@ -19,9 +20,9 @@ pub(in crate::cli) struct Allow {
     /// Account to reserve funds from.
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: AccountRef,
-    /// The account's ledger [default: looked up].
-    #[arg(long, value_name = "NUMBER")]
-    ledger: Option<u32>,
+    /// The account's currency or ledger number [default: looked up].
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     /// Maximum reservation, in the ledger's unit. The actual reservation adapts to spending.
     #[arg(long, value_name = "AMOUNT")]
     max: String,
@@ -67,8 +68,8 @@ pub(in crate::cli) struct Allow {
 impl Allow {
     pub(super) async fn terms(&self, client: &Client) -> Result<Terms, Failure> {
         let account = self.account.resolve(client).await?;
-        let ledger = if let Some(ledger) = self.ledger {
-            ledger
+        let ledger = if let Some(ledger) = &self.ledger {
+            ledger.resolve(client).await?
         } else {
             let found = client
                 .lookup_accounts(&[account])

@@ -232,7 +232,7 @@ impl EdgeCommand {
         };
         let settled = settled.map_err(failure)?;
         printer.say(&format!(
-            "{} payments settled, {} refused by the ledger",
+            "{} payments settled, {} declined by the ledger",
             count(settled.settled_count),
             count(settled.refused_count)
         ))?;

@@ -88,7 +88,7 @@ impl Pay {
                 let why = rows::answer(decision.answer.into());
                 return Err(Failure::new(
                     Code::ItemRefused,
-                    format!("the edge refused the payment: {why}"),
+                    format!("the edge declined the payment: {why}"),
                 )
                 .advise("the key keeps its first result, so a new payment needs a new key"));
             }

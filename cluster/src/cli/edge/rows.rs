@@ -144,6 +144,14 @@ impl Report for Status {
         }
         Table::pairs(pairs)
     }
+
+    fn display_table(&self) -> Table {
+        self.table().reworded(&[
+            ("refused", "declined"),
+            ("refused by the ledger", "declined by the ledger"),
+            ("refused for", "declined for"),
+        ])
+    }
 }
 
 /// The name of an answer as scripts see it.

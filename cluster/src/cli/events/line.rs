@@ -229,7 +229,7 @@ fn transfer(line: &mut String, moved: &TransferEvent) -> std::fmt::Result {
     for (name, balances) in [("debit", debit), ("credit", credit)] {
         write!(
             line,
-            "  {name} account: posted {} - {}, pending {} - {}",
+            "  {name} account: posted {} - {}, held {} - {}",
             text(balances.debits_posted),
             text(balances.credits_posted),
             text(balances.debits_pending),

@@ -12,6 +12,7 @@ use farthing_client::{Client, Error};
 
 use super::line::{Line, text};
 use crate::cli::account_ref::{AccountRef, expand_bank};
+use crate::cli::ledger_ref::{LedgerRef, optional_ledger};
 use crate::connect::{failure, may_pass};
 use crate::failure::{Code, Failure};
 use crate::output::{self, Format, Printer};
@@ -37,9 +38,9 @@ pub(in crate::cli) struct Tail {
     /// Only events for this account; repeatable.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: Vec<AccountRef>,
-    /// Only on this ledger.
-    #[arg(long, value_name = "NUMBER")]
-    ledger: Option<u32>,
+    /// Only this ledger: its currency or number.
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     /// Only transfers or accounts with this code.
     #[arg(long, value_name = "NUMBER")]
     code: Option<u16>,
@@ -94,6 +95,10 @@ async fn newest_sequence(client: &Client) -> Result<u64, Error> {
 }
 
 impl Tail {
+    async fn ledger(&self, client: &Client) -> Result<Option<u32>, Failure> {
+        optional_ledger(self.ledger.as_ref(), client, Default::default()).await
+    }
+
     async fn decoded_request(self, client: &Client) -> Result<PollDecodedEventsRequest, Failure> {
         if self.account.len() > 1 {
             return Err(Failure::new(Code::Usage, "--decoded takes one --account")
@@ -116,7 +121,7 @@ impl Tail {
             after_sequence,
             until_sequence: self.until.unwrap_or(0),
             account,
-            ledger: self.ledger.unwrap_or(0),
+            ledger: self.ledger(client).await?.unwrap_or(0),
             kinds: self.kind,
             name_prefixes: self.name_prefix,
             size: 1_000,
@@ -153,7 +158,7 @@ impl Tail {
             from,
             filter: EventFilter {
                 accounts,
-                ledger: self.ledger,
+                ledger: self.ledger(client).await?,
                 code: self.code,
                 kinds: self
                     .kind

@@ -121,7 +121,6 @@ mod tests {
         assert_eq!(
             at("account "),
             [
-                "alert",
                 "balances",
                 "close",
                 "create",
@@ -130,7 +129,6 @@ mod tests {
                 "get",
                 "help",
                 "history",
-                "holds",
                 "list",
                 "reopen",
                 "statement",

@@ -183,8 +183,8 @@ async fn introduce(demo: &Demo, begun: Instant) -> Result<(), Failure> {
     output::tell(format!(
         "Ledger {PURSE_LEDGER} (EUR) has accounts {}.\n\nTry\n  \
          account get 1 2\n  \
-         transfer create --debit 1 --credit 2 --amount 12.50 --ledger {PURSE_LEDGER} --code 1\n  \
-         transfer create --debit 1 --credit 2 --amount 500 --ledger {PURSE_LEDGER} --code 1    refused: `explain exceeds_credits`\n  \
+         transaction create --key first --debit 1 --credit 2 --amount 12.50\n  \
+         transaction create --key second --debit 1 --credit 2 --amount 500    declined: `explain exceeds_credits`\n  \
          load start\n  \
          kill-leader\n  \
          status\n  \

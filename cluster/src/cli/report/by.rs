@@ -9,6 +9,7 @@ use futures::StreamExt as _;
 
 use crate::cli::account_ref::{AccountRef, expand_bank};
 use crate::cli::items::Freshness;
+use crate::cli::ledger_ref::{LedgerRef, optional_ledger};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{self, count};
@@ -100,9 +101,9 @@ pub(in crate::cli) struct Accounts {
     /// Only accounts whose name starts with this text.
     #[arg(long, value_name = "TEXT")]
     prefix: Option<String>,
-    /// Only this ledger.
-    #[arg(long, value_parser = value_parser!(u32).range(1..), value_name = "NUMBER")]
-    ledger: Option<u32>,
+    /// Only this ledger: its currency or number.
+    #[arg(long, value_parser = LedgerRef::parse_nonzero, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     /// Only accounts with this code.
     #[arg(long, value_parser = value_parser!(u16).range(1..), value_name = "NUMBER")]
     code: Option<u16>,
@@ -135,7 +136,9 @@ impl Accounts {
         Ok(Some(ReportAccounts {
             account,
             name_prefix: self.prefix.unwrap_or_default(),
-            ledger: self.ledger.unwrap_or(0),
+            ledger: optional_ledger(self.ledger.as_ref(), client, self.freshness)
+                .await?
+                .unwrap_or(0),
             code: self.code.map_or(0, u32::from),
             group_by: grouping.into(),
             name_depth: self.depth.unwrap_or(0),

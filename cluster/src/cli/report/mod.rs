@@ -1,5 +1,6 @@
 //! `farthing report`: totals of many accounts, at one point in the log or by period.
 
+mod as_of;
 mod balances;
 mod by;
 mod totals;
@@ -18,7 +19,7 @@ use self::trial_balance::TrialBalance;
 pub(super) use self::usage::Usage;
 use super::globals::Globals;
 use super::items::Freshness;
-use super::values::end_moment;
+use crate::cli::ledger_ref::{LedgerRef, optional_ledger};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::Printer;
@@ -61,18 +62,21 @@ pub(super) enum Group {
 
 #[derive(Debug, Args)]
 pub(super) struct Scope {
-    /// Only this ledger.
-    #[arg(long, value_parser = value_parser!(u32).range(1..), value_name = "NUMBER")]
-    ledger: Option<u32>,
+    /// Only this ledger: its currency or number.
+    #[arg(long, value_parser = LedgerRef::parse_nonzero, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     /// Only accounts with this code.
     #[arg(long, value_parser = value_parser!(u16).range(1..), value_name = "NUMBER")]
     code: Option<u16>,
     /// Only accounts whose name starts with this text.
     #[arg(long, value_name = "TEXT")]
     prefix: Option<String>,
-    /// Report the balances at this time. A date includes that whole day (UTC) [default: now].
-    #[arg(long, value_parser = end_moment, value_name = "TIME")]
-    as_of: Option<u64>,
+    /// The end of a month such as 2026-12 or of a day, or an RFC 3339 time [default: now].
+    #[arg(long, value_name = "TIME")]
+    as_of: Option<String>,
+    /// The time zone of --as-of, such as Europe/Berlin.
+    #[arg(long, default_value = "UTC", value_name = "ZONE")]
+    time_zone: chrono_tz::Tz,
     #[command(flatten)]
     freshness: Freshness,
 }
@@ -84,15 +88,23 @@ impl Scope {
         grouping: Grouping,
         depth: Option<u32>,
     ) -> Result<TotalsPage, Failure> {
+        let as_of = self
+            .as_of
+            .as_ref()
+            .map(|text| as_of::instant(text, self.time_zone))
+            .transpose();
+        let as_of = as_of.map_err(|why| Failure::new(Code::Usage, format!("--as-of: {why}")))?;
         let client = globals.connect_for(self.freshness).await?;
         let request = ListTotalsRequest {
-            ledger: self.ledger.unwrap_or(0),
+            ledger: optional_ledger(self.ledger.as_ref(), &client, self.freshness)
+                .await?
+                .unwrap_or(0),
             code: self.code.map_or(0, u32::from),
             name_prefix: self.prefix.unwrap_or_default(),
             group_by: grouping.into(),
             name_depth: depth.unwrap_or(0),
             // In the request, 0 means now.
-            as_of: self.as_of.map_or(0, |time| time.max(1)),
+            as_of: as_of.map_or(0, |time| time.max(1)),
             page: Some(PageRequest {
                 size: PAGE_MAX as u32,
                 ..PageRequest::default()

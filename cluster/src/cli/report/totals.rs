@@ -89,6 +89,8 @@ impl Report for Totals {
     }
 
     fn display_table(&self) -> Table {
-        self.tabulate(true).without_empty(&["group"])
+        self.tabulate(true)
+            .without_empty(&["group"])
+            .reworded(&crate::cli::account_rows::TOTALS)
     }
 }

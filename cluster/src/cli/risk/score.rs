@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::payment::PaymentFlags;
 use crate::cli::globals::Globals;
 use crate::cli::items::scales;
+use crate::cli::ledger_ref::LedgerRef;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, Report, Table};
@@ -16,9 +17,9 @@ use crate::output::{Printer, Report, Table};
 pub(in crate::cli) struct Score {
     #[command(flatten)]
     payment: PaymentFlags,
-    /// Score on this ledger, where the account ids need not exist [default: the payer's ledger].
-    #[arg(long, value_name = "NUMBER")]
-    ledger: Option<u32>,
+    /// Score on this ledger (its currency or number), where the account ids need not exist [default: the payer's ledger].
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     /// The edge, HOST:PORT.
     #[arg(long, default_value = "127.0.0.1:4001", value_name = "ADDRESS")]
     edge: String,
@@ -45,7 +46,8 @@ impl Score {
     pub(super) async fn run(self, globals: &Globals, printer: Printer) -> Result<(), Failure> {
         let client = globals.connect().await?;
         let edge = client.edge(&self.edge).map_err(failure)?;
-        let score = if let Some(ledger) = self.ledger {
+        let score = if let Some(ledger) = &self.ledger {
+            let ledger = ledger.resolve(&client).await?;
             let transfer = self.transfer(&client, ledger).await?;
             edge.score(&transfer, &self.payment.context())
                 .await

@@ -17,6 +17,7 @@ use farthing_treasury::queue::Queue;
 
 use self::rows::{Decided, Flows, Settled, Status};
 use super::globals::Globals;
+use super::ledger_ref::LedgerRef;
 use super::values::{duration, id};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -94,8 +95,9 @@ pub(super) enum TreasuryCommand {
     },
     /// Settle interdependent queued payments together (gridlock resolution).
     Settle {
-        /// Ledger number.
-        ledger: u32,
+        /// The currency or ledger number.
+        #[arg(value_parser = LedgerRef::parse)]
+        ledger: LedgerRef,
         /// Allow a payer's payments to settle out of order, which settles many more.
         #[arg(long)]
         overtake: bool,
@@ -110,9 +112,9 @@ pub(super) struct RunArgs {
     /// Code for treasury transfers. Forecasts exclude the default code.
     #[arg(long, default_value_t = MOVES_CODE, value_name = "CODE")]
     code: u16,
-    /// Settle queued payments on these ledgers in every cycle.
-    #[arg(long, value_delimiter = ',', value_name = "LEDGERS")]
-    settle: Vec<u32>,
+    /// Settle queued payments on these ledgers (currencies or numbers) in every cycle.
+    #[arg(long, value_parser = LedgerRef::parse, value_delimiter = ',', value_name = "LEDGERS")]
+    settle: Vec<LedgerRef>,
     /// Run one cycle and exit.
     #[arg(long, conflicts_with = "metrics")]
     pub(super) once: bool,
@@ -172,13 +174,17 @@ impl TreasuryCommand {
             Self::Plan => printer.print(&Decided::moves(preview().await?))?,
             Self::Explain => printer.print(&Decided::words(preview().await?))?,
             Self::Run(args) => {
+                let mut ledgers = Vec::new();
+                for ledger in &args.settle {
+                    ledgers.push(ledger.resolve(&client).await?);
+                }
                 let mover = Arc::new(LedgerMover::new(&client, args.code, Arc::clone(&clock)));
                 if args.once {
                     let decided = treasurer
                         .round(mover.as_ref(), now)
                         .await
                         .map_err(refused)?;
-                    queue::settle(&client, &args.settle).await;
+                    queue::settle(&client, &ledgers).await;
                     printer.print(&Decided::moves(decided))?;
                     return Ok(ExitCode::SUCCESS);
                 }
@@ -189,7 +195,7 @@ impl TreasuryCommand {
                 runtime.monitor.started(exported);
                 let settling = async {
                     loop {
-                        queue::settle(&client, &args.settle).await;
+                        queue::settle(&client, &ledgers).await;
                         tokio::time::sleep(args.interval).await;
                     }
                 };
@@ -283,6 +289,7 @@ impl TreasuryCommand {
                 })?;
             }
             Self::Settle { ledger, overtake } => {
+                let ledger = ledger.resolve(&client).await?;
                 let order = if overtake { Order::Free } else { Order::Kept };
                 let settled = Queue::new(&client)
                     .settle(ledger, order)

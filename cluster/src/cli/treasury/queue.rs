@@ -8,8 +8,10 @@ use farthing_treasury::queue::{Queue, Queued, SettleError};
 use serde::Serialize;
 
 use crate::cli::account_ref::AccountRef;
-use crate::cli::items::scales;
-use crate::cli::new_id::{NewId, chosen_id};
+use crate::cli::items::{Freshness, scales};
+use crate::cli::ledger_ref::LedgerRef;
+use crate::cli::new_id::{KeyScope, NewId, chosen_id, id_of_key, key};
+use crate::cli::statement::existing;
 use crate::cli::values::moment_text;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -27,17 +29,20 @@ pub(in crate::cli) struct Payment {
     /// Amount, such as 12.50.
     #[arg(long, value_name = "AMOUNT")]
     amount: String,
-    /// Ledger number of both accounts.
-    #[arg(long, value_name = "NUMBER")]
-    ledger: u32,
+    /// The currency or ledger number of both accounts [default: that of the payer].
+    #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
+    ledger: Option<LedgerRef>,
     /// User-defined transfer type.
-    #[arg(long, value_name = "NUMBER")]
+    #[arg(long, default_value_t = 1, value_name = "NUMBER")]
     code: u16,
     /// Priority, 0 to 255; highest first.
     #[arg(long, default_value_t = 0, value_name = "NUMBER")]
     priority: u8,
-    /// Payment id and idempotency key [default: generated and printed before sending].
-    #[arg(long, value_parser = NewId::parse, value_name = "ID")]
+    /// Idempotency key. A repeat queues nothing.
+    #[arg(long, value_parser = key, value_name = "KEY")]
+    key: Option<String>,
+    /// The payment's id, in place of a key [default: generated and printed before sending].
+    #[arg(long, conflicts_with = "key", value_parser = NewId::parse, value_name = "ID")]
     id: Option<NewId>,
 }
 
@@ -50,16 +55,33 @@ pub(super) fn refused(error: SettleError) -> Failure {
 
 impl Payment {
     pub(super) async fn queue(self, client: &Client, now: u64) -> Result<(), Failure> {
-        let scale = scales(client, [self.ledger].into_iter()).await?[&self.ledger];
+        let ledger = match &self.ledger {
+            Some(ledger) => ledger.resolve(client).await?,
+            None => {
+                existing(client, &self.debit, Freshness::default())
+                    .await?
+                    .0
+                    .ledger
+            }
+        };
+        let scale = scales(client, [ledger].into_iter()).await?[&ledger];
         let amount = amount::parse(&self.amount, scale).map_err(|error| {
             Failure::new(Code::Usage, format!("--amount {}: {error}", self.amount))
         })?;
+        let id = match &self.key {
+            Some(key) => {
+                let id = id_of_key(client, KeyScope::Queue, key).await?;
+                tell(format!("payment id: {}", format_id(id)));
+                id
+            }
+            None => chosen_id(client, "payment", self.id).await?,
+        };
         let payment = Queued {
-            id: chosen_id(client, "payment", self.id).await?,
+            id,
             debit: self.debit.resolve(client).await?,
             credit: self.credit.resolve(client).await?,
             amount,
-            ledger: self.ledger,
+            ledger,
             code: self.code,
             priority: self.priority,
             queued_at: now,

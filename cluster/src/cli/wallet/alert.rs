@@ -1,4 +1,4 @@
-//! `farthing account alert`.
+//! `farthing wallet alert`.
 
 use std::process::ExitCode;
 

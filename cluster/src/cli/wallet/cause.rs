@@ -31,6 +31,15 @@ pub(in crate::cli) fn add(failure: Failure, cause: Option<String>) -> Failure {
     cause.into_iter().fold(failure, Failure::because)
 }
 
+/// What a status means. Its name can mislead: a frozen account is "already closed".
+pub(in crate::cli) fn meaning(status: &str) -> Option<String> {
+    let [entry] = &crate::explain::find(status, None)[..] else {
+        return None;
+    };
+    let (first, rest) = entry.meaning.trim_end_matches('.').split_at_checked(1)?;
+    Some(first.to_lowercase() + rest)
+}
+
 /// `first_amount` is that of the first leg, if known.
 pub(in crate::cli) fn of_transaction(
     result: &TransactionResult,

@@ -2,6 +2,7 @@
 
 mod alert;
 pub(super) mod cause;
+mod command;
 mod credit;
 mod limit;
 mod terms;
@@ -11,9 +12,12 @@ use farthing_client::billing::WalletView;
 use farthing_client::billing::wire::{WalletChange, wallet_change::Action};
 
 pub(super) use self::alert::Alert;
+pub(super) use self::command::WalletCommand;
 pub(super) use self::credit::CreditCommand;
 pub(super) use self::limit::LimitCommand;
-pub(super) use self::terms::{Draw, Settle, Shortfall, Sources, print_balances};
+pub(super) use self::terms::{
+    Draw, Policy, Settle, SettleTerms, Shortfall, Sources, print_balances,
+};
 use super::account_ref::AccountRef;
 use super::keyed::{key_or_new, keyed_failure};
 use super::values::moment_text;

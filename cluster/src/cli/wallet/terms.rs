@@ -1,4 +1,4 @@
-//! The wallet flags of transfers, `farthing transfer settle`, and what results add.
+//! The wallet flags of transfers, `farthing hold settle`, and what results add.
 
 use std::process::ExitCode;
 
@@ -14,10 +14,20 @@ use crate::failure::Failure;
 use crate::output::{Align, Printer, Report, Table};
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-enum Policy {
+pub(in crate::cli) enum Policy {
     Decline,
     Collect,
     Debt,
+}
+
+impl Policy {
+    pub(in crate::cli) fn to_wire(policy: Option<Self>) -> OnShortfall {
+        match policy {
+            None | Some(Self::Decline) => OnShortfall::Decline,
+            Some(Self::Collect) => OnShortfall::Collect,
+            Some(Self::Debt) => OnShortfall::Debt,
+        }
+    }
 }
 
 #[derive(Debug, Args)]
@@ -33,11 +43,7 @@ pub(in crate::cli) struct Shortfall {
 impl Shortfall {
     pub(in crate::cli) fn add_to(&self, leg: &mut wire::Leg) {
         leg.incurred = self.incurred;
-        leg.set_on_shortfall(match self.on_shortfall {
-            None | Some(Policy::Decline) => OnShortfall::Decline,
-            Some(Policy::Collect) => OnShortfall::Collect,
-            Some(Policy::Debt) => OnShortfall::Debt,
-        });
+        leg.set_on_shortfall(Policy::to_wire(self.on_shortfall));
     }
 }
 
@@ -46,7 +52,7 @@ pub(in crate::cli) struct Sources {
     /// An account that pays what the earlier ones cannot; repeatable.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     fallback: Vec<AccountRef>,
-    /// Spend no granted credit. A transfer without a key never does.
+    /// Spend no granted credit. A plain transfer never does.
     #[arg(long)]
     cash_only: bool,
     /// Credit this account instead if the credit account cannot take the amount, for example if it is missing or frozen.
@@ -78,19 +84,40 @@ impl Sources {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Settle {
-    /// The hold: its id, or key:KEY.
-    #[arg(value_parser = Original::parse, value_name = "ID")]
+    /// The hold: key:KEY, or its id.
+    #[arg(value_parser = Original::parse, value_name = "HOLD")]
     hold: Original,
-    /// With key:KEY, the original's position among that key's transfers, from 0. Required if several qualify.
-    #[arg(long, value_name = "NUMBER")]
-    original_index: Option<u32>,
+    #[command(flatten)]
+    terms: SettleTerms,
+    #[command(flatten)]
+    keyed: Keyed,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct SettleTerms {
     /// The actual cost.
     #[arg(long, value_name = "AMOUNT")]
     amount: String,
     #[command(flatten)]
     shortfall: Shortfall,
-    #[command(flatten)]
-    keyed: Keyed,
+    /// With key:KEY, the hold's position among that key's transfers, from 0. Required if the key has several holds.
+    #[arg(long, value_name = "NUMBER")]
+    original_index: Option<u32>,
+}
+
+impl SettleTerms {
+    pub(in crate::cli) fn leg(&self, hold: &Original) -> wire::Leg {
+        let mut leg = wire::Leg {
+            kind: LegKind::Capture.into(),
+            settle: true,
+            original_index: self.original_index,
+            amount: Some(self.amount.clone()),
+            ..Default::default()
+        };
+        hold.add_to(&mut leg);
+        self.shortfall.add_to(&mut leg);
+        leg
+    }
 }
 
 impl Settle {
@@ -99,16 +126,8 @@ impl Settle {
         client: &Client,
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
-        let mut leg = wire::Leg {
-            kind: LegKind::Capture.into(),
-            settle: true,
-            original_index: self.original_index,
-            amount: Some(self.amount),
-            ..Default::default()
-        };
-        self.hold.add_to(&mut leg);
-        self.shortfall.add_to(&mut leg);
-        self.keyed.transact(client, printer, vec![leg]).await
+        let legs = vec![self.terms.leg(&self.hold)];
+        self.keyed.transact(client, printer, legs).await
     }
 }
 

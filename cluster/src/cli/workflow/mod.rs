@@ -1,4 +1,4 @@
-//! `farthing workflow`: payments out of the ledger, from their start to their end.
+//! `farthing payout`: payments out of the ledger, from their start to their end.
 
 mod list;
 mod rows;
@@ -8,25 +8,28 @@ mod start;
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use farthing_client::Reason;
+use farthing_client::{Client, Reason};
 use farthing_rails::payee::Details;
 use farthing_rails::workflow::{Clock, Desk, DeskError};
 
 use self::rows::{Listed, Shown};
 use super::globals::Globals;
+use super::new_id::{KeyScope, id_of_key};
+use super::original::Original;
 use super::rows::Rows;
-use super::values::id;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, uuid};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum WorkflowCommand {
-    /// Start a payout: reserve its funds for a worker to send over the best rail.
+    /// Create a payout: reserve its funds for a worker to send over the best rail.
+    #[command(name = "create", alias = "start")]
     Start(Box<start::StartArgs>),
     /// List payouts that are in progress, need an operator, or failed and were not dismissed.
     List(list::List),
     /// Show a payout with its failures and recovery actions.
+    #[command(name = "get", alias = "show")]
     Show(Named),
     /// Retry a waiting, in-review or failed payout now.
     Retry(Named),
@@ -59,9 +62,18 @@ pub(super) enum WorkflowCommand {
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Named {
-    /// Payout id.
-    #[arg(value_parser = id, value_name = "ID")]
-    id: u128,
+    /// The payout: its id, or key:KEY if this client created it.
+    #[arg(value_parser = Original::parse, value_name = "PAYOUT")]
+    payout: Original,
+}
+
+impl Named {
+    async fn id(&self, client: &Client) -> Result<u128, Failure> {
+        match &self.payout {
+            Original::Id(id) => Ok(*id),
+            Original::Key(key) => id_of_key(client, KeyScope::Payout, key).await,
+        }
+    }
 }
 
 impl WorkflowCommand {
@@ -104,11 +116,12 @@ impl WorkflowCommand {
                 return Ok(ExitCode::SUCCESS);
             }
             Self::Show(named) => {
-                let found = desk.show(named.id).await;
+                let id = named.id(&client).await?;
+                let found = desk.show(id).await;
                 if found.as_ref().is_err_and(is_denied) {
                     let view = client
                         .billing()
-                        .find_payout(&uuid(named.id))
+                        .find_payout(&uuid(id))
                         .await
                         .map_err(failure)?;
                     printer.print(&Rows(vec![
@@ -116,44 +129,47 @@ impl WorkflowCommand {
                     ]))?;
                     return Ok(ExitCode::SUCCESS);
                 }
-                details = desk.details(named.id).await.map_err(refused)?;
+                details = desk.details(id).await.map_err(refused)?;
                 found
             }
-            Self::Retry(named) => desk.retry(named.id, now).await,
-            Self::Cancel(named) => desk.cancel(named.id, now).await,
-            Self::Dismiss(named) => desk.dismiss(named.id).await,
+            Self::Retry(named) => desk.retry(named.id(&client).await?, now).await,
+            Self::Cancel(named) => desk.cancel(named.id(&client).await?, now).await,
+            Self::Dismiss(named) => desk.dismiss(named.id(&client).await?).await,
             Self::Tell {
                 named,
                 outcome,
                 rail,
                 reference,
                 amount,
-            } => match (outcome.as_str(), rail, amount) {
-                ("paid", Some(rail), None) => {
-                    desk.tell_paid_by(named.id, &rail, reference.as_deref(), now)
-                        .await
+            } => {
+                let id = named.id(&client).await?;
+                match (outcome.as_str(), rail, amount) {
+                    ("paid", Some(rail), None) => {
+                        desk.tell_paid_by(id, &rail, reference.as_deref(), now)
+                            .await
+                    }
+                    ("returned", None, amount) => {
+                        let currency = desk
+                            .show(id)
+                            .await
+                            .map_err(refused)?
+                            .workflow
+                            .payment
+                            .currency;
+                        let amount = amount
+                            .map(|it| start::minor_units(&it, currency))
+                            .transpose()?;
+                        desk.tell_returned(id, amount, now).await
+                    }
+                    (_, None, None) => desk.tell(id, outcome == "paid", now).await,
+                    _ => {
+                        return Err(Failure::new(
+                            Code::Usage,
+                            "--rail requires `paid`, and --amount requires `returned`",
+                        ));
+                    }
                 }
-                ("returned", None, amount) => {
-                    let currency = desk
-                        .show(named.id)
-                        .await
-                        .map_err(refused)?
-                        .workflow
-                        .payment
-                        .currency;
-                    let amount = amount
-                        .map(|it| start::minor_units(&it, currency))
-                        .transpose()?;
-                    desk.tell_returned(named.id, amount, now).await
-                }
-                (_, None, None) => desk.tell(named.id, outcome == "paid", now).await,
-                _ => {
-                    return Err(Failure::new(
-                        Code::Usage,
-                        "--rail requires `paid`, and --amount requires `returned`",
-                    ));
-                }
-            },
+            }
         };
         printer.print(&Shown::new(&client, &desk, found.map_err(refused)?, details, now).await)?;
         Ok(ExitCode::SUCCESS)
@@ -170,8 +186,11 @@ pub(super) fn refused(error: DeskError) -> Failure {
     let text = error.to_string();
     match error {
         DeskError::Client(error) => failure(error),
-        DeskError::NotFound | DeskError::NoLedger(_) => Failure::new(Code::NotFound, text),
-        DeskError::Refused(status) => Failure::new(Code::ItemRefused, text)
+        DeskError::NotFound => Failure::new(Code::NotFound, text).advise(
+            "key:KEY finds only the payouts that this client created; `farthing payout list --account ACCOUNT` lists the others",
+        ),
+        DeskError::NoLedger(_) => Failure::new(Code::NotFound, text),
+        DeskError::Refused(status) => Failure::new(Code::ItemRefused, format!("the payout was declined: {text}"))
             .advise(format!("see `farthing explain {}`", status.name())),
         DeskError::Phase { .. } | DeskError::Busy | DeskError::Full => {
             Failure::new(Code::RequestRefused, text)

@@ -101,6 +101,10 @@ impl Report for Listed {
         table
     }
 
+    fn display_table(&self) -> Table {
+        self.table().reworded(&[("phase", "status")])
+    }
+
     fn prose(&self) -> Option<String> {
         self.0.is_empty().then(|| "No payouts.\n".to_owned())
     }
@@ -207,6 +211,14 @@ impl Report for Shown {
             table.row(vec![name.to_owned(), value]);
         }
         table
+    }
+
+    fn display_table(&self) -> Table {
+        self.table().reworded(&[
+            ("stands", "status"),
+            ("out of account", "account"),
+            ("about", "remittance"),
+        ])
     }
 
     fn notes(&self) -> Vec<String> {

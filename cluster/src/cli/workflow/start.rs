@@ -1,4 +1,4 @@
-//! `farthing workflow start`.
+//! `farthing payout create`.
 
 use clap::Args;
 use farthing_client::{Client, CreateTransferStatus, format_id};
@@ -11,22 +11,25 @@ use super::super::values::duration;
 use super::refused;
 use super::rows::Shown;
 use crate::cli::account_ref::AccountRef;
-use crate::cli::new_id::{NewId, chosen_id};
+use crate::cli::new_id::{KeyScope, NewId, chosen_id, id_of_key, key};
 use crate::cli::wallet::cause;
 use crate::failure::{Code, Failure};
 use crate::output::Printer;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct StartArgs {
-    /// Payer account.
+    /// Idempotency key, private to this client. A repeat shows the payout and pays nothing.
+    #[arg(long, value_parser = key, value_name = "KEY")]
+    key: Option<String>,
+    /// The account that pays: its name or id.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     from: AccountRef,
     /// Amount, such as 12.50.
     #[arg(long, value_name = "AMOUNT")]
     amount: String,
-    /// The currency, such as EUR.
+    /// The currency, such as EUR [default: the account's].
     #[arg(long, value_name = "CURRENCY")]
-    currency: Currency,
+    currency: Option<Currency>,
     /// Payee name.
     #[arg(long, value_name = "NAME")]
     to: String,
@@ -64,9 +67,14 @@ pub(in crate::cli) struct StartArgs {
     #[arg(long, default_value = "0", value_name = "NUMBER")]
     payer_account: String,
     /// Remittance information, at most 140 characters.
-    #[arg(long, default_value = "", value_name = "TEXT")]
+    #[arg(
+        long = "remittance",
+        alias = "about",
+        default_value = "",
+        value_name = "TEXT"
+    )]
     about: String,
-    /// ISO 11649 creditor reference, such as RF18539007547034. ISO 20022 rails send it instead of --about.
+    /// ISO 11649 creditor reference, such as RF18539007547034. ISO 20022 rails send it instead of --remittance.
     #[arg(long, value_name = "REFERENCE")]
     reference: Option<String>,
     /// Code of the payout's transfers.
@@ -78,8 +86,8 @@ pub(in crate::cli) struct StartArgs {
     /// Use only this rail.
     #[arg(long, value_name = "RAIL")]
     rail: Option<String>,
-    /// Payout id and idempotency key [default: generated and printed before sending].
-    #[arg(long, value_parser = NewId::parse, value_name = "ID")]
+    /// The payout's id, in place of a key [default: generated and printed before sending].
+    #[arg(long, conflicts_with = "key", value_parser = NewId::parse, value_name = "ID")]
     id: Option<NewId>,
 }
 
@@ -96,12 +104,16 @@ impl StartArgs {
         let account = account.map_err(crate::connect::failure)?.pop().flatten();
         let missing = || Failure::new(Code::NotFound, "source account not found");
         let ledger = account.ok_or_else(missing)?.ledger;
-        let amount = minor_units(&self.amount, self.currency)?;
+        let currency = match self.currency {
+            Some(currency) => currency,
+            None => currency_of(client, ledger).await?,
+        };
+        let amount = minor_units(&self.amount, currency)?;
         let payment = Payment {
             account: from,
             ledger,
             code: self.code,
-            currency: self.currency,
+            currency,
             amount,
             debtor: Party {
                 name: self.payer,
@@ -130,7 +142,10 @@ impl StartArgs {
             address
         });
         let details = Details::new(address, self.reference);
-        let id = chosen_id(client, "payment", self.id).await?;
+        let id = match &self.key {
+            Some(key) => id_of_key(client, KeyScope::Payout, key).await?,
+            None => chosen_id(client, "payment", self.id).await?,
+        };
         let started = desk.start_with(id, &payment, &details, now).await;
         if let Err(error @ DeskError::Refused(CreateTransferStatus::ExceedsCredits)) = started {
             let cause = client
@@ -147,10 +162,23 @@ impl StartArgs {
             let what = "the payout was started, but its status could not be read";
             Failure::new(Code::OutcomeUnknown, what)
                 .because(error)
-                .advise(format!("`farthing payout show {}`", format_id(id)))
+                .advise(format!("`farthing payout get {}`", format_id(id)))
         })?;
         Ok(Shown::new(client, desk, found, details, now).await)
     }
+}
+
+async fn currency_of(client: &Client, ledger: u32) -> Result<Currency, Failure> {
+    let found = client.lookup_ledgers(&[ledger]).await;
+    let found = found.map_err(crate::connect::failure)?.pop().flatten();
+    found
+        .and_then(|ledger| ledger.currency()?.parse().ok())
+        .ok_or_else(|| {
+            Failure::new(
+                Code::Usage,
+                format!("ledger {ledger} has no ISO 4217 currency, so it cannot pay out"),
+            )
+        })
 }
 
 pub(super) fn minor_units(amount: &str, currency: Currency) -> Result<u64, Failure> {

@@ -97,7 +97,7 @@ fn what_an_edge_accepts_is_paid_once_whoever_is_killed() {
     assert_eq!(sequences, (1..=300).collect::<Vec<u64>>());
     cluster.ok(["cluster", "restart", &leader]);
     let settled = cluster.ok(["edge", "settle", "--edge", &at]);
-    assert!(settled.contains("0 refused"), "{settled}");
+    assert!(settled.contains("0 declined"), "{settled}");
     let (posted, pending) = runtime.block_on(spent(&admin));
     assert_eq!(posted, 3_000, "every payment once");
     assert!(

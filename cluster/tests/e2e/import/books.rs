@@ -102,7 +102,7 @@ fn migrated_history_gives_monthly_reports_and_resumes_after_a_decline() {
         5,
         "in the future",
     );
-    fails(it, &import(it, &rows, BOTH), 1, "refused 1 of");
+    fails(it, &import(it, &rows, BOTH), 1, "declined 1 of");
     // The next export overlaps, continues on the same day and has a new account.
     fails(
         it,
@@ -112,7 +112,7 @@ fn migrated_history_gives_monthly_reports_and_resumes_after_a_decline() {
             BOTH,
         ),
         1,
-        "refused 1 of",
+        "declined 1 of",
     );
     fails(
         it,

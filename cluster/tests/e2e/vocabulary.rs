@@ -1,0 +1,309 @@
+//! The CLI's main commands: wallets, transactions, holds and payouts, by name, key and currency.
+
+use std::io::Write as _;
+use std::process::{Output, Stdio};
+
+use serde_json::Value;
+
+use super::support::{Cluster, succeeded};
+
+/// A funded wallet with 5 USD. Words of a command are separated by spaces, and `+` is a space inside a word.
+struct Shop(Cluster);
+
+fn words(command: &str) -> Vec<String> {
+    command
+        .split(' ')
+        .map(|word| word.replace('+', " "))
+        .collect()
+}
+
+impl Shop {
+    fn open() -> Self {
+        let shop = Self(Cluster::start_nodes(1, &[]));
+        shop.ok("ledger create 7 --currency USD --scale 6");
+        for name in ["bank", "revenue", "fees"] {
+            shop.ok(&format!("account create {name} --ledger USD"));
+        }
+        shop.ok("wallet create users:1 --ledger usd");
+        shop.ok("transaction create --key top-up --debit bank --credit users:1 --amount 5");
+        shop
+    }
+
+    fn ok(&self, command: &str) -> String {
+        self.0.ok(words(command))
+    }
+
+    fn json(&self, command: &str) -> Value {
+        self.0.json(words(command))
+    }
+
+    fn fails(&self, command: &str, status: i32, message: &str) {
+        assert_fails(&self.0.run(words(command)), status, message);
+    }
+
+    /// Balance, held and available.
+    fn wallet(&self) -> String {
+        let wallet = self.json("wallet get users:1");
+        ["balance", "held", "available"]
+            .map(|field| wallet[field].as_str().unwrap())
+            .join(" ")
+    }
+}
+
+fn assert_fails(output: &Output, status: i32, message: &str) {
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(status), "{error}");
+    assert!(error.contains(message), "{error}");
+}
+
+const PAY: &str = "--debit users:1 --credit revenue";
+
+#[test]
+fn a_hold_is_settled_and_refunded_by_key() {
+    let shop = Shop::open();
+    shop.ok(&format!(
+        "hold create --key call {PAY} --amount 0.01 --timeout 1h"
+    ));
+    assert_eq!(shop.wallet(), "5.000000 0.010000 4.990000");
+    assert_eq!(shop.json("hold list users:1")[0]["key"], "call");
+    shop.ok("hold settle key:call --amount 0.012 --key cost");
+    assert_eq!(shop.wallet(), "4.988000 0.000000 4.988000");
+
+    // The settlement has two transfers, and this would return only the first.
+    shop.fails(
+        "transaction refund key:call --incurred --key back",
+        2,
+        "add --amount",
+    );
+    shop.ok("transaction refund key:call --amount 0.001 --key part");
+    assert_eq!(shop.wallet(), "4.989000 0.000000 4.989000");
+    shop.ok("transaction refund key:call --key back");
+    assert_eq!(shop.wallet(), "5.000000 0.000000 5.000000");
+}
+
+#[test]
+fn a_charge_without_a_key_spends_credit() {
+    let shop = Shop::open();
+    shop.ok("credit grant users:1 --from bank --amount 1");
+    shop.ok(&format!("transaction create {PAY} --amount 0.25"));
+    let wallet = shop.json("wallet get users:1");
+    assert_eq!(
+        [&wallet["cash"], &wallet["credit"]],
+        ["5.000000", "0.750000"]
+    );
+}
+
+#[test]
+fn an_older_spelling_repeats_the_same_transaction() {
+    let shop = Shop::open();
+    let (price, fee) = (
+        "debit=users:1+credit=revenue+amount=0.9",
+        "debit=users:1+credit=fees+amount=0.1",
+    );
+    let spellings = [
+        (
+            format!("transaction create {PAY} --amount 1 --code 3"),
+            format!("transfer create {PAY} --amount 1 --code 3"),
+        ),
+        (
+            format!("transaction create --leg {price} --leg {fee}"),
+            format!("transfer chain {price} {fee}"),
+        ),
+        (
+            "transaction refund key:0 --amount 0.5".into(),
+            "transfer refund key:0 --amount 0.5".into(),
+        ),
+        (
+            "transaction refund key:1".into(),
+            "transfer refund key:1 --whole-transaction".into(),
+        ),
+        (
+            format!("hold create {PAY} --amount 1 --timeout 1h --payee-controls"),
+            format!("transfer create {PAY} --amount 1 --timeout 1h --payee-controls --pending"),
+        ),
+        (
+            "hold capture key:4 --amount 0.25".into(),
+            "transfer create --post key:4 --amount 0.25".into(),
+        ),
+        (
+            "transaction create --leg hold+debit=users:1+credit=revenue+amount=1".into(),
+            format!("transfer create {PAY} --amount 1 --pending"),
+        ),
+        (
+            "hold void key:6".into(),
+            "transfer create --void key:6".into(),
+        ),
+        (
+            "transaction create --leg settle=key:6+amount=2+incurred".into(),
+            "transfer settle key:6 --amount 2 --incurred".into(),
+        ),
+    ];
+    for (key, (new, old)) in spellings.iter().enumerate() {
+        let first = shop.json(&format!("{new} --key {key}"));
+        assert_eq!(shop.json(&format!("{old} --key {key}")), first, "{old}");
+    }
+    assert_eq!(shop.wallet(), "2.250000 0.000000 2.250000");
+}
+
+#[test]
+fn a_decline_says_why_and_a_conflict_is_no_decline() {
+    let shop = Shop::open();
+    shop.fails(
+        &format!("transaction create --key a {PAY} --amount 6"),
+        1,
+        "declined at leg 1: exceeds_credits",
+    );
+    shop.fails(
+        &format!("transaction create --key a {PAY} --amount 1"),
+        1,
+        "an earlier one: key_conflict",
+    );
+    shop.ok("account freeze users:1");
+    shop.fails(
+        &format!("transaction create --key b {PAY} --amount 1"),
+        1,
+        "frozen or closed",
+    );
+    assert!(shop.ok("account get users:1").contains("wallet frozen"));
+    let advice = shop.ok("explain exceeds_credits");
+    assert!(
+        advice.contains("new key") && !advice.contains("balancing"),
+        "{advice}"
+    );
+}
+
+#[test]
+fn a_currency_stands_for_its_only_ledger() {
+    let shop = Shop::open();
+    shop.ok("ledger create 8 --currency EUR --scale 2");
+    shop.ok("account create euros --ledger EUR");
+    for query in [
+        "ledger get",
+        "account list --ledger",
+        "account list --stale --ledger",
+        "account history users:1 --ledger",
+        "account sums users:1 --ledger",
+        "transfer list --ledger",
+        "report trial-balance --ledger",
+        "report liabilities --ledger",
+    ] {
+        let [usd, seven, eur] =
+            ["USD", "7", "EUR"].map(|ledger| shop.ok(&format!("{query} {ledger}")));
+        assert_eq!(usd, seven, "{query}");
+        assert_ne!(usd, eur, "{query}");
+        shop.fails(&format!("{query} GBP"), 2, "no ledger has the currency GBP");
+    }
+    let file = shop.0.path().join("calls.csv");
+    std::fs::write(
+        &file,
+        "payment_id,time,customer_id,terminal_id,amount\n1,2026-01-01T00:00:00Z,a,b,0.000123\n",
+    )
+    .unwrap();
+    let report = shop
+        .0
+        .json(["import", file.to_str().unwrap(), "--ledger", "USD"]);
+    assert_eq!(report["amount"], "0.000123");
+
+    shop.ok("ledger create 9 --currency USD --scale 2");
+    shop.fails("wallet create users:2 --ledger USD", 2, "such as 7 or 9");
+    shop.fails("account get users:2", 2, "not found");
+}
+
+#[test]
+fn a_payout_has_a_key() {
+    let shop = Shop::open();
+    let create =
+        "payout create --from users:1 --to Shop --to-account 123456789 --to-bank 021000021";
+    let first = shop.json(&format!("{create} --key p --amount 2 --remittance May"));
+    let again = shop.json(&format!(
+        "{create} --key p --amount 2 --about May --currency USD"
+    ));
+    assert_eq!(first["id"], again["id"]);
+    assert!(
+        !shop
+            .0
+            .run(words(&format!("{create} --key p --amount 3")))
+            .status
+            .success()
+    );
+    assert_eq!(shop.wallet(), "5.000000 2.000000 3.000000");
+
+    assert!(shop.ok("payout get key:p").contains("remittance"));
+    assert!(shop.ok("-o csv workflow show key:p").contains("about,May"));
+    assert_eq!(shop.json("payout list --status ready")[0]["phase"], "ready");
+    shop.fails(
+        "payout get key:other",
+        2,
+        "only the payouts that this client created",
+    );
+    shop.ok("payout cancel key:p");
+    assert_eq!(shop.wallet(), "5.000000 0.000000 5.000000");
+}
+
+#[test]
+fn a_queued_payment_has_a_key() {
+    let shop = Shop::open();
+    let queue = format!("treasury queue --key q {PAY} --amount 2");
+    shop.ok(&queue);
+    shop.ok(&queue);
+    assert_eq!(shop.json("treasury waiting").as_array().unwrap().len(), 1);
+    shop.ok("treasury settle USD");
+    shop.ok(&queue);
+    shop.ok("treasury settle USD");
+    assert_eq!(shop.wallet(), "3.000000 0.000000 3.000000");
+}
+
+#[test]
+fn an_api_key_replaces_the_certificates_roles_and_keys() {
+    let shop = Shop::open();
+    shop.ok("role set shop read,transfer");
+    shop.ok("role assign client/shop shop");
+    let file = shop.0.path().join("key");
+    std::fs::write(&file, shop.ok("api-key create client/shop")).unwrap();
+    let keyed = format!("--api-key-file {}", file.display());
+
+    shop.ok(&format!(
+        "{keyed} transaction create --key k {PAY} --amount 1"
+    ));
+    assert_eq!(
+        shop.json("transaction get --key k")[0]["client"],
+        "client/shop"
+    );
+    shop.fails(
+        &format!("{keyed} wallet create users:2 --ledger USD"),
+        3,
+        "open_accounts",
+    );
+    shop.fails(&format!("{keyed} bench"), 2, "cannot use an API key");
+    std::fs::write(&file, "fk_wrong").unwrap();
+    shop.fails(&format!("{keyed} wallet get users:1"), 3, "malformed");
+}
+
+#[test]
+fn a_prompt_keeps_the_credentials_that_started_it() {
+    let shop = Shop::open();
+    shop.ok("role set shop read,transfer");
+    shop.ok("role assign client/shop shop");
+    shop.ok("cert client shop");
+    let identity = shop.0.path().join("cluster/certs/client-shop");
+    let file = shop.0.path().join("key");
+    std::fs::write(&file, shop.ok("api-key create client/shop")).unwrap();
+    for (key, flag, path) in [("a", "--identity", identity), ("b", "--api-key-file", file)] {
+        let mut command = shop.0.command_of(&[flag, path.to_str().unwrap(), "repl"]);
+        let mut prompt = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        writeln!(
+            prompt.stdin.take().unwrap(),
+            "transaction create --key {key} {PAY} --amount 1"
+        )
+        .unwrap();
+        succeeded(prompt.wait_with_output().unwrap());
+        assert_eq!(
+            shop.json(&format!("transaction get --key {key}"))[0]["client"],
+            "client/shop"
+        );
+    }
+}
