@@ -2,6 +2,7 @@
 
 import os
 import re
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -22,6 +23,13 @@ def example(language: str) -> str:
 def guide_fixture(language: str) -> str:
     guide = (ROOT / f"docs/coding/{language}.md").read_text(encoding="utf-8")
     return re.findall(r"^## Testing\n.*?^```[^\n]*\n(.*?)^```", guide, re.MULTILINE | re.DOTALL)[0]
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Iterator[Cluster]:
+    """An empty one, because the guides use the same names and find their ledger by its currency."""
+    with Cluster(tmp_path / "cluster", SMALL).running("--nodes", "1") as cluster:
+        yield cluster
 
 
 @pytest.mark.parametrize("language", INSTALLED)
