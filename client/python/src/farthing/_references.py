@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Mapping
 from operator import attrgetter
-from typing import Any
+from typing import Any, cast
 
 from . import _billing_wire as wire
 from . import _wire, errors, ids
@@ -27,6 +27,9 @@ class References(Core):
         """Only a currency that this client has not resolved yet costs a request."""
         if not isinstance(ledger, str):
             return ledger
+        if not ledger:
+            # Empty text is no currency. Callers treat it as a ledger that was not given.
+            return cast(int, ledger)
         # `create_ledgers` replaces the cache, so a list that was read before it cannot fill the new one.
         cache = self._ledger_numbers
         if ledger not in cache:

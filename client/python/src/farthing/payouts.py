@@ -159,7 +159,7 @@ class AsyncPayouts(Gateway):
 
         async def page(cursor: str) -> Page[PayoutSummary]:
             # The gateway reads digits as a ledger's number.
-            if isinstance(text := search["ledger"], str) and not text.isdigit():
+            if isinstance(text := search["ledger"], str) and text and not text.isdigit():
                 search["ledger"] = only_ledger(text, await self._currencies())
             query = urlencode({name: value for name, value in {**search, "cursor": cursor}.items() if value})
             return await self._request(f"/v1/payouts?{query}", _page, None)
