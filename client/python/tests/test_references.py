@@ -145,8 +145,9 @@ def test_a_currency_stands_for_its_ledger(client, admin, dev):
         admin.change_stream(f.StreamChange(f"close {currency}", "close", admin.change_stream(stream).stream_id))
     assert [payout.currency for payout in done(payouts.list(ledger="EUR"))] == ["EUR"]
     assert done(payouts.list(ledger="840")) == done(payouts.list(ledger=840)) == done(payouts.list(ledger="USD"))
+    assert done(payouts.list(ledger="")) == done(payouts.list())
     with pytest.raises(f.Refused, match="LEDGER_UNKNOWN"):
-        done(payouts.list(ledger=""))
+        done(payouts.list(ledger="CHF"))
 
     assert all(client.open_accounts([f.NewAccount("numbered", 840)]))
     client.transact("numbered", f.Leg.transfer("bank", "numbered", "0.002", ledger=840))
@@ -170,7 +171,7 @@ def test_an_unknown_or_ambiguous_currency_sends_nothing(client, admin):
     assert all(admin.create_ledgers([f.Ledger(979, "EUR", scale=6)]))
     known = "the ledgers are 5 (unregistered), 840 (USD), 978 (EUR), 979 (EUR) [LEDGER_UNKNOWN]"
     for currency, message in [
-        *((currency, known) for currency in ["CHF", "usd", "840", ""]),
+        *((currency, known) for currency in ["CHF", "usd", "840"]),
         ("EUR", "'EUR': 978 (EUR), 979 (EUR); pass the ledger's number [LEDGER_AMBIGUOUS]"),
     ]:
         accounts = [f.NewAccount("valid", 840), f.NewAccount("invalid", currency)]

@@ -78,10 +78,9 @@ impl JsonSchema for LedgerRef {
     }
 }
 
-/// In a URL, where a number is text too.
-#[derive(Deserialize, JsonSchema)]
+/// In a URL, where a number is text too. A field of this type borrows the schema of [`LedgerRef`].
+#[derive(Deserialize)]
 #[serde(try_from = "String")]
-#[schemars(with = "LedgerRef", inline)]
 pub(crate) struct LedgerFilter(LedgerRef);
 
 impl TryFrom<String> for LedgerFilter {

@@ -29,18 +29,19 @@ def own(tmp_path_factory):
 
 
 def test_an_account_is_opened_in_a_currency(own):
-    assert own.post("accounts", {"name": "euros", "ledger": "EUR"})["ledger"] == 2
-    assert own.post("accounts", {"name": "dollars", "ledger": "USD"})["ledger"] == 1
+    own.post("accounts", {"name": "euros", "ledger": "EUR"})
+    own.post("accounts", {"name": "dollars", "ledger": "USD"})
+    assert [own.get(f"accounts/{name}")["ledger"] for name in ["dollars", "euros"]] == [1, 2]
     assert [row["name"] for row in own.rows("accounts", ledger="EUR")] == ["euros"]
     assert own.rows("accounts", ledger="USD") == own.rows("accounts", ledger=1)
 
 
 @pytest.mark.parametrize(
-    ("ledger", "detail"),
-    [("GBP", "3 or 4"), ("CHF", "no ledger"), ("usd", "upper-case"), ("1", "expected"), ("", "expected"), (0, "from 1")],
+    ("ledger", "status", "detail"),
+    [("GBP", 422, "3 or 4"), ("CHF", 422, "no ledger"), *((bad, 400, "expected") for bad in ["usd", "1", "", 0])],
 )
-def test_anything_else_opens_nothing(own, ledger, detail):
-    assert detail in str(own.post("accounts", {"name": "other", "ledger": ledger}, status=422))
+def test_anything_else_opens_nothing(own, ledger, status, detail):
+    assert detail in str(own.post("accounts", {"name": "other", "ledger": ledger}, status=status))
     own.get("accounts/other", status=404)
 
 

@@ -57,6 +57,7 @@ pub(super) struct AccountUpdate {
 #[serde(deny_unknown_fields)]
 pub(super) struct AccountSearch {
     name_prefix: Option<Name>,
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
     code: Option<Code>,
     /// Earliest creation time, inclusive.

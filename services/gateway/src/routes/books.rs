@@ -44,6 +44,7 @@ pub(super) struct Accounts {
     /// Only this account.
     account: Option<AccountRef>,
     name_prefix: Option<Name>,
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
     code: Option<Code>,
     /// By ledger by default, and a journal by name.

@@ -23,6 +23,7 @@ pub(super) struct EventSearch {
     /// Start after this sequence; 0 by default. The Last-Event-ID header overrides it.
     after: Option<Sequence>,
     account: Option<AccountRef>,
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
 }
 

@@ -281,6 +281,7 @@ pub(super) struct PayoutSearch {
     account: Option<AccountRef>,
     /// `ready`, `sent`, `review`, `paid`, `divided`, `failed`, `cancelled` or `returned`.
     status: Option<Text<1, 16>>,
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
     /// Oldest first by default.
     order: Option<Order>,

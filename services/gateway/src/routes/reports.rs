@@ -33,6 +33,7 @@ pub(super) struct TotalsQuery {
     group_by: Option<GroupBy>,
     /// How many colon-separated parts of the name form a group; 1 by default.
     name_depth: Option<Number<1, 255>>,
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
     code: Option<Code>,
     name_prefix: Option<Name>,
@@ -43,6 +44,7 @@ pub(super) struct TotalsQuery {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct TrialBalanceQuery {
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
     code: Option<Code>,
     name_prefix: Option<Name>,

@@ -217,6 +217,7 @@ pub(super) struct StreamSearch {
     account: Option<AccountRef>,
     /// `running`, `dry`, `paused` or `closed`.
     state: Option<Text<1, 16>>,
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
 }
 

@@ -34,6 +34,7 @@ pub(super) struct TransferSearch {
     side: Option<Side>,
     /// Only refunds of this transfer.
     refund_of: Option<Id>,
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
     code: Option<Code>,
     /// Earliest time, inclusive.

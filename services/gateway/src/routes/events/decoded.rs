@@ -26,6 +26,7 @@ pub(crate) struct DecodedSearch {
     /// Start after this sequence; 0 by default. The Last-Event-ID header overrides it.
     after: Option<Sequence>,
     account: Option<AccountRef>,
+    #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
     /// Comma-separated kinds, such as hold.expired, or families, such as hold.
     kind: Option<List>,
