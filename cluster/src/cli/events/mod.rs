@@ -7,6 +7,7 @@ mod export;
 mod line;
 mod prove;
 mod tail;
+pub(super) mod until;
 
 use std::process::ExitCode;
 

@@ -11,6 +11,7 @@ use farthing_client::events::{EventFilter, EventKind, EventsOptions, Subscriptio
 use farthing_client::{Client, Error};
 
 use super::line::{Line, text};
+use super::until::{Until, newest_sequence};
 use crate::cli::account_ref::{AccountRef, expand_bank};
 use crate::cli::ledger_ref::{LedgerRef, optional_ledger};
 use crate::connect::{failure, may_pass};
@@ -32,9 +33,9 @@ pub(in crate::cli) struct Tail {
     /// Only new events.
     #[arg(long)]
     from_now: bool,
-    /// Exit after this sequence.
-    #[arg(long, value_name = "SEQUENCE")]
-    until: Option<u64>,
+    /// Exit after this sequence, or with `now` after the newest event.
+    #[arg(long, value_parser = Until::parse, value_name = "SEQUENCE")]
+    until: Option<Until>,
     /// Only events for this account; repeatable.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: Vec<AccountRef>,
@@ -76,24 +77,6 @@ fn raw_kind(name: &str) -> Result<EventKind, Failure> {
         .ok_or_else(|| Failure::new(Code::Usage, format!("--kind {name} needs --decoded")))
 }
 
-/// Every page has it, also for a client that may follow only some accounts.
-async fn newest_sequence(client: &Client) -> Result<u64, Error> {
-    let billing = client.billing();
-    let only = |sequence: u64| PollDecodedEventsRequest {
-        after_sequence: sequence.saturating_sub(1),
-        until_sequence: sequence,
-        ..Default::default()
-    };
-    let page = match billing.poll_decoded_events(only(1)).await {
-        Err(error) if error.is_archived() => {
-            let signed = client.checkpoint().await?.size()?;
-            billing.poll_decoded_events(only(signed.max(1))).await
-        }
-        page => page,
-    };
-    Ok(page?.newest_sequence)
-}
-
 impl Tail {
     async fn ledger(&self, client: &Client) -> Result<Option<u32>, Failure> {
         optional_ledger(self.ledger.as_ref(), client, Default::default()).await
@@ -104,7 +87,8 @@ impl Tail {
             return Err(Failure::new(Code::Usage, "--decoded takes one --account")
                 .advise("select several accounts with --name-prefix"));
         }
-        if self.until == Some(0) {
+        let until = Until::resolve(self.until, client).await?;
+        if until == Some(0) {
             return Err(Failure::new(Code::Usage, "--until must be at least 1"));
         }
         let mut after_sequence = self.from.saturating_sub(1);
@@ -119,7 +103,7 @@ impl Tail {
         expand_bank(client, &mut account).await?;
         Ok(PollDecodedEventsRequest {
             after_sequence,
-            until_sequence: self.until.unwrap_or(0),
+            until_sequence: until.unwrap_or(0),
             account,
             ledger: self.ledger(client).await?.unwrap_or(0),
             kinds: self.kind,
@@ -167,7 +151,7 @@ impl Tail {
                     .collect::<Result<_, _>>()?,
             },
             include_balances: self.balances,
-            until: self.until,
+            until: Until::resolve(self.until, client).await?,
             patience: Some(client.deadline()),
             ..EventsOptions::default()
         };

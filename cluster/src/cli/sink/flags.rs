@@ -5,6 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use farthing_sinks::{Options, Selection};
 
+use super::super::events::until::Until;
 use super::super::values::duration;
 
 #[derive(Debug, Args)]
@@ -27,9 +28,9 @@ pub(in crate::cli) struct RunFlags {
     /// The first sequence for an empty destination. With --decoded, a sink that is further behind also skips to it.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..), value_name = "SEQUENCE")]
     pub(super) from: u64,
-    /// Exit after this sequence [default: follow until stopped].
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..), value_name = "SEQUENCE")]
-    pub(super) until: Option<u64>,
+    /// Exit after this sequence, or with `now` after the newest event [default: follow until stopped].
+    #[arg(long, value_parser = Until::parse, value_name = "SEQUENCE")]
+    pub(super) until: Option<Until>,
     /// Maximum events per batch [default: 2000; webhook: 500].
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=100_000), value_name = "COUNT")]
     batch_events: Option<u32>,

@@ -16,6 +16,7 @@ use farthing_sinks::{Decoded, Error, Events, Origin, Progress, Sink, run};
 use self::flags::RunFlags;
 use self::start::StartingLater;
 use super::globals::Globals;
+use crate::cli::events::until::Until;
 use crate::cli::metrics::SinkMetrics;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -78,13 +79,14 @@ impl SinkCommand {
             Self::Replay(flags) => return flags.run(printer).await,
         };
         let flags = kind.flags();
-        if flags.until.is_some_and(|until| until < flags.from) {
+        if matches!(flags.until, Some(Until::Sequence(until)) if until < flags.from) {
             return Err(Failure::new(Code::Usage, "--until is before --from"));
         }
         let (client, _position) = flags.state.connect(globals).await?;
+        let until = Until::resolve(flags.until, &client).await?;
         let (origin, decoded) = match flags.selection() {
             Some(selection) => {
-                let source = Decoded::open(&client, selection, flags.until)
+                let source = Decoded::open(&client, selection, until)
                     .await
                     .map_err(sink_failure)?;
                 (source.origin(), Some(source))
@@ -95,6 +97,7 @@ impl SinkCommand {
             client,
             origin,
             decoded,
+            until,
             printer,
         };
         match kind {
@@ -111,6 +114,7 @@ struct With {
     client: farthing_client::Client,
     origin: Origin,
     decoded: Option<Decoded>,
+    until: Option<u64>,
     printer: Printer,
 }
 
@@ -152,7 +156,7 @@ impl With {
                 run(&mut source, sink, &options, report, &stop).await
             }
             None => {
-                let source = Events::new(&self.client, flags.until);
+                let source = Events::new(&self.client, self.until);
                 let mut source = StartingLater::new(source, flags.from, false);
                 run(&mut source, sink, &options, report, &stop).await
             }
