@@ -12,6 +12,7 @@ use farthing_client::{AccountId, Client, convert};
 use serde::Serialize;
 
 use super::account_ref::AccountRef;
+use super::calendar;
 use super::items::Freshness;
 use super::listing::{Range, range_failure};
 use super::report::{By, Groups, Usage};
@@ -29,10 +30,10 @@ pub(super) struct AccountStatement {
     /// The account's name or id.
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: AccountRef,
-    /// Start time: 2026-11-23T04:00:00Z, 2026-11-23, or nanoseconds since 1970. With --by, also a month such as 2026-11.
+    /// Start: a month such as 2026-12, a day, a local time, an RFC 3339 time, or nanoseconds since 1970.
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
-    /// End time, inclusive. A date includes that whole day.
+    /// End, inclusive. A month or day is included in full.
     #[arg(long, value_name = "TIME")]
     to: Option<String>,
     /// Leave out holds, voids and expiries.
@@ -41,8 +42,8 @@ pub(super) struct AccountStatement {
     /// Summarise, net of refunds. Comma-separated: hour, day or month; transaction; spender; metadata:KEY.
     #[arg(long, value_parser = By::parse, value_delimiter = ',', value_name = "GROUPS")]
     by: Vec<By>,
-    /// With --by, the time zone of dates and periods, such as Europe/Berlin [default: UTC].
-    #[arg(long, requires = "by", value_name = "ZONE")]
+    /// The time zone of dates and periods, such as Europe/Berlin [default: UTC].
+    #[arg(long, value_name = "ZONE")]
     time_zone: Option<String>,
     #[command(flatten)]
     pub(super) freshness: Freshness,
@@ -90,15 +91,27 @@ impl AccountStatement {
         if !self.by.is_empty() {
             return self.summarise(client, printer).await;
         }
-        let parse = |flag, text: &Option<String>, parse: fn(&str) -> Result<u64, String>| {
-            let time = text.as_deref().map(parse).transpose();
-            time.map_err(|why| {
-                Failure::new(Code::Usage, format!("invalid value for {flag}: {why}"))
-            })
-        };
+        let zone = self
+            .time_zone
+            .as_deref()
+            .unwrap_or("UTC")
+            .parse()
+            .map_err(|_| {
+                Failure::new(
+                    Code::Usage,
+                    "--time-zone: expected an IANA time zone, such as Europe/Berlin",
+                )
+            })?;
+        let parse =
+            |flag, text: &Option<String>, parse: fn(&str, chrono_tz::Tz) -> Result<u64, String>| {
+                let time = text.as_deref().map(|text| parse(text, zone)).transpose();
+                time.map_err(|why| {
+                    Failure::new(Code::Usage, format!("invalid value for {flag}: {why}"))
+                })
+            };
         let range = Range {
-            from: parse("--from", &self.from, moment)?.unwrap_or(0),
-            to: parse("--to", &self.to, end_moment)?,
+            from: parse("--from", &self.from, calendar::start)?.unwrap_or(0),
+            to: parse("--to", &self.to, calendar::end)?,
         };
         range.check()?;
         let account = self.account.resolve_at(client, self.freshness).await?;

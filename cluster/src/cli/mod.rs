@@ -13,6 +13,7 @@ mod audit;
 mod backup;
 mod bank;
 mod bench;
+mod calendar;
 mod cert;
 mod chain;
 mod cluster;

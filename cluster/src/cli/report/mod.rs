@@ -1,6 +1,5 @@
 //! `farthing report`: totals of many accounts, at one point in the log or by period.
 
-mod as_of;
 mod balances;
 mod by;
 mod totals;
@@ -71,7 +70,7 @@ pub(super) struct Scope {
     /// Only accounts whose name starts with this text.
     #[arg(long, value_name = "TEXT")]
     prefix: Option<String>,
-    /// The end of a month such as 2026-12 or of a day, or an RFC 3339 time [default: now].
+    /// The end of a month such as 2026-12 or of a day, a local time, or an RFC 3339 time [default: now].
     #[arg(long, value_name = "TIME")]
     as_of: Option<String>,
     /// The time zone of --as-of, such as Europe/Berlin.
@@ -91,7 +90,7 @@ impl Scope {
         let as_of = self
             .as_of
             .as_ref()
-            .map(|text| as_of::instant(text, self.time_zone))
+            .map(|text| super::calendar::end(text, self.time_zone))
             .transpose();
         let as_of = as_of.map_err(|why| Failure::new(Code::Usage, format!("--as-of: {why}")))?;
         let client = globals.connect_for(self.freshness).await?;
