@@ -200,7 +200,7 @@ impl AccountCommand {
             Self::Statement(statement) => statement.run(&client, printer).await,
             Self::Declines(declines) => declines.run(&client, printer).await,
             Self::Get { accounts } => show(&client, printer, &accounts).await,
-            Self::Holds(holds) => holds.run(&client, printer).await,
+            Self::Holds(holds) => holds.run(&client, printer, |_| true).await,
             Self::List(list) => list.run(&client, printer).await,
             Self::History(history) => history.run(&client, printer).await,
             Self::Balances(statement) => statement.run(&client, printer).await,

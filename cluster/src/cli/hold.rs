@@ -4,6 +4,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use farthing_client::Client;
 use farthing_client::billing::{LegKind, wire};
 
 use super::account_ref::AccountRef;
@@ -13,11 +14,11 @@ use super::keyed::{Charge, Keyed};
 use super::original::Original;
 use super::transaction::Labels;
 use super::transfer::timeout_s;
-use super::transfer_list::Holds;
+use super::transfer_list::{Holds, closes_account};
 use super::values::duration;
 use super::wallet::{Policy, Settle};
-use crate::failure::Failure;
-use crate::output::Printer;
+use crate::failure::{Code, Failure};
+use crate::output::{Printer, uuid};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum HoldCommand {
@@ -99,6 +100,21 @@ pub(super) struct Target {
 }
 
 impl Target {
+    /// A caller that may not read the hold is left to the nodes' own check of its permissions.
+    async fn refuse_closure(&self, client: &Client) -> Result<(), Failure> {
+        let Some(id) = self.hold.id() else {
+            return Ok(());
+        };
+        match client.billing().transfer(&uuid(id)).await {
+            Ok(Some(view)) if closes_account(&view) => Err(Failure::new(
+                Code::Usage,
+                "this hold is the freeze or closure of an account",
+            )
+            .advise("to lift it, use `farthing account unfreeze` or `farthing account reopen`")),
+            _ => Ok(()),
+        }
+    }
+
     fn leg(&self, kind: LegKind, amount: Option<String>) -> wire::Leg {
         let mut leg = wire::Leg {
             kind: kind.into(),
@@ -133,10 +149,15 @@ impl HoldCommand {
                 target.keyed.transact(&client, printer, legs).await
             }
             Self::Void(target) => {
+                target.refuse_closure(&client).await?;
                 let legs = vec![target.leg(LegKind::Void, None)];
                 target.keyed.transact(&client, printer, legs).await
             }
-            Self::List(holds) => holds.run(&client, printer).await,
+            Self::List(holds) => {
+                holds
+                    .run(&client, printer, |view| !closes_account(view))
+                    .await
+            }
         }
     }
 }

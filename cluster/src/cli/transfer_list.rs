@@ -3,8 +3,10 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use farthing_client::billing::{ListHoldsRequest, ListTransfersRequest};
+use farthing_client::billing::wire::TransferFlag;
+use farthing_client::billing::{ListHoldsRequest, ListTransfersRequest, TransferView};
 use farthing_client::{Client, convert};
+use futures::TryStreamExt as _;
 
 use super::account_ref::AccountRef;
 use super::listing::{Carries, Extent, Side, conclude, range_failure};
@@ -119,8 +121,24 @@ pub(super) struct Holds {
     pub(super) extent: Extent,
 }
 
+/// A freeze or closure is stored as a hold, and voiding that hold lifts it.
+pub(super) fn closes_account(view: &TransferView) -> bool {
+    let mut flags = view.transfer.iter().flat_map(|transfer| transfer.flags());
+    flags.any(|flag| {
+        matches!(
+            flag,
+            TransferFlag::ClosingDebit | TransferFlag::ClosingCredit
+        )
+    })
+}
+
 impl Holds {
-    pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
+    pub(super) async fn run(
+        self,
+        client: &Client,
+        printer: Printer,
+        is_listed: fn(&TransferView) -> bool,
+    ) -> Result<ExitCode, Failure> {
         let (account, _) = existing(client, &self.account, self.extent.freshness).await?;
         let found = self
             .extent
@@ -131,6 +149,7 @@ impl Holds {
                 page: Some(self.extent.page()),
                 consistency: None,
             });
+        let found = found.try_filter(|view| std::future::ready(is_listed(view)));
         let holds = self.extent.rows(found).await.map_err(failure)?;
         printer.print(&Listed(Transfers::from_views(holds)?))?;
         Ok(ExitCode::SUCCESS)

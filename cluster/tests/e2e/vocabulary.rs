@@ -307,3 +307,63 @@ fn a_prompt_keeps_the_credentials_that_started_it() {
         );
     }
 }
+
+#[test]
+fn voiding_every_hold_does_not_lift_a_freeze() {
+    let shop = Shop::open();
+    shop.ok(&format!("hold create --key call {PAY} --amount 1"));
+    shop.ok("account freeze users:1");
+    for hold in shop.json("hold list users:1").as_array().unwrap() {
+        shop.ok(&format!("hold void {}", hold["id"].as_str().unwrap()));
+    }
+    assert_eq!(shop.wallet(), "5.000000 0.000000 5.000000");
+    let freeze = &shop.json("account holds users:1")[0]["id"];
+    shop.fails(
+        &format!("hold void {}", freeze.as_str().unwrap()),
+        2,
+        "account unfreeze",
+    );
+    assert_eq!(shop.json("wallet get users:1")["state"], "frozen");
+
+    shop.fails(
+        "transaction create --key late --debit bank --credit users:1 --amount 1",
+        1,
+        "frozen",
+    );
+    assert!(shop.ok("account declines bank").contains("-5.000000"));
+    let declines = shop.ok("account declines users:1");
+    assert!(
+        declines.contains("late") && !declines.contains("-5.000000"),
+        "{declines}"
+    );
+    assert!(shop.ok("transaction get key:late").contains("declined"));
+}
+
+#[test]
+fn a_month_ends_at_the_same_instant_in_every_report() {
+    let shop = Shop(Cluster::start_nodes(1, &[]));
+    shop.ok("ledger create 7 --currency USD --scale 6");
+    let file = shop.0.path().join("calls.csv");
+    let rows = "payment_id,time,customer_id,terminal_id,amount\n\
+                1,2025-12-01T04:59:59Z,a,b,0.1\n2,2026-01-01T04:59:59Z,a,b,0.02\n3,2026-01-01T05:00:00Z,a,b,0.003\n";
+    std::fs::write(&file, rows).unwrap();
+    shop.ok(&format!(
+        "import {} --ledger USD --named-accounts --original-times",
+        file.display()
+    ));
+    let december = "--from 2025-12 --to 2025-12 --time-zone America/New_York";
+    for report in [
+        format!("account statement b {december}"),
+        format!("report periods --account b {december}"),
+    ] {
+        let text = shop.ok(&report);
+        assert!(
+            ["0.100000", "0.020000", "0.120000"]
+                .iter()
+                .all(|amount| text.contains(amount)),
+            "{text}"
+        );
+    }
+    let balance = shop.ok("report trial-balance --as-of 2025-12 --time-zone America/New_York");
+    assert!(balance.contains("0.120000"), "{balance}");
+}
