@@ -56,9 +56,15 @@ pub(super) fn list(
         sequence: 0,
         timestamp: row.timestamp,
     });
-    let declines = rows
-        .iter()
-        .map(|row| describe(views, &decode(row)?, row.timestamp));
+    let declines = rows.iter().map(|row| {
+        let payment = decode(row)?;
+        let mut shown = describe(views, &payment, row.timestamp)?;
+        // In the payee's list, the payer's balance would be taken for the payee's.
+        if payment.credit == account.id.0 {
+            shown.balance = None;
+        }
+        Ok::<_, Error>(shown)
+    });
     Ok(v1::DeclinePage {
         declines: declines.collect::<Result<_, _>>()?,
         next_page_token: asked.token(next),
