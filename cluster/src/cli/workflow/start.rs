@@ -86,7 +86,7 @@ pub(in crate::cli) struct StartArgs {
     /// Use only this rail.
     #[arg(long, value_name = "RAIL")]
     rail: Option<String>,
-    /// The payout's id, in place of a key [default: generated and printed before sending].
+    /// The payout's id, in place of a key. Repeat a payout with the flag that created it [default: generated and printed before sending].
     #[arg(long, conflicts_with = "key", value_parser = NewId::parse, value_name = "ID")]
     id: Option<NewId>,
 }
