@@ -98,6 +98,13 @@ impl LedgerCommand {
                 let outcomes = client.create_ledgers(&[ledger]).await.map_err(failure)?;
                 let answer = outcomes.first().map(|outcome| outcome.status.into());
                 created_or_refused("ledger", printer, answer)?;
+                if let Err(farthing_client::Error::InvalidRequest { .. }) =
+                    client.billing().ledger_of(&currency).await
+                {
+                    crate::output::tell(format!(
+                        "warning: another ledger also has the currency {currency}, so every call must now give these ledgers by number"
+                    ));
+                }
                 let ledgers = client.lookup_ledgers(&[number]).await.map_err(failure)?;
                 printer.print(&Ledgers(
                     ledgers.into_iter().flatten().map(Into::into).collect(),

@@ -11,10 +11,11 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use serde::Serialize;
 
 use super::account_ref::AccountRef;
+use super::original::Original;
 use super::report::Dates;
 use super::rows::{Column, Row, Rows};
 use super::transfer_rows::Transfers;
-use super::values::{id, moment_text};
+use super::values::moment_text;
 use super::views::{metadata_text, padded};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -27,9 +28,9 @@ pub(super) const NOT_FOUND_ADVICE: &str = "a request may still be in flight. Onl
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("what").required(true).args(["id", "key"]))]
 pub(super) struct Find {
-    /// The id of the transaction, or of any of its transfers.
-    #[arg(value_parser = id)]
-    id: Option<u128>,
+    /// The id of the transaction or of any of its transfers, or key:KEY.
+    #[arg(value_parser = Original::parse)]
+    id: Option<Original>,
     /// Its idempotency key. With the `support` permission, every client's keys are searched.
     #[arg(long, value_name = "KEY")]
     key: Option<String>,
@@ -42,6 +43,10 @@ impl Find {
     pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
         let billing = client.billing();
         let Self { id, key, client } = self;
+        let key = match &id {
+            Some(Original::Key(key)) => Some(key.clone()),
+            _ => key,
+        };
         let found = match key {
             Some(key) => {
                 let found = billing
@@ -55,7 +60,7 @@ impl Find {
                 found.transactions
             }
             None => {
-                let id = uuid(id.unwrap_or_default());
+                let id = uuid(id.as_ref().and_then(Original::id).unwrap_or_default());
                 let found = billing.find_transaction(&id).await.map_err(failure)?;
                 vec![found.ok_or_else(|| {
                     Failure::new(Code::NotFound, format!("transaction {id} not found"))

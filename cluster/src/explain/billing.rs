@@ -48,8 +48,8 @@ pub(super) fn transfer_entries() -> Vec<Entry> {
         .entry(Kind::Transfer, None, "not_refundable"),
         text(
             "The refunds would add up to more than the original moved.",
-            "The amount is too large, or nothing remains to refund.",
-            "`farthing transfer get ID` shows the amount refunded so far.",
+            "The amount is too large, or nothing remains to refund. An id names one transfer, and a settlement above its hold books two.",
+            "`farthing transaction get ID` shows each transfer and what was refunded of it. Refund them one by one, or name the payment by its key.",
         )
         .entry(Kind::Transfer, None, "exceeds_refundable"),
         text(

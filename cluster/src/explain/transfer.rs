@@ -143,7 +143,7 @@ fn words(status: Status) -> Text {
             "The id was declined earlier and cannot be reused.",
             "A declined id stays declined, so that a late duplicate cannot succeed after the \
              client saw it fail.",
-            "To retry the payment, use a new id.",
+            "To try again, use a new key (for a plain transfer, a new id).",
         ),
         Status::FlagsAreMutuallyExclusive => text(
             "Two flags conflict.",
