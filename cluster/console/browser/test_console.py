@@ -252,7 +252,7 @@ def test_payments_that_need_somebody_come_first(page, tmp_path):
     assert "invalid destination" in history and "ended and refunded" in history
     assert "farthing payout retry" in page.locator("main").inner_text()
     money = page.locator("#transfers").inner_text()
-    words = ("hold voided", "voids", "Funds in bank account overseas", CUSTOMERS)
+    words = ("hold voided", "void\t", "Funds in bank account overseas", CUSTOMERS)
     assert [money.count(word) for word in words] == [2, 2, 2, 2], money
 
 
