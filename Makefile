@@ -4,7 +4,7 @@ SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-s3 python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
+.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-s3 python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
 
 # Where the local cluster lives, how many nodes a new one has (three if nobody says), and what `make up` imports.
 DIR ?= farthing-data
@@ -119,10 +119,14 @@ $(PYTHON_ENV)/installed: .ci/requirements.txt docs/example/requirements.txt clie
 
 python-env: $(PYTHON_ENV)/installed
 
-test-python: test-deps dev $(PYTHON_ENV)/installed ## test the Python SDK, deployment, packages, the console, the gateway, sinks and released data
+test-python: test-tools test-services ## test the Python SDK, deployment, packages, the console, the gateway, sinks and released data
+
+test-tools: test-deps dev $(PYTHON_ENV)/installed
 	PATH="$(PYTHON_ENV)/bin:$$PATH" client/python/generate.sh --check
 	$(PYTEST) --ignore deploy/otlp --ignore cluster/compat/test_upgrade.py \
 	  .ci/test_deps.py client/python/tests services/risk/training cluster/bench cluster/compat cluster/pgo deploy cluster/console/browser docs/example
+
+test-services: test-deps dev $(PYTHON_ENV)/installed
 	$(PYTEST) services/gateway/tests
 	$(PYTEST) services/sinks/tests/python
 
