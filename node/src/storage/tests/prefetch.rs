@@ -40,9 +40,12 @@ fn an_unannounced_read_of_any_kind_is_an_error() {
 
 #[test]
 fn arbitrary_commands_pass_the_guard_and_verify() {
-    for seed in 0..sized(12, 300) {
+    // Seed 66 is too short for a flush, so all of it is read from memory.
+    for seed in (0..sized(12, 300)).chain([66]) {
         let (entries, state) = commands::run(&commands::seeded(seed));
-        let log: Vec<_> = entries.into_iter().map(Entry::Normal).collect();
+        // As in Raft, entry 0 has no commands. Storage relies on that: index 0 also means that nothing is flushed.
+        let mut log = vec![Entry::Blank];
+        log.extend(entries.into_iter().map(Entry::Normal));
         let dir = tempfile::tempdir().unwrap();
         let (mut writer, handle) = open(config(dir.path(), 60));
         replay(&mut writer, &log).unwrap();
