@@ -17,8 +17,10 @@ use super::install::receive;
 use super::workload::{Ids, Random, log, with_billing};
 use super::*;
 use crate::storage::query::{Mark, Page, Paging, Scope};
+use crate::storage::reader::Change;
 use crate::storage::rows::pruned::{Kept, Opening};
 use crate::storage::rows::{current, family};
+use crate::storage::verify::ended_hold;
 use crate::storage::{Lead, Reader, unless_archived};
 
 const RAIL: AccountId = AccountId(999_999);
@@ -318,8 +320,26 @@ fn compare_reads(
     archived
 }
 
+/// The holds from before the index of holds that were still open at the pruned sequence, according to the reference.
+fn unindexed_holds(state: &MemoryState, reader: &Reader) -> u64 {
+    let transfers = state.transfers().iter().copied().map(Change::Transfer);
+    let events = state.events().iter().cloned().map(Change::Event);
+    let ended: Vec<_> = transfers
+        .chain(events)
+        .filter(|change| change.sequence() <= reader.pruned_sequence())
+        .filter_map(|change| ended_hold(&change))
+        .collect();
+    let last = reader.holds_indexed_after().unwrap();
+    let holds = state.pendings().iter();
+    holds
+        .filter(|hold| hold.sequence <= last && !ended.contains(&hold.transfer.id))
+        .count() as u64
+}
+
 #[test]
 fn a_pruning_state_applies_and_reads_as_its_twin() {
+    // Some seeds decline or end every early hold.
+    let mut has_unindexed_holds = false;
     for seed in farthing_testkit::sized(1..3, 1..21) {
         let dirs = [0; 2].map(|_| tempfile::tempdir().unwrap());
         let ((mut writer, handle), (mut twin_writer, twin)) = (
@@ -377,7 +397,9 @@ fn a_pruning_state_applies_and_reads_as_its_twin() {
         assert!(count(ARCHIVED) > 10 && count(ORIGINAL_ARCHIVED) > 10 && archived_reads > 50);
         assert!(reader.pruned().deleted_holds > 20);
         assert!(state.account(RAIL).unwrap().debits_posted > 100);
-        assert!(reader.pruned().replayed.unindexed_holds > 0);
+        let unindexed = reader.pruned().replayed.unindexed_holds;
+        assert_eq!(unindexed, unindexed_holds(&state, &reader), "seed {seed}");
+        has_unindexed_holds |= unindexed > 0;
         reader
             .each_history_on_disk(&mut |_| Ok(()), |account, _, rows| {
                 assert!(account == RAIL.0 || rows[0].sequence > reader.pruned_sequence())
@@ -385,6 +407,7 @@ fn a_pruning_state_applies_and_reads_as_its_twin() {
             .unwrap();
         assert_eq!(twin.reader().unwrap().pruned_sequence(), 0);
     }
+    assert!(has_unindexed_holds);
 }
 
 #[test]
