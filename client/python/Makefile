@@ -37,7 +37,7 @@ oldest: | $(PYTHON)
 	$(if $(OLDEST),,$(error pyproject.toml has no lower bounds))
 	test -x build/oldest/bin/pip || "$(PYTHON)" -m venv build/oldest
 	build/oldest/bin/pip install --quiet --disable-pip-version-check --no-compile -e ".[test]" $(OLDEST)
-	build/oldest/bin/python -m pytest -q $(patsubst %,tests/test_%.py,scripted values wallet_values parity processes network identity)
+	build/oldest/bin/python -m pytest -q $(patsubst %,tests/test_%.py,scripted *values parity processes network identity)
 
 $(PYTHON):
 	$(MAKE) -C "$(ROOT)" "$(PYTHON_ENV)/installed"
