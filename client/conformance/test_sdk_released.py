@@ -10,6 +10,8 @@ from sdk_driver import Driver, Json, together
 from sdk_shop import Shop, amounts
 
 RELEASED = bool(os.environ.get("FARTHING_RELEASED_BINARIES"))
+# This release's drivers send a transaction only in a batch, where a refusal is the item's status.
+ONLY_BATCHES = os.environ.get("FARTHING_RELEASE") == "db213702"
 
 
 def test_released_operations_spend_credit_and_obey_limits(
@@ -69,7 +71,12 @@ def test_an_archived_repeat_is_an_error_and_never_a_decline(drivers: dict[str, D
         eventually(is_pruned)
         refund = {"key": "late", "legs": [{"kind": "refund", "original": plain["items"][0]["id"], "amount": "0.01"}]}
 
+        def transact(item: Json) -> Json:
+            return {"op": "create_transactions", "items": [item]} if ONLY_BATCHES else {"op": "transact", "item": item}
+
         def check(response: Json, reason: str, *kinds: str) -> None:
+            if ONLY_BATCHES and "ok" in response:
+                response = {**response, "error": response["ok"][0]["status"]}
             assert response.get("error") in kinds and (RELEASED or response["reason"] == reason), response
 
         def scenario(sdk: Driver) -> None:
@@ -80,10 +87,10 @@ def test_an_archived_repeat_is_an_error_and_never_a_decline(drivers: dict[str, D
 
             # Rust has `Error::is_archived`. The other released SDKs pass a key's refusal on, with the node's words.
             is_rust = sdk.name == "rust"
-            repeat, others = among_others({"op": "transact", "item": keyed["items"][0]}, "transactions")
+            repeat, others = among_others(transact(keyed["items"][0]), "transactions")
             check(repeat, "ARCHIVED", "unknown_outcome", *["refused"] * (is_rust or RELEASED))
             assert all(map(succeeded, others)), others
-            check(sdk.call("transact", item=refund), "ORIGINAL_ARCHIVED", "refused", "unknown_outcome")
+            check(sdk.call(**transact(refund)), "ORIGINAL_ARCHIVED", "refused", "unknown_outcome")
 
             repeat, others = among_others(plain, "transfers")
             check(repeat, "ARCHIVED", "unknown_outcome", *["refused"] * is_rust)
