@@ -4,7 +4,8 @@
 //! is known of one node: how often its directory had been started, its vote, and up to where it had acknowledged the
 //! log under that vote. Leaders learn claims from answers, and spread them with their heartbeats; everybody keeps the
 //! highest of each node, and writes the table to `DIR/claims.meta` from a task of its own, never on the way of an
-//! append. What a starting node does with them is in `remember`.
+//! append. A voter also records the vote of the candidate that it elects. What a starting node does with them is in
+//! `remember`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -109,6 +109,23 @@ async fn an_emptied_founder_is_refused_though_another_is_gone() {
     assert_refused(node, &["reports that", "new id"]);
 }
 
+/// With an empty log it could help a lagging follower win an election, and lose acknowledged payments.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_emptied_before_a_heartbeat_carried_its_claim_is_refused() {
+    let rare_heartbeats = [
+        ("--heartbeat-ms", "5000"),
+        ("--election-timeout-min-ms", "30000"),
+        ("--election-timeout-max-ms", "40000"),
+    ];
+    let cluster = Cluster::start_with(3, &rare_heartbeats);
+    Bank::open(&cluster).await.pay(&cluster, 1).await;
+    let leader = cluster.leader().await;
+    leader.kill();
+    std::fs::remove_dir_all(&leader.dir).unwrap();
+    leader.spawn_with(&[]);
+    assert_refused(leader, &["reports that", "new id"]);
+}
+
 /// The claims outlive everybody's memory.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_restart_together_and_one_of_them_is_older() {

@@ -13,7 +13,8 @@ use tonic::{Request, Response, Status, Streaming};
 use super::{PeerService, fatal, malformed};
 use crate::consensus::Error;
 use crate::consensus::adapter::blocking;
-use crate::consensus::adapter::types::TypeConfig;
+use crate::consensus::adapter::types::{TypeConfig, to_vote};
+use crate::consensus::recovery::claims::Claim;
 use crate::consensus::transport::appends::{Heard, Requests, check_room, leader_of, lock};
 use crate::consensus::transport::identity::speaks_for_itself;
 use crate::consensus::transport::snapshot::{Receiver, SnapshotFiles};
@@ -73,8 +74,18 @@ impl Peer for PeerService {
         &self,
         request: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteReply>, Status> {
-        self.ask_for_vote(request, |raft, _, request| async move {
-            raft.vote(request).await
+        self.ask_for_vote(request, |raft, from, request| async move {
+            // A candidate saves its vote before it asks. Its own claim comes with a later heartbeat, after it may have
+            // acknowledged writes.
+            let candidacy = Claim {
+                vote: Some(to_vote(&request.vote)),
+                ..Claim::default()
+            };
+            let reply = raft.vote(request).await?;
+            if reply.vote_granted {
+                self.claims.record(from, &candidacy);
+            }
+            Ok(reply)
         })
         .await
     }
