@@ -123,10 +123,10 @@ test-python: test-tools test-services ## test the Python SDK, deployment, packag
 test-tools: test-deps dev $(PYTHON_ENV)/installed
 	PATH="$(PYTHON_ENV)/bin:$$PATH" client/python/generate.sh --check
 	$(PYTEST) --ignore deploy/otlp --ignore cluster/compat/test_upgrade.py \
-	  .ci/test_deps.py client/python/tests services/risk/training cluster/bench cluster/compat cluster/pgo deploy docs/example
+	  .ci/test_deps.py client/python/tests services/risk/training cli/bench cluster/compat cluster/pgo deploy docs/example
 
 test-services: test-deps dev $(PYTHON_ENV)/installed
-	$(PYTEST) cluster/console/browser
+	$(PYTEST) services/console/browser
 	$(PYTEST) services/gateway/tests
 	$(PYTEST) services/sinks/tests/python
 
@@ -177,7 +177,7 @@ fix: deps ## apply formatting and automatic lint fixes
 
 # ONLY=list names the measures. Results in BENCH_DIR are not measured again.
 # TIGERBEETLE_BIN=FILE adds a comparison with that server.
-BENCH = $(PYTHON) cluster/bench --farthing $(TUNED) --out "$(BENCH_DIR)" $(if $(RUNS),--runs $(RUNS))
+BENCH = $(PYTHON) cli/bench --farthing $(TUNED) --out "$(BENCH_DIR)" $(if $(RUNS),--runs $(RUNS))
 bench: build ## run the main benchmarks in under 30 minutes, or ONLY="metered single-1"; resumes from target/bench
 	@.ci/deps bench
 	@$(BENCH) $(if $(filter list,$(ONLY)),--list,$(ONLY))

@@ -49,7 +49,7 @@ def test_the_installed_package_runs_the_guide(language: str, cluster: Cluster, t
 
 def test_the_rust_fixture_is_a_test_of_the_workspace() -> None:
     block = guide_fixture("rust")
-    tests = [file for crate in ("client", "cluster") for file in (ROOT / crate / "tests").rglob("*.rs")]
+    tests = [file for crate in ("client", "cli") for file in (ROOT / crate / "tests").rglob("*.rs")]
     assert any(block in file.read_text(encoding="utf-8") for file in tests)
 
 

@@ -1,4 +1,4 @@
-//! Tests that need no cluster. The checks against the ledger are in `cluster/tests/e2e/import`.
+//! Tests that need no cluster. The checks against the ledger are in `cli/tests/e2e/import`.
 
 mod dialects;
 mod rows;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 fn sample() -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample/payments.csv");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../cluster/sample/payments.csv");
     std::fs::read_to_string(path).unwrap()
 }
 

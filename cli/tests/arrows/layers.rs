@@ -57,7 +57,7 @@ pub(crate) fn violations(sources: &[Source]) -> Vec<String> {
             None if COMMON.contains(&top) => COMMON.iter().copied().collect(),
             None => {
                 wrong.insert(format!(
-                    "node/src/{}: `{top}` has no place yet; give it one in cluster/tests/arrows/layers.rs",
+                    "node/src/{}: `{top}` has no place yet; give it one in cli/tests/arrows/layers.rs",
                     source.path
                 ));
                 continue;
@@ -197,7 +197,7 @@ fn a_call_upwards_is_found_in_every_form() {
             "node/src/log/mod.rs:1: `log` must not call `server`",
             "node/src/log/segment.rs:1: `log` must not call `consensus`",
             "node/src/storage/runs.rs:1: `storage` must not call `state`",
-            "node/src/surprise.rs: `surprise` has no place yet; give it one in cluster/tests/arrows/layers.rs",
+            "node/src/surprise.rs: `surprise` has no place yet; give it one in cli/tests/arrows/layers.rs",
             "node/src/telemetry.rs:1: `telemetry` must not call `storage`",
         ]
     );

@@ -7,7 +7,7 @@ use super::payments::assert_books;
 use super::support::{Cluster, leader, nodes};
 
 fn sample() -> &'static Path {
-    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/sample/payments.csv"))
+    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/sample/payments.csv"))
 }
 
 #[test]

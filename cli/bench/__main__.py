@@ -1,6 +1,6 @@
 """Runs the benchmarks of docs/internals/performance.md and writes a table and JSON.
 
-    python3 cluster/bench --out DIR [--runs 3] [MEASURE...]
+    python3 cli/bench --out DIR [--runs 3] [MEASURE...]
 
 Each run of each measure is a file in DIR/samples. What is there is not run again, so a series that was ended goes on when
 it is called again, and `--runs 9` adds to those that are there. If TIGERBEETLE_BIN names a TigerBeetle server, the

@@ -1,4 +1,4 @@
-"""What the table says of samples: `python3 -m pytest cluster/bench`."""
+"""What the table says of samples: `python3 -m pytest cli/bench`."""
 
 import os
 from pathlib import Path

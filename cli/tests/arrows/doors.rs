@@ -27,8 +27,8 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     (
         "rustls::",
         &[
-            "proto/tls/",
-            "proto/support/src/http.rs",
+            "support/tls/",
+            "support/src/http.rs",
             "client/src/payouts/connect.rs",
             "cluster/backup/src/place.rs",
             "services/gateway/src/tls.rs",
@@ -37,7 +37,7 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "rcgen::",
-        &["proto/tls/"],
+        &["support/tls/"],
         "who is let in is decided in one place",
     ),
     (
@@ -52,7 +52,7 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "rdkafka::",
-        &["services/sinks/src/kafka/", "cluster/tests/sinks/kafka.rs"],
+        &["services/sinks/src/kafka/", "cli/tests/sinks/kafka.rs"],
         "what each place promises is decided in one folder",
     ),
     (
@@ -241,7 +241,7 @@ fn a_name_outside_its_door_is_found() {
             "ledger/src/state/mod.rs",
             "let now = std::time::Instant::now(); let f64_like = 1;",
         ),
-        source("cluster/src/lib.rs", "use rust_decimal::Decimal;"),
+        source("cli/src/lib.rs", "use rust_decimal::Decimal;"),
         source(
             "services/reconcile/src/camt/document.rs",
             "use std::fs::File;\nuse quick_xml::Reader;",
@@ -261,7 +261,7 @@ fn a_name_outside_its_door_is_found() {
             "node/src/admission/mod.rs:2",
             "node/src/storage/runs.rs:1",
             "ledger/src/state/mod.rs:1",
-            "cluster/src/lib.rs:1",
+            "cli/src/lib.rs:1",
             "services/reconcile/src/camt/document.rs:2",
             "services/reconcile/src/camt/document.rs:1",
             "services/risk/src/math.rs:3",

@@ -68,20 +68,20 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
-        folder: "proto/tls",
+        folder: "support/tls",
         // Its own tests make certificates.
         ours: &["farthing-tls"],
         never: &["tonic", "prost", "openraft", "rocksdb"],
         others: true,
     },
     Row {
-        folder: "proto/support",
+        folder: "support",
         ours: &[],
         never: &["openraft", "rocksdb", "tonic", "prost"],
         others: true,
     },
     Row {
-        folder: "proto/listener",
+        folder: "support/listener",
         ours: &["farthing-tls"],
         never: &["openraft", "rocksdb", "prost"],
         others: true,
@@ -200,7 +200,7 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
-        folder: "cluster/console",
+        folder: "services/console",
         ours: &[
             "farthing-support",
             "farthing-backup",
@@ -220,7 +220,7 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
-        folder: "proto/version",
+        folder: "support/version",
         ours: &[],
         never: &[],
         others: false,
@@ -232,13 +232,13 @@ const ROWS: &[Row] = &[
         others: false,
     },
     Row {
-        folder: "cluster/proxy",
+        folder: "jepsen/proxy",
         ours: &[],
         never: &["openraft", "rocksdb", "tonic", "prost"],
         others: true,
     },
     Row {
-        folder: "cluster/common",
+        folder: "support/common",
         ours: &["farthing-support", "farthing-client"],
         never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
         others: true,
@@ -258,7 +258,7 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
-        folder: "cluster/import",
+        folder: "cli/import",
         ours: &[
             "farthing-common",
             "farthing-ledger",
@@ -270,7 +270,7 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
-        folder: "cluster/bench",
+        folder: "cli/bench",
         ours: &[
             "farthing-proto",
             "farthing-common",
@@ -294,7 +294,7 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
-        folder: "cluster",
+        folder: "cli",
         ours: &[
             "farthing-version",
             "farthing-support",
@@ -374,7 +374,7 @@ pub(crate) fn violations(root: &Path) -> Vec<String> {
         match ROWS.iter().find(|row| row.folder == folder) {
             Some(row) => wrong.extend(violations_of(row, &manifest)),
             None => wrong.push(format!(
-                "{folder}: a new crate; give it a row in cluster/tests/arrows/crates.rs"
+                "{folder}: a new crate; give it a row in cli/tests/arrows/crates.rs"
             )),
         }
     }
@@ -422,6 +422,6 @@ fn an_arrow_the_wrong_way_is_found() {
             "ledger: [dependencies] must not name tokio"
         ]
     );
-    let cluster = ROWS.iter().find(|row| row.folder == "cluster").unwrap();
+    let cluster = ROWS.iter().find(|row| row.folder == "cli").unwrap();
     assert!(violations_of(cluster, &manifest).is_empty());
 }
