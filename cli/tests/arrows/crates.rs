@@ -282,7 +282,7 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
-        folder: "services/payouts",
+        folder: "services/rails/worker",
         ours: &[
             "farthing-support",
             "farthing-common",

@@ -57,7 +57,7 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "ssh2::",
-        &["services/payouts/src/settle/sftp.rs"],
+        &["services/rails/worker/src/settle/sftp.rs"],
         "host keys are checked in one place",
     ),
     (

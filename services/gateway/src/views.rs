@@ -140,7 +140,7 @@ impl From<AccountView> for Account {
         });
         let reference = view.account.as_ref().and_then(|account| {
             let id = farthing_client::AccountId(farthing_client::parse_id(&account.id).ok()?);
-            Some(farthing_rails::workflow::files::reference::of(
+            Some(farthing_rails::cash::reference::of(
                 id,
                 account.timestamp,
             ))

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Subcommand};
 use farthing_client::Client;
 use farthing_rails::workflow::Clock;
-use farthing_rails::workflow::files::proof::{self, Amount, Difference, Proof, Resolution};
+use farthing_rails::cash::proof::{self, Amount, Difference, Proof, Resolution};
 use serde::Serialize;
 
 use super::refused;

@@ -24,7 +24,7 @@ use farthing_cluster::settle;
 use farthing_rails::order::Party;
 use farthing_rails::registry::Registry;
 use farthing_rails::workflow::books::rail_account;
-use farthing_rails::workflow::files::{FileRail, quarantine};
+use farthing_rails::files::{FileRail, quarantine};
 use farthing_rails::workflow::{Clock, Config, Desk, Payment, Phase, Progress, Worker, Worth};
 use farthing_test_bank::files::formats::{self as reports, ACCOUNT as IBAN};
 

@@ -1,6 +1,6 @@
 //! The proof of cash of each bank account, with its exceptions.
 
-use farthing_rails::workflow::files::proof::{self, Amount, Proof};
+use farthing_rails::cash::proof::{self, Amount, Proof};
 use maud::{Markup, html};
 
 use super::super::shared::Shared;

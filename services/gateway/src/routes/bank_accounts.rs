@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::http::StatusCode;
-use farthing_rails::workflow::files::{Error, proof};
-use farthing_rails::workflow::{Clock, balances, bank_accounts};
+use farthing_rails::files::{Error};
+use farthing_rails::cash::{proof};
+use farthing_rails::workflow::{Clock};
+use farthing_rails::cash::{balances, bank_accounts};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,0 +1,132 @@
+//! Writes a step into the ledger: records and money in one chain, so that there is never one without the other.
+
+use farthing_client::{
+    CreateTransferStatus, Error, Outcome, SectionOutcomes, Status, WriteRecordStatus,
+};
+use farthing_ledger::{RecordItem, Transfer, TransferFlags};
+
+use super::books::{link, transit_account};
+use super::directory::Written;
+use crate::cash::accounts::{Sharing};
+use super::payout::Payout;
+use super::store::Store;
+
+/// What became of a step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Step {
+    /// It was carried out, at this time of the cluster.
+    Applied(u64),
+    /// Somebody else has done something about this payment meanwhile; nothing was changed.
+    Superseded,
+    /// The ledger refuses this transfer; nothing was changed.
+    Refused(usize, CreateTransferStatus),
+}
+
+/// Writes payouts, whose versions must still be current, together with transfers. An administrator may have voided one of their
+/// holds: then there is nothing to release, and what the bank has paid is charged directly.
+pub(crate) async fn write(
+    store: &dyn Store,
+    payouts: &[&Payout],
+    mut transfers: Vec<Transfer>,
+) -> Result<Step, Error> {
+    // A client that may only start payouts cannot read the bank accounts, and its hold does not need them.
+    let may_name_rail = |transfer: &Transfer| {
+        !transfer.flags.resolves_pending()
+            && transfer.credit_account_id != transit_account(transfer.ledger)
+    };
+    if transfers.iter().any(may_name_rail) {
+        let sharing = Sharing::load(store).await?;
+        for transfer in transfers
+            .iter_mut()
+            .filter(|transfer| may_name_rail(transfer))
+        {
+            sharing.redirect(transfer);
+        }
+    }
+    loop {
+        let step = write_once(store, payouts, transfers.clone()).await?;
+        let Step::Refused(at, CreateTransferStatus::PendingTransferAlreadyVoided) = step else {
+            return Ok(step);
+        };
+        let item = transfers.remove(at);
+        if item.flags.contains(TransferFlags::POST_PENDING_TRANSFER) {
+            let Some(hold) = store.pending(item.pending_id.0).await? else {
+                return Ok(step);
+            };
+            let amount = item.amount.min(hold.transfer.amount);
+            transfers.insert(
+                at,
+                Transfer {
+                    id: item.id,
+                    amount,
+                    flags: TransferFlags::default(),
+                    timestamp: 0,
+                    ..hold.transfer
+                },
+            );
+        }
+    }
+}
+
+async fn write_once(
+    store: &dyn Store,
+    payouts: &[&Payout],
+    mut transfers: Vec<Transfer>,
+) -> Result<Step, Error> {
+    let written: Option<Vec<Written>> = payouts.iter().copied().map(Written::new).collect();
+    let Some(written) = written else {
+        return Ok(Step::Superseded);
+    };
+    link(&mut transfers);
+    let last = written.len().saturating_sub(1);
+    let has_money = !transfers.is_empty();
+    let records: Vec<_> = written
+        .iter()
+        .enumerate()
+        .flat_map(|(at, written)| written.items(at != last || has_money))
+        .collect();
+    submit(store, &records, &transfers).await
+}
+
+/// Submits records and transfers that are already linked.
+pub(crate) async fn submit(
+    store: &dyn Store,
+    records: &[RecordItem<'_>],
+    transfers: &[Transfer],
+) -> Result<Step, Error> {
+    let (mut of_records, mut of_transfers) = (Vec::new(), Vec::new());
+    for section in store.submit(records, transfers).await? {
+        match section {
+            SectionOutcomes::Records(outcomes) => of_records = outcomes,
+            SectionOutcomes::Transfers(outcomes) => of_transfers = outcomes,
+            _ => {}
+        }
+    }
+    // One chain: with its first item all of it was carried out, now or by an earlier attempt of this call.
+    if let Some(first) = of_records.first()
+        && first.is_success_or_exists()
+    {
+        return Ok(Step::Applied(first.timestamp));
+    }
+    if let Some((at, status)) = cause(&of_transfers) {
+        return Ok(Step::Refused(at, status));
+    }
+    match cause(&of_records) {
+        None | Some((_, WriteRecordStatus::VersionMismatch | WriteRecordStatus::NotFound)) => {
+            Ok(Step::Superseded)
+        }
+        Some((_, status)) => Err(Error::Unreadable {
+            address: "the leader".to_owned(),
+            message: format!("payout record rejected: {status}"),
+        }),
+    }
+}
+
+/// The item that made a chain fail.
+fn cause<S: Status>(outcomes: &[Outcome<S>]) -> Option<(usize, S)> {
+    let mut outcomes = outcomes.iter().enumerate();
+    let (at, outcome) = outcomes.find(|(_, outcome)| {
+        outcome.status != S::LINKED_EVENT_FAILED && !outcome.is_success_or_exists()
+    })?;
+    Some((at, outcome.status))
+}
