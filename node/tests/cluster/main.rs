@@ -8,7 +8,6 @@ mod bad_requests;
 mod bank;
 mod billing;
 mod certificates;
-mod chains_and_records;
 mod events;
 mod failover;
 #[cfg(feature = "failpoints")]
@@ -20,6 +19,7 @@ mod log_failpoints;
 mod members;
 mod protection;
 mod queries;
+mod records;
 mod reflection;
 mod statuses;
 mod support;

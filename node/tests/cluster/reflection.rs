@@ -1,7 +1,6 @@
 //! What tools find out without our files: services and their descriptors by reflection, who serves by health.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, Weak};
 use std::time::Duration;
 
 use prost::Message as _;
@@ -11,13 +10,7 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
-use crate::support::{Client, Cluster, Shared, Slot, eventually};
-
-static SLOT: Slot = Mutex::new(Weak::new());
-
-fn cluster() -> Shared {
-    Shared::get(&SLOT, || Cluster::start(3))
-}
+use crate::support::{Client, Cluster, eventually};
 
 /// Every service of the clients' listener that reflection must list, with one method and its input.
 const SERVICES: [(&str, &str, &str); 11] = [
@@ -181,7 +174,7 @@ fn check_method(files: &[Vec<u8>], service: &str, method: &str, input: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reflection_lists_services_and_describes_methods_in_both_versions() {
-    let cluster = cluster();
+    let cluster = Cluster::start(3);
     for node in cluster.nodes() {
         let client = node.client();
         check_list(reflection_v1::list(&client).await);
@@ -232,7 +225,7 @@ async fn health(client: &Client, service: &str) -> Result<ServingStatus, Code> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn health_answers_for_each_service() {
-    let cluster = cluster();
+    let cluster = Cluster::start(3);
     cluster.leader().await;
     for node in cluster.nodes() {
         let client = node.client();

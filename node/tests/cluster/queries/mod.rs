@@ -16,7 +16,7 @@ use crate::support::{self, Refusal, fresh_id, pending, post, transfer, uuid};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn pages_reach_every_transfer_once_on_every_node() {
-    let world = World::new().await;
+    let world = World::new(3).await;
     let index = world.pay(25).await;
     let all = transfers(&world.client, &world.of_a(), 1_000, false, None).await;
     assert_eq!(all.len(), 25);
@@ -67,7 +67,7 @@ async fn pages_reach_every_transfer_once_on_every_node() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn accounts_are_found_by_what_they_carry() {
-    let world = World::new().await;
+    let world = World::new(1).await;
     let mark = fresh_id();
     let accounts: Vec<_> = (0..5)
         .map(|_| v1::Account {
@@ -135,7 +135,7 @@ async fn accounts_are_found_by_what_they_carry() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_statement_goes_on_where_the_page_before_ended() {
-    let world = World::new().await;
+    let world = World::new(1).await;
     world.pay(9).await;
     let held = pending(fresh_id(), world.a, world.b, "5.00", world.usd);
     world
@@ -216,7 +216,7 @@ async fn a_statement_goes_on_where_the_page_before_ended() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sums_are_by_code_and_leave_holds_out() {
-    let world = World::new().await;
+    let world = World::new(1).await;
     world.pay(10).await;
     let held = pending(fresh_id(), world.a, world.b, "5.00", world.usd);
     world.client.create_transfers(&[held]).await.unwrap();
@@ -249,7 +249,7 @@ async fn sums_are_by_code_and_leave_holds_out() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_token_belongs_to_its_question() {
-    let world = World::new().await;
+    let world = World::new(1).await;
     world.pay(5).await;
     let ask = async |filter: TransferFilter, token: &str, reversed: bool| {
         let request = world.client.request(ListTransfersRequest {
@@ -282,7 +282,7 @@ async fn a_token_belongs_to_its_question() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_cannot_be_asked_is_refused_by_name() {
-    let world = World::new().await;
+    let world = World::new(1).await;
     let filter = TransferFilter {
         side: AccountSide::Debit.into(),
         code: 70_000,

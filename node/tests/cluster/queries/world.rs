@@ -1,24 +1,20 @@
 //! A cluster with two accounts, and what is asked of it again and again.
 
-use std::sync::{Mutex, Weak};
-
 use farthing_proto::v1::{self, ListTransfersRequest, PageRequest, TransferFilter};
 
-use crate::support::{Client, Cluster, Shared, Slot, eventually, transfer, uuid};
-
-static SLOT: Slot = Mutex::new(Weak::new());
+use crate::support::{Client, Cluster, eventually, transfer, uuid};
 
 pub(crate) struct World {
     pub(crate) client: Client,
     pub(crate) usd: u32,
     pub(crate) a: u128,
     pub(crate) b: u128,
-    pub(crate) cluster: Shared,
+    pub(crate) cluster: Cluster,
 }
 
 impl World {
-    pub(crate) async fn new() -> Self {
-        let cluster = Shared::get(&SLOT, || Cluster::start(3));
+    pub(crate) async fn new(nodes: u64) -> Self {
+        let cluster = Cluster::start(nodes);
         let client = cluster.leader_client().await;
         let (usd, a, b) = client.two_accounts().await;
         // A majority serves before the last founder has heard who leads.

@@ -240,7 +240,7 @@ impl Cluster {
     }
 
     /// Shows the end of each node's log.
-    pub(super) fn print_tails(&self) {
+    fn print_tails(&self) {
         for node in &self.nodes {
             let text = tail(&node.log, TAIL_LINES);
             eprintln!(

@@ -13,7 +13,6 @@ mod node;
 mod process;
 mod raw;
 mod refusal;
-mod shared;
 
 pub(crate) use client::Client;
 pub(crate) use cluster::Cluster;
@@ -26,7 +25,6 @@ pub(crate) use node::Node;
 pub(crate) use process::{Exit, binary, run_to_exit};
 pub(crate) use raw::{RawAnswer, RawCall, frame};
 pub(crate) use refusal::Refusal;
-pub(crate) use shared::{Shared, Slot};
 
 use std::time::{Duration, Instant};
 

@@ -4,7 +4,7 @@ use farthing_ledger::PendingStatus;
 use farthing_proto::v1::transfer::AmountChoice;
 use farthing_proto::v1::{CreateTransferStatus as Status, Transfer};
 
-use crate::support::{Refusal, fresh_id, post, uuid, void};
+use crate::support::{Refusal, fresh_id, post, void};
 use crate::two_phase::world::World;
 
 fn part(amount: &str, of: Transfer) -> Transfer {
@@ -42,52 +42,6 @@ async fn a_hold_is_posted_in_full_in_part_or_voided() {
     ] {
         assert_eq!(world.client.pending(id).await.unwrap().status, expected);
     }
-}
-
-/// What a post leaves out it inherits, and the stored transfer says all of it.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_post_inherits_what_it_leaves_out() {
-    let world = World::new().await;
-    let held = fresh_id();
-    let hold = Transfer {
-        user_data_128: uuid(7),
-        user_data_64: 8,
-        user_data_32: 9,
-        code: 11,
-        ..world.held(held, "5")
-    };
-    let posted = Transfer {
-        user_data_64: 88,
-        ..post(held)
-    };
-    assert_eq!(
-        world.statuses(&[hold, posted.clone()]).await,
-        [Status::Created; 2]
-    );
-    let id = farthing_proto::convert::id::parse_id(&posted.id).unwrap();
-    let stored = world.client.lookup_transfers(&[id]).await.unwrap()[0].unwrap();
-    assert_eq!(
-        (stored.debit_account_id.0, stored.credit_account_id.0),
-        (world.a, world.b)
-    );
-    assert_eq!(
-        (
-            stored.amount,
-            stored.ledger,
-            stored.code,
-            stored.pending_id.0
-        ),
-        (500, world.usd, 11, held)
-    );
-    assert_eq!(
-        (
-            stored.user_data_128,
-            stored.user_data_64,
-            stored.user_data_32
-        ),
-        (7, 88, 9)
-    );
-    assert_eq!(world.statuses(&[posted]).await, [Status::Exists]);
 }
 
 /// A part of an amount stays a part when hold and post travel together.

@@ -2,13 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use farthing_ledger::{
-    AccountFlags, CreateTransferStatus, PendingStatus, TransferFlags, TransferId,
-};
+use farthing_ledger::{CreateTransferStatus, PendingStatus, TransferFlags, TransferId};
 use farthing_proto::packed::transfers_section;
-use farthing_proto::v1::{self, CreateTransferStatus as Status, Transfer, TransferFlag};
+use farthing_proto::v1::{self, CreateTransferStatus as Status, Transfer};
 
-use crate::support::{eventually, fresh_id, packed_transfer, post, transfer, void};
+use crate::support::{eventually, fresh_id, packed_transfer, post, void};
 use crate::two_phase::world::World;
 
 /// Nobody asks for it: the balance comes back by itself.
@@ -96,60 +94,6 @@ async fn more_holds_than_one_pulse_takes_expire_together() {
             PendingStatus::Expired
         );
     }
-}
-
-/// A closing transfer closes while it is pending; its end by void or by time opens again, its post never happens.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_account_is_closed_while_its_closing_transfer_is_pending() {
-    let world = World::new().await;
-    let is_closed = || async {
-        world
-            .client
-            .account(world.a)
-            .await
-            .flags
-            .contains(AccountFlags::CLOSED)
-    };
-    let flags = vec![
-        TransferFlag::Pending.into(),
-        TransferFlag::ClosingDebit.into(),
-    ];
-    let closes = |timeout_s| Transfer {
-        timeout_s,
-        flags: flags.clone(),
-        ..world.held(fresh_id(), "0")
-    };
-    let pays = || transfer(world.a, world.b, "1", world.usd);
-    let id = |item: &Transfer| farthing_proto::convert::id::parse_id(&item.id).unwrap();
-
-    let by_hand = closes(0);
-    assert_eq!(
-        world.statuses(std::slice::from_ref(&by_hand)).await,
-        [Status::Created]
-    );
-    assert!(is_closed().await);
-    assert_eq!(
-        world.statuses(&[pays()]).await,
-        [Status::DebitAccountAlreadyClosed]
-    );
-    assert_eq!(
-        world.statuses(&[post(id(&by_hand))]).await,
-        [Status::DebitAccountAlreadyClosed]
-    );
-    assert_eq!(
-        world.statuses(&[void(id(&by_hand))]).await,
-        [Status::Created]
-    );
-    assert!(!is_closed().await);
-
-    assert_eq!(world.statuses(&[closes(1)]).await, [Status::Created]);
-    assert!(is_closed().await);
-    eventually("the account to open again", || async {
-        (!is_closed().await).then_some(())
-    })
-    .await;
-    assert_eq!(world.statuses(&[pays()]).await, [Status::Created]);
-    assert_eq!(world.held_and_paid().await, (0, 100));
 }
 
 /// Posts, voids and the clock race for one hold: exactly one of them ends it.

@@ -1,12 +1,8 @@
 //! What holds are made on, and how it is looked at.
 
-use std::sync::{Mutex, Weak};
-
 use farthing_proto::v1::{self, CreateTransferStatus as Status, Transfer};
 
-use crate::support::{Client, Cluster, Shared, Slot, pending};
-
-static SLOT: Slot = Mutex::new(Weak::new());
+use crate::support::{Client, Cluster, pending};
 
 /// Two accounts on a ledger with two decimals.
 pub(crate) struct World {
@@ -14,12 +10,12 @@ pub(crate) struct World {
     pub(crate) usd: u32,
     pub(crate) a: u128,
     pub(crate) b: u128,
-    _cluster: Shared,
+    _cluster: Cluster,
 }
 
 impl World {
     pub(crate) async fn new() -> Self {
-        let cluster = Shared::get(&SLOT, || Cluster::start(1));
+        let cluster = Cluster::start(1);
         let client = cluster.leader_client().await;
         let (usd, a, b) = client.two_accounts().await;
         Self {
