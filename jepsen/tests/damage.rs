@@ -1,23 +1,15 @@
-//! `jepsen damage` changes the files of a stopped node so that the node notices, and nothing else.
+//! A node detects each kind of corruption that the nemeses apply to its manifest.
 #![allow(clippy::unwrap_used)]
 
 use crate::common;
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
-fn damage(dir: &Path, edit: &str, zone: &str) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_jepsen"));
-    command.arg("damage").arg(dir);
-    command.args(["--edit", edit, "--zone", zone]);
-    command.output().unwrap()
-}
-
-fn refusal(output: &Output) -> String {
-    assert!(!output.status.success());
-    String::from_utf8_lossy(&output.stderr).into_owned()
-}
+use farthing_jepsen::nemesis::{Edit, Zone};
+use rand::SeedableRng;
+use rand::rngs::StdRng;
 
 /// Whether the node program finds nothing wrong.
 fn is_sound(dir: &Path) -> bool {
@@ -27,13 +19,12 @@ fn is_sound(dir: &Path) -> bool {
 }
 
 #[test]
-fn only_a_stopped_node_is_damaged_and_it_notices() {
-    for edit in ["bit-flip", "truncate", "misplace"] {
+fn a_corrupt_manifest_is_detected() {
+    for edit in [Edit::BitFlip, Edit::Truncate, Edit::Misplace] {
         let top = tempfile::tempdir().unwrap();
         // The names above a node's directory say nothing of zones.
         let dir = top.path().join("snapshots/node");
         std::fs::create_dir_all(&dir).unwrap();
-        assert!(refusal(&damage(&dir, edit, "log")).contains("is not a data directory"));
 
         let mut node = Command::new(common::node_program());
         node.arg("--dir").arg(&dir);
@@ -44,16 +35,15 @@ fn only_a_stopped_node_is_damaged_and_it_notices() {
         node.stdout(Stdio::piped()).stderr(Stdio::null());
         let mut node = node.spawn().unwrap();
         let ready = BufReader::new(node.stdout.as_mut().unwrap()).lines().next();
-        let while_it_runs = damage(&dir, edit, "manifest");
         node.kill().unwrap();
         node.wait().unwrap();
         assert!(ready.unwrap().unwrap().contains("ready"));
-        assert!(refusal(&while_it_runs).contains("stop it first"));
-        assert!(refusal(&damage(&dir, edit, "snapshot")).contains("no file in that zone"));
-        assert!(is_sound(&dir), "{edit}: what is refused changes nothing");
+        assert!(is_sound(&dir));
 
-        let done = damage(&dir, edit, "manifest");
-        assert!(done.status.success(), "{done:?}");
-        assert!(!is_sound(&dir), "{done:?}");
+        let mut random = StdRng::seed_from_u64(1);
+        assert_eq!(Zone::Snapshot.file(&dir, &mut random), None);
+        let path = Zone::Manifest.file(&dir, &mut random).unwrap();
+        let how = edit.apply(Zone::Manifest, &path, &mut random).unwrap();
+        assert!(!is_sound(&dir), "{}: {how}", path.display());
     }
 }

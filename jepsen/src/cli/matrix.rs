@@ -37,9 +37,6 @@ pub(super) struct Matrix {
     /// Rerun cells that already passed.
     #[arg(long)]
     again: bool,
-    /// One workload for each nemesis, in turn, instead of all of them.
-    #[arg(long)]
-    diagonal: bool,
     /// All nemeses at once in every cell, instead of one in each.
     #[arg(long)]
     together: bool,
@@ -143,13 +140,8 @@ impl Matrix {
             nemeses.into_iter().map(|name| vec![name]).collect()
         };
         let mut cells = Vec::new();
-        for (number, nemeses) in nemeses.into_iter().enumerate() {
-            let workloads = if self.diagonal {
-                vec![workloads[number % workloads.len()]]
-            } else {
-                workloads.clone()
-            };
-            for workload in workloads {
+        for nemeses in nemeses {
+            for &workload in &workloads {
                 let nemeses = accompanied(&[workload], &nemeses);
                 let cell = Cell { workload, nemeses };
                 // What was asked for by name is tried, and says why it cannot run.

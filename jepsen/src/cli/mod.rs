@@ -1,14 +1,12 @@
 //! The command line: one file for each command.
 
 mod check;
-mod damage;
 mod export;
 mod matrix;
 mod mutate;
 mod planted;
 mod replay;
 mod run;
-mod synthetic;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -29,12 +27,10 @@ enum Command {
     Matrix(matrix::Matrix),
     Replay(replay::Replay),
     Check(check::Check),
-    Damage(damage::Damage),
     Export(export::Export),
     Mutate(mutate::Mutate),
     Payouts(crate::payouts::Payouts),
     Planted(planted::Planted),
-    Synthetic(synthetic::Make),
 }
 
 /// A default output path under the build directory, so that runs leave the source tree clean.
@@ -57,12 +53,10 @@ impl Cli {
             Command::Matrix(command) => command.run(),
             Command::Replay(command) => command.run(),
             Command::Check(command) => command.run(),
-            Command::Damage(command) => command.run(),
             Command::Export(command) => command.run(),
             Command::Mutate(command) => command.run(),
             Command::Payouts(command) => command.run(),
             Command::Planted(command) => command.run(),
-            Command::Synthetic(command) => command.run(),
         }
     }
 }

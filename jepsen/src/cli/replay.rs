@@ -20,9 +20,6 @@ pub(super) struct Replay {
     /// Output directory for the new run [default: next to the original].
     #[arg(short, long)]
     dir: Option<PathBuf>,
-    /// Recheck without repeating the run.
-    #[arg(long)]
-    check_only: bool,
 }
 
 impl Replay {
@@ -31,9 +28,6 @@ impl Replay {
         let report = check(&history).with_context(|| history.display().to_string())?;
         let mut out = io::stdout().lock();
         writeln!(out, "as recorded: {:?}: {}", report.verdict, report.reason)?;
-        if self.check_only {
-            return Ok(ExitCode::from(super::check::code(report.verdict)));
-        }
         let first = Reader::open(&history)?
             .next()
             .context("the history is empty")??;

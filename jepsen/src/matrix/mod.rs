@@ -67,8 +67,7 @@ pub struct Line {
     pub hands: u64,
     /// Faults of this and all earlier lines, without those of shards that ran beside it.
     pub faults_total: u64,
-    /// Faults by the nemesis that made them; older lines have none.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    /// Faults by the nemesis that made them.
     pub by_nemesis: BTreeMap<String, u64>,
 }
 
@@ -84,7 +83,6 @@ pub struct Results {
 /// What is known of a cell.
 #[derive(Debug, Default)]
 struct Done {
-    verdict: String,
     runs: u64,
     /// Seconds of its longest run since the last that was not ok.
     ok_for_s: u64,
@@ -118,9 +116,6 @@ impl Totals {
         self.hands += line.hands;
         self.ok += line.ok;
         *self.verdicts.entry(line.verdict.clone()).or_default() += 1;
-        if line.by_nemesis.is_empty() {
-            *self.by_nemesis.entry(line.nemesis.clone()).or_default() += line.faults;
-        }
         for (name, count) in &line.by_nemesis {
             *self.by_nemesis.entry(name.clone()).or_default() += count;
         }
@@ -178,12 +173,6 @@ impl Results {
     fn cell(&self, cell: &Cell) -> Option<&Done> {
         self.done
             .get(&(cell.workload.text().to_owned(), cell.nemesis_text()))
-    }
-
-    /// The last verdict on a cell.
-    #[must_use]
-    pub fn verdict(&self, cell: &Cell) -> Option<&str> {
-        self.cell(cell).map(|done| done.verdict.as_str())
     }
 
     /// How often a cell has run.
@@ -251,7 +240,6 @@ fn count(done: &mut BTreeMap<(String, String), Done>, line: Line) {
         "ok" => cell.ok_for_s.max(line.time_s),
         _ => 0,
     };
-    cell.verdict = line.verdict;
 }
 
 #[cfg(test)]
@@ -260,9 +248,9 @@ mod tests {
 
     use super::*;
 
-    fn line(nemesis: &str, verdict: &str, faults: u64, more: &str) -> String {
+    fn line(nemesis: &str, verdict: &str, faults: u64, by_nemesis: &str) -> String {
         format!(
-            r#"{{"workload":"bank","nemesis":"{nemesis}","seed":7,"time_s":20,"hosts":"proxy","verdict":"{verdict}","reason":"why","ok":10,"fail":1,"info":1,"faults":{faults},"hands":1,"faults_total":{faults}{more}}}"#
+            r#"{{"workload":"bank","nemesis":"{nemesis}","seed":7,"time_s":20,"hosts":"proxy","verdict":"{verdict}","reason":"why","ok":10,"fail":1,"info":1,"faults":{faults},"hands":1,"faults_total":{faults},"by_nemesis":{by_nemesis}}}"#
         )
     }
 
@@ -271,14 +259,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("matrix.jsonl");
         let lines = [
-            line("kill", "fail", 3, ""),
-            line("kill", "ok", 4, ""),
-            line(
-                "kill,pause",
-                "unknown",
-                5,
-                r#","by_nemesis":{"kill":2,"pause":3}"#,
-            ),
+            line("kill", "fail", 3, r#"{"kill":3}"#),
+            line("kill", "ok", 4, r#"{"kill":4}"#),
+            line("kill,pause", "unknown", 5, r#"{"kill":2,"pause":3}"#),
         ];
         std::fs::write(&path, lines.join("\n") + "\n").unwrap();
         let results = Results::open(&path).unwrap();
@@ -294,13 +277,12 @@ mod tests {
             workload: Workload::Bank,
             nemeses: nemeses.to_vec(),
         };
-        assert_eq!(results.verdict(&cell(&[Nemesis::Kill])), Some("ok"));
         assert_eq!(results.runs(&cell(&[Nemesis::Kill])), 2);
         // Both lines are of 20 s.
         let kill = cell(&[Nemesis::Kill]);
         assert!(results.is_done(&kill, 20) && !results.is_done(&kill, 30));
         let both = cell(&[Nemesis::Kill, Nemesis::Pause]);
-        assert_eq!(results.verdict(&both), Some("unknown"));
+        assert!(!results.is_done(&both, 20));
         assert_eq!(results.runs(&cell(&[Nemesis::Pause])), 0);
     }
 }

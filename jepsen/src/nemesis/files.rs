@@ -4,7 +4,6 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
-use clap::ValueEnum;
 use rand::Rng;
 use rand::rngs::StdRng;
 
@@ -12,8 +11,8 @@ use rand::rngs::StdRng;
 const BLOCK: u64 = 4096;
 
 /// Ways to damage a file.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub(crate) enum Edit {
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Edit {
     /// Flip one to eight nearby bits.
     BitFlip,
     /// Truncate the file.
@@ -24,7 +23,10 @@ pub(crate) enum Edit {
 
 impl Edit {
     /// Damages a file of a zone, and says how.
-    pub(crate) fn apply(self, zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
+    ///
+    /// # Errors
+    /// When the file cannot be read or written.
+    pub fn apply(self, zone: Zone, path: &Path, random: &mut StdRng) -> io::Result<String> {
         match self {
             Self::BitFlip => flip(zone, path, random),
             Self::Truncate => cut(zone, path, random),
@@ -34,8 +36,8 @@ impl Edit {
 }
 
 /// Parts of what a node keeps.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub(crate) enum Zone {
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Zone {
     /// Segments of the log.
     Log,
     /// The first records of the newest segment: vote, committed, purged.
@@ -75,7 +77,7 @@ impl Zone {
     }
 
     /// A file of this zone that holds something.
-    pub(crate) fn file(self, dir: &Path, random: &mut StdRng) -> Option<PathBuf> {
+    pub fn file(self, dir: &Path, random: &mut StdRng) -> Option<PathBuf> {
         let mut files = Vec::new();
         walk(dir, &mut files).ok()?;
         files.retain(|path| path.strip_prefix(dir).is_ok_and(|below| self.has(below)));

@@ -29,7 +29,7 @@ mod upgrade;
 
 pub use failpoints::POINTS;
 pub use field::Field;
-pub(crate) use files::{Edit, Zone};
+pub use files::{Edit, Zone};
 pub use names::{Name, Target};
 pub use plan::{Step, plan};
 pub use replace::replace;

@@ -35,8 +35,7 @@ impl End {
             said.push_back((Kind::Info, Process::Harness, function, value, facts));
         };
         note(Function::Heal, Value::None, Facts::default());
-        let nodes = config.nodes_read + config.nodes_digest;
-        for node in 1..=nodes {
+        for node in 1..=config.nodes_read {
             let of_node = Facts {
                 node: Some(node),
                 ..Facts::default()

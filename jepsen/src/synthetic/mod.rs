@@ -1,6 +1,6 @@
 //! Histories that no cluster made: correct ones of any length from a seed, and ways to break them.
 //!
-//! They show that the checkers accept what is right, find what is wrong, and how fast they are. A cluster is imitated
+//! They show that the checkers accept what is right and find what is wrong. A cluster is imitated
 //! by what its clients can see: calls overlap, several requests share an entry, answers get lost, requests are sent
 //! again, due transfers expire at some point later. The ledger behind it is [`crate::model`], so nothing here can show
 //! that the model is right: only real runs can.
@@ -31,8 +31,6 @@ pub struct Config {
     pub accounts: u64,
     /// Nodes that say at the end what they hold, each completely.
     pub nodes_read: u64,
-    /// Nodes that only give their digest.
-    pub nodes_digest: u64,
     /// Of a thousand calls, how many read.
     pub reads_per_mille: u32,
     /// Of a thousand calls, how many have several items.
@@ -51,7 +49,6 @@ impl Default for Config {
             processes: 16,
             accounts: 200,
             nodes_read: 3,
-            nodes_digest: 0,
             reads_per_mille: 150,
             batches_per_mille: 100,
             unknown_per_mille: 20,

@@ -101,7 +101,7 @@ impl Synthetic {
     }
 
     fn begin(&mut self) {
-        let nodes = (1..=self.config.nodes_read + self.config.nodes_digest).collect();
+        let nodes = (1..=self.config.nodes_read).collect();
         let run = RunFacts {
             seed: self.config.seed,
             command: format!(
