@@ -299,7 +299,7 @@ impl Run {
         writeln!(out, "{}", options.command_across(topology))?;
         let summary = carry_out_across(&options, topology)?;
         say(&summary, &mut out)?;
-        writeln!(out, "{}", options.dir.join("report.html").display())?;
+        writeln!(out, "{}", options.dir.display())?;
         Ok(ExitCode::from(code(summary.report.verdict)))
     }
 }

@@ -11,6 +11,7 @@ mod last;
 mod load;
 mod options;
 mod settle;
+mod timeline;
 mod watch;
 
 use std::collections::BTreeMap;
@@ -36,7 +37,6 @@ use crate::history::{Facts, Function, Recorder, RunFacts, Value};
 use crate::hosts::{Cluster, Layout, Output};
 use crate::nemesis::{self, Field};
 use crate::payers::Payers;
-use crate::report;
 use crate::settlements::Settlements;
 use crate::workload::Gate;
 
@@ -95,7 +95,7 @@ pub(crate) async fn run_across(options: &Options, topology: Topology) -> anyhow:
     summary.command = options.command_across(topology);
     summary.was_interrupted = !is_whole;
     folder::save(options, &summary)?;
-    report::write(&options.dir, &summary)?;
+    timeline::write(&options.dir).context("timeline.txt")?;
     Ok(summary)
 }
 
