@@ -82,30 +82,6 @@ impl Keys {
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
-
-    /// Of those of round one: false when [`round_two`] will name nothing, so that the entry need not be read again.
-    pub fn lead_to_more(&self) -> bool {
-        !self.pendings.is_empty()
-            || self.due.is_some()
-            || self.records.contains(&Row::Overdrafts.key())
-    }
-
-    /// Orders every list and drops repetitions: what a batched lookup wants.
-    pub fn sort_dedup(&mut self) {
-        fn tidy<T: Ord>(list: &mut Vec<T>) {
-            list.sort_unstable();
-            list.dedup();
-        }
-        tidy(&mut self.accounts);
-        tidy(&mut self.transfers);
-        tidy(&mut self.pendings);
-        tidy(&mut self.ledgers);
-        tidy(&mut self.records);
-        tidy(&mut self.namespaces);
-        tidy(&mut self.settings);
-        tidy(&mut self.account_times);
-        tidy(&mut self.transfer_times);
-    }
 }
 
 /// The keys that stand in the entry itself. `clock` is that of the state before the entry.

@@ -170,11 +170,6 @@ impl Crash {
         self.writes.iter().for_each(|write| seen.apply(write));
         MemoryDisk::from_parts(durable, seen)
     }
-
-    /// The image in which everything survived, synced or not.
-    pub fn image_with_everything(&self) -> MemoryDisk {
-        self.image(self.names.len(), |_| Survival::Whole)
-    }
 }
 
 /// What is left of a write that was not synced.

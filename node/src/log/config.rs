@@ -104,8 +104,6 @@ pub struct OpenReport {
     pub torn_bytes_cut: u64,
     /// Bytes of whole records not proven durable, written and synced once more.
     pub bytes_rewritten: u64,
-    /// Segments that held purged entries only and went back to the pool.
-    pub segments_recycled: u64,
     /// What [`super::Log::open_before_damage`] cut the log before.
     pub damage: Option<Damage>,
 }
@@ -125,8 +123,6 @@ pub struct Stats {
     pub spare_segments: u64,
     /// Syncs of record batches since the log was opened.
     pub sync_count: u64,
-    /// Time spent in them, ns.
-    pub sync_nanoseconds: u64,
     /// The longest of them, ns.
     pub sync_nanoseconds_max: u64,
     /// Median of the syncs of the last seconds; `None` when there were too few.

@@ -135,7 +135,6 @@ pub(super) fn recover(disk: &Arc<dyn Disk>, config: &Config) -> Result<Recovered
         None => Vec::new(),
     };
     report.segments = replay.index.segment_count();
-    report.segments_recycled = obsolete.len() as u64;
     report.records = replay.records;
     report.entries = match (
         replay.positions.first_index(),

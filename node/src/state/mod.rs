@@ -13,7 +13,6 @@ mod offline;
 mod tests;
 
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread::JoinHandle;
@@ -127,7 +126,6 @@ pub struct Handle {
     jobs: Jobs,
     applied: watch::Receiver<Option<u64>>,
     failure: watch::Receiver<Option<String>>,
-    asked: Arc<AtomicU64>,
     store: Arc<dyn Store>,
     newer: Arc<OnceLock<u16>>,
     fatal: Arc<OnceLock<FatalEntry>>,
@@ -159,7 +157,6 @@ pub fn start(
         jobs: Jobs::Queued(jobs),
         applied,
         failure,
-        asked: Arc::default(),
         store,
         newer,
         fatal,
@@ -176,7 +173,6 @@ pub fn start_inline(backend: Box<dyn Backend>, store: Arc<dyn Store>) -> Handle 
         failure: worker.failure.subscribe(),
         jobs: Jobs::Inline(Arc::new(Mutex::new(Some(worker)))),
         applied,
-        asked: Arc::default(),
         store,
     }
 }
@@ -217,14 +213,8 @@ impl Handle {
         self.fatal.get()
     }
 
-    /// How often [`Handle::wait_applied`] was called: while it rises, somebody cares how soon entries are applied here.
-    pub fn asked_count(&self) -> u64 {
-        self.asked.load(Ordering::Relaxed)
-    }
-
     /// Waits until the entry at `index` is applied.
     pub async fn wait_applied(&self, index: u64) -> Result<(), Error> {
-        self.asked.fetch_add(1, Ordering::Relaxed);
         let mut applied = self.applied.clone();
         applied
             .wait_for(|at| at.is_some_and(|at| at >= index))

@@ -33,11 +33,6 @@ impl DigestRings {
         })
     }
 
-    /// The newest multiple of the interval.
-    pub(crate) fn last_spaced(&self) -> Option<(LogId, u128)> {
-        self.spaced.back().copied()
-    }
-
     /// The newest `count` of each ring, as index and digest, ascending.
     pub(crate) fn newest(&self, count: usize) -> Vec<(u64, u128)> {
         let rings = [&self.every, &self.spaced].into_iter();

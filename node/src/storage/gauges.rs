@@ -21,8 +21,6 @@ pub struct FamilyGauge {
 pub struct Gauges {
     /// Memory of all windows.
     pub window_bytes: usize,
-    /// Transfers in all windows.
-    pub window_transfers: usize,
     /// Sealed windows whose run is not committed.
     pub sealed_windows: usize,
     /// How often the apply thread had to wait for a run.
@@ -79,11 +77,6 @@ pub(crate) fn read(shared: &Shared) -> Result<Gauges, Error> {
             .windows
             .iter()
             .map(|(window, _)| window.memory_bytes())
-            .sum(),
-        window_transfers: published
-            .windows
-            .iter()
-            .map(|(window, _)| window.transfer_count())
             .sum(),
         sealed_windows: lock(&shared.queue).unwritten,
         apply_waits: load(&counters.apply_waits),

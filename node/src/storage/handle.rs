@@ -125,11 +125,6 @@ impl Handle {
         lock(&self.shared.digests).newest(count)
     }
 
-    /// The newest entry whose digest is kept, with that digest: what to offer a peer for comparison.
-    pub fn last_digest(&self) -> Option<(LogId, u128)> {
-        lock(&self.shared.digests).last_spaced()
-    }
-
     /// Keeps in mind that `error` was met, if it is damage.
     pub fn note_damage(&self, error: &Error) {
         self.shared.damage.note(error);

@@ -2,7 +2,7 @@
 
 use farthing_ledger::{AccountId, Balances, Event, EventBody, EventFilter, Transfer, TransferRow};
 
-use super::id::{format_id, parse_id};
+use super::id::parse_id;
 use super::query::balances_to_wire;
 use super::{Violations, account, ledger, record, transfer};
 use crate::error::FieldError;
@@ -49,18 +49,6 @@ pub fn filter_from_wire(message: &v1::EventFilter) -> Result<EventFilter, Vec<Fi
         code: Some(code).filter(|code| *code != 0),
         kinds,
     })
-}
-
-/// The reverse of [`filter_from_wire`].
-#[must_use]
-pub fn filter_to_wire(filter: &EventFilter) -> v1::EventFilter {
-    let kinds = (0..8).filter(|kind| filter.kinds >> kind & 1 == 1);
-    v1::EventFilter {
-        account_ids: filter.accounts.iter().map(|id| format_id(id.0)).collect(),
-        ledger: filter.ledger.unwrap_or_default(),
-        code: filter.code.unwrap_or_default().into(),
-        kinds: kinds.collect(),
-    }
 }
 
 /// A transfer that took place; `scale` is its ledger's.
@@ -134,16 +122,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn filters_come_back() {
+    fn a_filter_is_read() {
+        let message = v1::EventFilter {
+            account_ids: [3, 9].map(crate::convert::id::format_id).into(),
+            ledger: 840,
+            code: 7,
+            kinds: vec![0, 1, 5],
+        };
         let filter = EventFilter {
             accounts: vec![AccountId(3), AccountId(9)],
             ledger: Some(840),
             code: Some(7),
             kinds: 0b10_0011,
         };
-        assert_eq!(filter_from_wire(&filter_to_wire(&filter)).unwrap(), filter);
-        let all = EventFilter::default();
-        assert_eq!(filter_from_wire(&filter_to_wire(&all)).unwrap(), all);
+        assert_eq!(filter_from_wire(&message).unwrap(), filter);
+        let all = filter_from_wire(&v1::EventFilter::default()).unwrap();
+        assert_eq!(all, EventFilter::default());
     }
 
     #[test]

@@ -138,16 +138,6 @@ impl Policy {
         Self { stage, ..self }
     }
 
-    /// One stage back.
-    #[must_use]
-    pub fn demoted(self) -> Self {
-        let stage = match self.stage {
-            Stage::Active => Stage::Shadow,
-            Stage::Shadow | Stage::Draft => Stage::Draft,
-        };
-        Self { stage, ..self }
-    }
-
     /// What costs least for an amount and a probability of fraud in millionths, whatever the stage. Of equals it is the one that
     /// hinders least.
     pub fn advice(&self, score: u32, amount: u128) -> Decision {
@@ -220,7 +210,6 @@ mod tests {
         assert_eq!(stages, [Stage::Draft, Stage::Shadow, Stage::Active]);
         let effects = [draft, shadow, active].map(|policy| policy.effect(Decision::Deny));
         assert_eq!(effects, [Decision::Allow, Decision::Allow, Decision::Deny]);
-        assert_eq!(active.demoted().demoted(), draft);
         let wrong = Costs {
             denial_share: MILLION + 1,
             ..COSTS

@@ -130,7 +130,6 @@ impl Writer {
         let mut state = self.shared.lock();
         state.sync_times.push(ended, took);
         state.stats.sync_count += 1;
-        state.stats.sync_nanoseconds += nanoseconds;
         state.stats.sync_nanoseconds_max = state.stats.sync_nanoseconds_max.max(nanoseconds);
         Ok(())
     }

@@ -201,16 +201,6 @@ impl Reader {
             Some((read_number(key)?, current::read_namespace(value)?))
         })
     }
-
-    /// Every setting that was changed, by number.
-    ///
-    /// # Errors
-    /// As [`Reader::all_accounts`].
-    pub fn all_settings(&self) -> Result<CurrentRows<'_, (u32, u64)>, Error> {
-        self.current_rows(&[current::TAG_SETTING], |key, value| {
-            Some((read_number(key)?, current::read_setting(value)?))
-        })
-    }
 }
 
 fn read_record(key: &[u8], value: &[u8]) -> Option<(RecordKey, Record)> {
