@@ -98,9 +98,6 @@ pub(super) struct BenchArgs {
     /// Background subscribers that follow all events at full speed.
     #[arg(long, default_value_t = 0, value_name = "COUNT")]
     subscribers: u64,
-    /// Subscribers that connect and stop reading, to check that they slow nothing down.
-    #[arg(long, default_value_t = 0, value_name = "COUNT")]
-    stuck_subscribers: u64,
     /// Random seed for accounts and amounts.
     #[arg(long, default_value_t = 1, value_name = "NUMBER")]
     seed: u64,
@@ -142,7 +139,6 @@ impl BenchArgs {
             rate: self.rate,
             queries: self.queries,
             subscribers: self.subscribers,
-            stuck_subscribers: self.stuck_subscribers,
             seed: self.seed,
         };
         globals.check_history().await?;
@@ -152,7 +148,7 @@ impl BenchArgs {
             true => Some(globals.layout().existing()?),
             false => None,
         };
-        let report = bench::run_traffic(
+        let report = bench::run(
             &options,
             Traffic::new(self.mix, self.account_distribution).with_open_streams(self.open_streams),
             async |connections| connect::connect_with(&way, globals.deadline, connections).await,

@@ -8,9 +8,6 @@ use serde::Serialize;
 /// Largest latency told apart, in microseconds: ten minutes, longer than any deadline that makes sense.
 const LATENCY_US_MAX: u64 = 600_000_000;
 
-/// Points of a distribution between one share of slowest calls and half of it.
-const DISTRIBUTION_STEPS: u32 = 5;
-
 /// Collects latencies. Percentiles are exact to three significant digits.
 #[derive(Clone, Debug)]
 pub struct Latencies {
@@ -30,15 +27,6 @@ pub struct LatencyUs {
     pub p999: u64,
     /// The slowest.
     pub max: u64,
-}
-
-/// A point of a distribution: this share of the calls took at most so long.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct Quantile {
-    /// Share of the calls, 0 to 1.
-    pub quantile: f64,
-    /// In microseconds.
-    pub us: u64,
 }
 
 impl Default for Latencies {
@@ -81,18 +69,6 @@ impl Latencies {
     /// Forgets everything, and keeps the memory.
     pub fn clear(&mut self) {
         self.histogram.reset();
-    }
-
-    /// The whole distribution, finer towards the slowest: about a hundred points for a million calls.
-    #[must_use]
-    pub fn distribution(&self) -> Vec<Quantile> {
-        let points = self.histogram.iter_quantiles(DISTRIBUTION_STEPS);
-        points
-            .map(|point| Quantile {
-                quantile: point.quantile_iterated_to(),
-                us: point.value_iterated_to(),
-            })
-            .collect()
     }
 
     /// The percentiles; zeros when nothing was collected.
@@ -138,28 +114,12 @@ mod tests {
     }
 
     #[test]
-    fn the_distribution_ends_with_the_slowest() {
-        let mut latencies = Latencies::new();
-        for ms in 1..=1_000 {
-            latencies.record(Duration::from_millis(ms));
-        }
-        let points = latencies.distribution();
-        assert!(points.is_sorted_by(|a, b| a.quantile <= b.quantile && a.us <= b.us));
-        let last = points.last().unwrap();
-        assert!(
-            last.us >= 1_000_000 && (last.quantile - 1.0).abs() < 1e-9,
-            "{last:?}"
-        );
-        assert!((20..200).contains(&points.len()), "{}", points.len());
-        latencies.clear();
-        assert_eq!((latencies.count(), latencies.distribution().len()), (0, 0));
-    }
-
-    #[test]
     fn empty_is_zero_and_huge_is_kept() {
         let mut latencies = Latencies::new();
         assert_eq!(latencies.percentiles(), LatencyUs::default());
         latencies.record(Duration::from_secs(10_000));
         assert!(latencies.percentiles().max >= LATENCY_US_MAX);
+        latencies.clear();
+        assert_eq!(latencies.count(), 0);
     }
 }

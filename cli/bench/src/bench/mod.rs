@@ -7,7 +7,7 @@
 //! figures can be laid side by side. Questions can be asked meanwhile, and subscribers follow the events. A run makes
 //! accounts of its own, so it can be repeated on any cluster.
 //!
-//! Start reading at [`run_traffic`].
+//! Start reading at [`run()`].
 
 mod accounts;
 mod bulk;
@@ -42,7 +42,7 @@ pub use options::{BenchOptions, IdOrder, TRANSFERS_MAX};
 pub use report::{
     BenchReport, FollowReport, PhaseReport, QueryReport, TrafficReport, WalletReport,
 };
-pub use run::{run, run_traffic};
+pub use run::run;
 pub use shape::Shape;
 pub use timeline::{Timeline, Window};
 pub use traffic::{AccountDistribution, Mix, Traffic};

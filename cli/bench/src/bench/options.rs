@@ -73,8 +73,6 @@ pub struct BenchOptions {
     pub queries: u64,
     /// Subscribers that follow the events meanwhile.
     pub subscribers: u64,
-    /// Subscribers that stop reading as soon as they are served.
-    pub stuck_subscribers: u64,
     /// Seed of accounts and amounts.
     pub seed: u64,
 }
@@ -102,7 +100,6 @@ impl Default for BenchOptions {
             rate: None,
             queries: 0,
             subscribers: 0,
-            stuck_subscribers: 0,
             seed: 1,
         }
     }
@@ -157,7 +154,6 @@ impl BenchOptions {
         in_range("callers", self.callers, 0..=100_000)?;
         in_range("queries", self.queries, 0..=100_000)?;
         in_range("subscribers", self.subscribers, 0..=256)?;
-        in_range("stuck-subscribers", self.stuck_subscribers, 0..=900)?;
         in_range("rate", self.rate.unwrap_or(1), 1..=1_000_000_000)?;
         if self.shape.needs_rate() && (self.rate.is_none() || self.duration_s.is_none()) {
             let what = "this shape requires --rate, and --duration instead of --transfer-count";

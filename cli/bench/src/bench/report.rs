@@ -11,7 +11,7 @@ use super::nodes::{NodeCost, tenths};
 use super::options::BenchOptions;
 use super::timeline::Timeline;
 use super::traffic::Traffic;
-use crate::latency::{LatencyUs, Quantile};
+use crate::latency::LatencyUs;
 use crate::output::{self, Report, Table};
 
 const DISK_PER_TRANSFER: &str = "disk per transfer";
@@ -77,8 +77,6 @@ pub struct BenchReport {
     pub phases: Vec<PhaseReport>,
     /// What the phases say together.
     pub finding: Option<Finding>,
-    /// The whole distribution of latency.
-    pub latency_distribution: Vec<Quantile>,
     /// Throughput and latency over time.
     pub timeline: Timeline,
     /// Questions answered meanwhile; `None` when none were asked.
@@ -266,7 +264,7 @@ pub struct WalletReport {
     pub reads: u64,
 }
 
-/// The result of [`run_traffic`](super::run_traffic).
+/// The result of [`run`](super::run()).
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct TrafficReport {

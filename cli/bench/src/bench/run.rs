@@ -34,20 +34,6 @@ use crate::output;
 /// fails with.
 pub async fn run(
     options: &BenchOptions,
-    connect: impl AsyncFn(usize) -> Result<Client, Failure>,
-    health: impl AsyncFn() -> ClusterHealth,
-    stop: impl Future<Output = ()> + Send + 'static,
-) -> Result<BenchReport, Failure> {
-    let report = run_traffic(options, Traffic::default(), connect, health, stop).await?;
-    Ok(report.bench)
-}
-
-/// Like [`run()`], with a choice of operations and account distribution.
-///
-/// # Errors
-/// As for [`run()`].
-pub async fn run_traffic(
-    options: &BenchOptions,
     traffic: Traffic,
     connect: impl AsyncFn(usize) -> Result<Client, Failure>,
     health: impl AsyncFn() -> ClusterHealth,
@@ -130,13 +116,9 @@ async fn measure(
         _ => Flushed::default(),
     };
     let stored_before = flush().await;
-    let subscribers = match options.subscribers + options.stuck_subscribers {
+    let subscribers = match options.subscribers {
         0 => None,
-        _ => {
-            let client = connect(1).await?;
-            let (following, stuck) = (options.subscribers, options.stuck_subscribers);
-            Some(Subscribers::start(client, following, stuck).await?)
-        }
+        count => Some(Subscribers::start(connect(1).await?, count).await?),
     };
     let workload = Arc::new(Workload::new(
         options,
@@ -202,7 +184,6 @@ async fn measure(
         elapsed_us: us(whole.elapsed()),
         phases: if phases.len() > 1 { phases } else { Vec::new() },
         finding,
-        latency_distribution: whole.latencies.distribution(),
         timeline: counted.timeline,
         queries: answered.map(|answered| QueryReport {
             count: answered.latencies.count(),

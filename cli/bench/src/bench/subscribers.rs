@@ -1,9 +1,9 @@
-//! Subscribers beside the transfers: some that follow as fast as they can, some that never read.
+//! Subscribers beside the transfers, which follow as fast as they can.
 
 use std::time::{Duration, Instant};
 
 use farthing_client::Client;
-use farthing_client::events::{EventsOptions, PackedSubscription};
+use farthing_client::events::EventsOptions;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -36,31 +36,22 @@ pub(super) struct Followed {
 pub(super) struct Subscribers {
     client: Client,
     following: JoinSet<Result<Followed, Failure>>,
-    /// Each holds its connection and reads nothing.
-    stuck: Vec<PackedSubscription>,
     end: watch::Sender<Option<u64>>,
 }
 
 impl Subscribers {
-    /// Subscribes from now on, `following` that read and `stuck` that take one part each and then none.
-    pub(super) async fn start(client: Client, following: u64, stuck: u64) -> Result<Self, Failure> {
+    /// Subscribes `following` times, from now on.
+    pub(super) async fn start(client: Client, following: u64) -> Result<Self, Failure> {
         let from = client.newest_sequence().await.map_err(failure)? + 1;
         let (end, ends) = watch::channel(None);
         let mut subscribers = Self {
             client,
             following: JoinSet::new(),
-            stuck: Vec::new(),
             end,
         };
         for _ in 0..following {
             let (client, ends) = (subscribers.client.clone(), ends.clone());
             subscribers.following.spawn(follow(client, from, ends));
-        }
-        for _ in 0..stuck {
-            let options = EventsOptions::default();
-            let mut subscription = subscribers.client.packed_events(options);
-            subscription.next().await.map_err(failure)?;
-            subscribers.stuck.push(subscription);
         }
         Ok(subscribers)
     }
@@ -95,7 +86,6 @@ impl Subscribers {
         all.late = all
             .last_at
             .map_or(Duration::ZERO, |at| at.saturating_duration_since(ended));
-        drop(self.stuck);
         Ok(all)
     }
 }

@@ -37,7 +37,7 @@ pub enum Mix {
     Metered,
 }
 
-/// The settings that [`run_traffic`](super::run_traffic) takes in addition to [`BenchOptions`].
+/// The settings that [`run`](super::run()) takes in addition to [`BenchOptions`].
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct Traffic {
