@@ -105,7 +105,7 @@ impl Synthetic {
         let run = RunFacts {
             seed: self.config.seed,
             command: format!(
-                "jepsen synthetic --operations {} --seed {}",
+                "synthetic: {} operations, seed {}",
                 self.config.operations, self.config.seed
             ),
             nodes,
