@@ -58,7 +58,7 @@ fn timeout_is_an_alias_of_patience_except_for_webhooks() {
 
 #[test]
 fn role_list_shows_current_roles_and_assignments() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     assert_eq!(cluster.json(["role", "list"]), json!([]));
     cluster.ok(["role", "set", "shop", "read"]);
     cluster.ok(["role", "set", "old", "read"]);

@@ -186,7 +186,10 @@ fn a_backup_that_followed_is_restored_to_any_change() {
 #[test]
 fn a_restored_cluster_of_three_goes_on_and_damage_is_found() {
     let cluster = Cluster::start();
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/sample/payments.csv");
+    let sample = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../cluster/sample/payments.csv"
+    );
     cluster.ok(["import", sample]);
     let place = cluster.path().join("backups");
     let named = place.to_str().unwrap();
@@ -241,7 +244,10 @@ fn a_restored_cluster_of_three_goes_on_and_damage_is_found() {
 #[test]
 fn one_node_of_three_goes_on_when_it_is_told_to() {
     let cluster = Cluster::start();
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/sample/payments.csv");
+    let sample = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../cluster/sample/payments.csv"
+    );
     cluster.ok(["import", sample]);
     let refused = cluster.run(["cluster", "recover", "1", "--confirm", "x"]);
     assert_eq!(refused.status.code(), Some(2), "while it serves");
@@ -338,7 +344,7 @@ fn one_node_of_three_goes_on_when_it_is_told_to() {
 
 #[test]
 fn the_log_is_kept_while_bases_are_taken() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     cluster.open_ledger("840", "USD");
     let place = cluster.path().join("backups");
     // One base after another: somebody who waited for them would never come to the log.

@@ -136,7 +136,7 @@ fn whoever_is_revoked_is_out_within_five_seconds() {
 
 #[test]
 fn who_has_no_certificate_is_told_what_to_do() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let endpoint = cluster.way().endpoints[0].clone();
     // From elsewhere, where no certificate is found by itself.
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_farthing"))
@@ -170,7 +170,7 @@ fn a_cluster_without_certificates_is_made_aloud() {
 /// An edge looks at its folder as a node does.
 #[test]
 fn whoever_is_revoked_is_out_at_edges_too() {
-    let (cluster, runtime) = prepared("berlin");
+    let (cluster, runtime) = prepared(1, "berlin");
     let edge = Edge::start(&cluster, "127.0.0.1:0");
     let way = as_client(&cluster, "stranger");
     let paying = runtime.block_on(async {

@@ -4,7 +4,7 @@ use super::support::Cluster;
 
 #[test]
 fn money_moves_by_typed_amounts() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     cluster.open_ledger("840", "USD");
     let again = cluster.open_ledger("840", "USD");
     assert!(again.contains("already exists"), "{again}");
@@ -101,7 +101,7 @@ fn money_moves_by_typed_amounts() {
 
 #[test]
 fn bad_rows_stop_an_import_or_are_left_out() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let file = cluster.path().join("bad.csv");
     let text = "payment_id,time,customer_id,terminal_id,amount\n\
                 1,2024-01-01T00:00:00Z,1,1,1.00\n\

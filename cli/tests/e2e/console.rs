@@ -64,7 +64,7 @@ impl Console {
 
 #[test]
 fn the_console_shows_what_there_is_to_whoever_has_its_key() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     cluster.open_ledger("840", "USD");
     cluster.ok([
         "account", "create", "--id", "1", "--ledger", "840", "--code", "10",

@@ -11,7 +11,7 @@ use super::support::Cluster;
 const PAY: &str = "transfer create --debit 1 --credit 2 --ledger 7 --code 1 --amount 100.00";
 
 fn bank() -> Cluster {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     cluster.open_ledger("7", "EUR");
     for id in 1..=2 {
         cluster.ok(format!("account create --ledger 7 --code 1 --id {id}").split(' '));
@@ -214,7 +214,7 @@ fn an_ordinary_role_cannot_touch_the_holds_and_accounts_of_payouts() {
 
 #[test]
 fn a_consumer_cannot_move_the_cursor_of_another() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     enrol(&cluster, "shop", "follow ledgers=7");
     enrol(&cluster, "books", "follow");
     tokio::runtime::Runtime::new().unwrap().block_on(async {

@@ -37,7 +37,10 @@ fn a_directory_is_shown_unchanged_and_damage_is_found() {
         ("FARTHING_NODE_LOG_SEGMENT_BYTES", "8388608"),
         ("FARTHING_NODE_RUN_INTERVAL_MS", "100"),
     ]);
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/sample/payments.csv");
+    let sample = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../cluster/sample/payments.csv"
+    );
     cluster.ok(["import", sample]);
     let level = cluster.wait_until_level();
     let applied = level["nodes"][0]["applied_index"].as_u64();
@@ -143,7 +146,7 @@ fn a_directory_is_shown_unchanged_and_damage_is_found() {
 
 #[test]
 fn a_configuration_is_checked_as_the_node_would() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let file = cluster.path().join("cluster/node-1/node.toml");
     let path = file.to_str().unwrap();
     let said = cluster.ok(["config", "check", path]);

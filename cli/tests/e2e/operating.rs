@@ -7,7 +7,10 @@ use super::payments::assert_books;
 use super::support::{Cluster, leader, nodes};
 
 fn sample() -> &'static Path {
-    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/sample/payments.csv"))
+    Path::new(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../cluster/sample/payments.csv"
+    ))
 }
 
 #[test]
@@ -121,7 +124,7 @@ fn commands_may_be_run_twice() {
 
 #[test]
 fn a_directory_of_another_size_is_refused() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let output = cluster.run(["cluster", "up", "--nodes", "5"]);
     assert_eq!(output.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&output.stderr).contains("[USAGE]"));
@@ -218,7 +221,7 @@ fn a_short_measurement_balances() {
 
 #[test]
 fn the_wallet_mix_hits_balance_limits_and_recognises_retries() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let command = "bench --mix wallet --account-distribution zipfian --account-count 9000 \
         --transfer-count 10000 --transfer-batch-size 250 --warmup 1000";
     let report = cluster.json(command.split(' '));

@@ -13,7 +13,7 @@ fn rows_with_the_amount(output: &str) -> usize {
 
 #[test]
 fn lines_from_a_pipe_do_what_a_shell_would() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let run = |arguments: &[&str], lines: &str| {
         let mut repl = Driven::piped(cluster.command_of(&[&["repl"], arguments].concat()));
         repl.write(lines);

@@ -59,7 +59,7 @@ fn permissions_through_a_follower() {
 }
 
 fn permissions(is_forwarded: bool) {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(if is_forwarded { 3 } else { 1 }, &[]);
     let runtime = Runtime::new().unwrap();
     cluster.ok(["cert", "client", "shop"]);
     let mut way = super::certificates::as_client(&cluster, "shop");
@@ -218,7 +218,7 @@ fn rate_limit_through_a_follower() {
 }
 
 fn rate_limit(is_forwarded: bool) {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(if is_forwarded { 3 } else { 1 }, &[]);
     cluster.ok(["cert", "client", "slow"]);
     cluster.ok(["role", "set", "all", "transfer,read,open_accounts"]);
     cluster.ok([
@@ -256,7 +256,7 @@ fn rate_limit(is_forwarded: bool) {
 
 #[test]
 fn a_backup_ends_with_the_right_to_it() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     cluster.ok([
         "bench",
         "--account-count",

@@ -17,7 +17,7 @@ const EUR: u32 = 978;
 
 #[test]
 fn a_surplus_that_waits_for_its_rail_is_moved_once_also_when_it_is_divided() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let rail = rail_account("sweep", EUR);
     let client = runtime.block_on(async {
@@ -84,7 +84,7 @@ fn a_surplus_that_waits_for_its_rail_is_moved_once_also_when_it_is_divided() {
 
 #[test]
 fn a_way_that_no_rail_can_take_is_refused_with_the_rules() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         prepare(&cluster.way().client().connect().await.unwrap()).await;
@@ -105,7 +105,7 @@ fn a_way_that_no_rail_can_take_is_refused_with_the_rules() {
 
 #[test]
 fn payments_that_wait_for_each_other_are_settled_with_a_look() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();

@@ -79,7 +79,7 @@ fn rules(cost_eur: u64) -> String {
 
 #[test]
 fn an_empty_pool_is_filled_once_and_within_the_limits() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let client = runtime.block_on(async {
         let client = cluster
@@ -199,7 +199,7 @@ fn an_empty_pool_is_filled_once_and_within_the_limits() {
 #[test]
 fn payments_that_wait_for_each_other_are_settled_together() {
     const PEOPLE: u128 = 40;
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();
@@ -345,7 +345,7 @@ impl Mover for Struck {
 
 #[test]
 fn nothing_begins_behind_a_stop_within_the_same_look() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();
@@ -373,7 +373,7 @@ fn a_payment_is_queued_when_others_have_taken_the_places_that_were_free() {
     use farthing_client::{RecordFlags, RecordItem, VERSION_ABSENT};
     use farthing_treasury::queue::QUEUE_NAMESPACE;
 
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();

@@ -15,7 +15,7 @@ use crate::e2e::support::succeeded;
 const SECRET: &str = "s3cret-of-the-sink";
 
 #[test]
-fn tls_sasl_codecs_size_limits_and_retention() {
+fn tls_sasl_codecs_size_limits_retention_and_decoded_events() {
     let cluster = with_a_ledger();
     cluster.ok("bench --account-count 100 --transfer-count 2000".split(' '));
     certify(cluster.path());
@@ -142,15 +142,15 @@ fn tls_sasl_codecs_size_limits_and_retention() {
             "{output:?}"
         );
     }
+
+    // A broker takes longer to start than this takes to run.
+    decoded_events_resume_from_the_partition(&brokers);
 }
 
-#[test]
-fn decoded_events_resume_from_the_partition() {
-    let (cluster, port) = (with_a_ledger(), free_port());
-    let _kafka = Program::kafka(port, &cluster.path().join("kafka"));
-    let brokers = format!("127.0.0.1:{port}");
+fn decoded_events_resume_from_the_partition(brokers: &str) {
+    let cluster = with_a_ledger();
     let messages = super::decoded::check(&cluster, &format!("kafka --brokers {brokers}"), || {
-        super::servers::read("read_kafka.py", &[&brokers, "farthing"])
+        super::servers::read("read_kafka.py", &[brokers, "farthing"])
     });
     assert_eq!(
         messages[0]["headers"]["ce_type"],

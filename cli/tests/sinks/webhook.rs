@@ -6,6 +6,7 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use farthing_client::{Account, AccountId};
 use serde_json::Value;
 
 use super::running::Running;
@@ -89,7 +90,7 @@ pub(crate) fn id(event: &Value) -> u64 {
 
 /// A cluster whose first event is that of a ledger.
 pub(super) fn with_a_ledger() -> Cluster {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let ledger = ["978", "--currency", "EUR", "--scale", "2"];
     cluster.ok([&["ledger", "create"][..], &ledger].concat());
     cluster
@@ -138,12 +139,16 @@ fn events_go_over_https_to_whom_the_system_trusts_alone() {
 #[test]
 fn a_receiver_that_fails_has_all_events_and_dead_letters_are_kept() {
     let cluster = with_a_ledger();
-    for account in 1..=40 {
-        let account = account.to_string();
-        cluster.ok([
-            "account", "create", "--id", &account, "--ledger", "978", "--code", "1",
-        ]);
-    }
+    let accounts = (1..=40).map(|id| Account {
+        id: AccountId(id),
+        ledger: 978,
+        code: 1,
+        ..Account::default()
+    });
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let client = cluster.way().client().connect().await.unwrap();
+        client.create_accounts(accounts.collect()).await.unwrap();
+    });
     let receiver = Receiver::start(cluster.path());
     let dead = cluster.path().join("dead");
     // Two events in the middle of the batches are never taken.

@@ -36,7 +36,7 @@ fn terms() -> Terms {
 
 #[test]
 fn a_netted_payment_that_also_falls_back_is_charged_once() {
-    let (cluster, runtime) = prepared("berlin");
+    let (cluster, runtime) = prepared(1, "berlin");
     runtime.block_on(async {
         let (admin, gateway) = clients(&cluster).await;
         let at = crate::port::free_address();
@@ -70,7 +70,7 @@ fn a_netted_payment_that_also_falls_back_is_charged_once() {
 
 #[test]
 fn a_retry_without_permission_does_not_deny_an_unheard_payment() {
-    let (cluster, runtime) = prepared("berlin");
+    let (cluster, runtime) = prepared(1, "berlin");
     runtime.block_on(async {
         let (admin, _) = clients(&cluster).await;
         let at = crate::port::free_address();
@@ -96,7 +96,7 @@ fn a_retry_without_permission_does_not_deny_an_unheard_payment() {
 
 #[test]
 fn fallbacks_count_against_caps_across_a_crash() {
-    let (cluster, runtime) = prepared("berlin");
+    let (cluster, runtime) = prepared(1, "berlin");
     runtime.block_on(async {
         let (admin, gateway) = clients(&cluster).await;
         let at = crate::port::free_address();
@@ -129,7 +129,7 @@ fn fallbacks_count_against_caps_across_a_crash() {
 
 #[test]
 fn only_its_edge_may_end_a_reservation() {
-    let (cluster, runtime) = prepared("berlin");
+    let (cluster, runtime) = prepared(1, "berlin");
     cluster.ok(["cert", "edge", "paris"]);
     cluster.ok(["role", "assign", "edge/paris", "edge"]);
     runtime.block_on(async {

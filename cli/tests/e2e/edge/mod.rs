@@ -62,7 +62,7 @@ async fn spent(client: &Client) -> (u128, u128) {
 
 #[test]
 fn what_an_edge_accepts_is_paid_once_whoever_is_killed() {
-    let (cluster, runtime) = prepared("berlin");
+    let (cluster, runtime) = prepared(3, "berlin");
     let _within = runtime.enter();
     let connect = |name| {
         let way = as_client(&cluster, name);
@@ -243,7 +243,7 @@ fn what_an_edge_accepts_is_paid_once_whoever_is_killed() {
 
 #[test]
 fn verdicts_come_out_the_same_again_from_the_ledgers_events() {
-    let (cluster, runtime) = prepared("paris");
+    let (cluster, runtime) = prepared(1, "paris");
     let _within = runtime.enter();
     let way = as_client(&cluster, "admin");
     let admin = runtime.block_on(async { way.client().connect().await.unwrap() });

@@ -84,8 +84,8 @@ pub(crate) fn metrics(cluster: &Cluster) -> String {
 }
 
 /// What an edge and those who pay there need: accounts, certificates, a role.
-pub(crate) fn prepared(name: &str) -> (Cluster, Runtime) {
-    let cluster = Cluster::start();
+pub(crate) fn prepared(nodes: usize, name: &str) -> (Cluster, Runtime) {
+    let cluster = Cluster::start_nodes(nodes, &[]);
     cluster.open_ledger("31", "EUR");
     cluster.ok(["cert", "edge", name]);
     cluster.ok([

@@ -39,7 +39,7 @@ fn at_hour(hour: u64) -> Transfer {
 
 #[test]
 fn context_and_the_label_delay_survive_restarts_and_replay() {
-    let (cluster, runtime) = prepared("rome");
+    let (cluster, runtime) = prepared(1, "rome");
     let _within = runtime.enter();
     let connect = |name: &str| {
         let way = as_client(&cluster, name);

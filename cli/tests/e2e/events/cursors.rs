@@ -11,7 +11,7 @@ use super::{pay, prepare};
 
 #[test]
 fn a_consumer_whose_filter_matches_nothing_saves_its_position() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     Runtime::new().unwrap().block_on(async {
         let client = cluster.way().client().connect().await.unwrap();
         prepare(&client, 10).await;
@@ -41,7 +41,7 @@ fn a_consumer_whose_filter_matches_nothing_saves_its_position() {
 
 #[test]
 fn a_cursor_outlives_its_consumer_and_belongs_to_one() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     // Each consumer has a client and a runtime of its own, as another process has.
     let consumer = |name: &'static str| {

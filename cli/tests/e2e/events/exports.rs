@@ -20,8 +20,8 @@ fn fails(cluster: &Cluster, args: Vec<String>, status: i32) -> String {
 }
 
 /// A cluster with accounts 1 and 2 and a payment or two.
-fn with_payments(count: u64) -> Cluster {
-    let cluster = Cluster::start();
+fn with_payments(nodes: usize, count: u64) -> Cluster {
+    let cluster = Cluster::start_nodes(nodes, &[]);
     cluster.ok(words("ledger create 840 --currency USD --scale 2"));
     for id in ["1", "2"] {
         cluster.ok(words(&format!(
@@ -59,7 +59,7 @@ fn lines(path: &Path) -> Vec<String> {
 
 #[test]
 fn two_nodes_export_the_same_history_and_anybody_can_check_it() {
-    let cluster = with_payments(3);
+    let cluster = with_payments(3, 3);
     let last = size(&cluster);
     let dir = tempfile::tempdir().unwrap();
     let file = |name: &str| dir.path().join(name);
@@ -128,7 +128,7 @@ fn two_nodes_export_the_same_history_and_anybody_can_check_it() {
 
 #[test]
 fn a_proof_outlives_the_cluster_that_gave_it() {
-    let cluster = with_payments(2);
+    let cluster = with_payments(1, 2);
     let last = size(&cluster);
     let dir = tempfile::tempdir().unwrap();
     let file = |name: &str, text: &str| {
@@ -169,7 +169,7 @@ fn a_proof_outlives_the_cluster_that_gave_it() {
 
 #[test]
 fn what_a_node_signed_stays_signed_when_it_is_replaced() {
-    let cluster = with_payments(2);
+    let cluster = with_payments(3, 2);
     let last = size(&cluster);
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("history.ndjson").display().to_string();

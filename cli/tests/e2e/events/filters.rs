@@ -11,7 +11,7 @@ use super::{PATIENCE, pay, prepare};
 
 #[test]
 fn a_filter_follows_one_account_live() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     Runtime::new().unwrap().block_on(async {
         let client = cluster.way().client().connect().await.unwrap();
         prepare(&client, 10).await;

@@ -6,6 +6,11 @@ mod readings;
 use std::io::Write;
 use std::process::Stdio;
 
+use farthing_client::TransferFilter;
+use farthing_client::queries::QueryOptions;
+use futures::TryStreamExt as _;
+use tokio::runtime::Runtime;
+
 use super::payments::write_file;
 use super::support::{Cluster, nodes};
 
@@ -25,6 +30,14 @@ fn booked(cluster: &Cluster) -> usize {
 fn scenarios_book_what_they_state() {
     let cluster = one_node();
     let file = cluster.path().join("payments.csv");
+    // One connection counts after every import, which is much cheaper than a command each time.
+    let runtime = Runtime::new().unwrap();
+    let client = runtime.block_on(async { cluster.way().client().connect().await.unwrap() });
+    let count = || {
+        let transfers = client.list_transfers(TransferFilter::default(), QueryOptions::default());
+        let transfers: Vec<_> = runtime.block_on(transfers.try_collect()).unwrap();
+        transfers.len()
+    };
     let (mut ledger, mut total, mut said) = (0, 0, String::new());
     for line in include_str!("scenarios.txt")
         .lines()
@@ -59,7 +72,7 @@ fn scenarios_book_what_they_state() {
                 said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
                 total += words[2].parse::<usize>().unwrap();
                 assert_eq!(
-                    (output.status.code(), booked(&cluster)),
+                    (output.status.code(), count()),
                     (words[0].parse().ok(), total),
                     "scenario {ledger}: {line}\n{said}"
                 );

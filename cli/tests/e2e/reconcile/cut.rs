@@ -8,7 +8,7 @@ use crate::e2e::support::Cluster;
 /// Several pages, at one moment, while more transfers come in.
 #[test]
 fn what_is_read_is_one_cut() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let client = runtime.block_on(async {

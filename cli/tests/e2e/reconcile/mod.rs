@@ -18,7 +18,7 @@ const HEADER: &str = "id,amount,currency,time,description\n";
 /// Account 1 is our money at the bank, 100 and 101 are customers. Deposits 11 to 15, a payout, a hold that is open, and one
 /// that was posted in part.
 fn bank() -> Cluster {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     cluster.ok("ledger create 840 --currency EUR --scale 2".split(' '));
     for id in ["1", "100", "101"] {
         cluster.ok(format!("account create --id {id} --ledger 840 --code 10").split(' '));

@@ -18,7 +18,7 @@ const FEW: u64 = 100;
 
 #[test]
 fn what_was_posted_before_a_crash_is_not_asked_about_again() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     Runtime::new().unwrap().block_on(async {
         let client = connect(&way).await;
@@ -91,7 +91,7 @@ fn decision(number: u64) -> Decision {
 
 #[test]
 fn a_decision_that_comes_too_late_is_told_what_stands() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     Runtime::new().unwrap().block_on(async {
         let client = connect(&way).await;

@@ -32,7 +32,7 @@ fn closing() -> Transfer {
 
 #[test]
 fn a_refusal_is_told_and_answered() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     Runtime::new().unwrap().block_on(async {
         let client = connect(&way).await;
@@ -122,7 +122,7 @@ fn a_refusal_is_told_and_answered() {
 
 #[test]
 fn now_is_the_first_start_and_settings_are_checked() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     Runtime::new().unwrap().block_on(async {
         let client = connect(&way).await;

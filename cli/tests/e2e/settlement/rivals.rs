@@ -15,7 +15,7 @@ const PENDINGS: u64 = 1_000;
 
 #[test]
 fn the_newer_of_two_workers_goes_on_and_nothing_is_settled_twice() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     let asked = Arc::new(AtomicU64::new(0));
     Runtime::new().unwrap().block_on(async {

@@ -18,7 +18,7 @@ const HOUR: Duration = Duration::from_secs(3_600);
 #[test]
 fn what_expires_while_it_is_put_off_is_done_with() {
     const PUT_OFF: u64 = 200;
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     let asked = Arc::new(AtomicU64::new(0));
     Runtime::new().unwrap().block_on(async {
@@ -91,7 +91,7 @@ fn worker(
 #[test]
 fn those_put_off_hold_the_cursor_and_not_the_others() {
     const OTHERS: u64 = 3_000;
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     Runtime::new().unwrap().block_on(async {
         let client = connect(&way).await;

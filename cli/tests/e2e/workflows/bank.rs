@@ -35,7 +35,7 @@ fn worker(client: &Client, bank: &MockBank, clock: &Arc<Clock>) -> tokio::task::
 
 #[test]
 fn a_bank_pays_refuses_and_gives_back() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let bank = MockBank::start(&[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {

@@ -308,7 +308,7 @@ fn payments_are_made_once_while_workers_are_killed() {
 
 #[test]
 fn a_payment_is_looked_at_called_back_and_tried_again() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();
@@ -385,7 +385,7 @@ impl Adapter for Silent {
 
 #[test]
 fn somebody_is_told_of_a_payment_that_no_rail_decides() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();
@@ -421,7 +421,7 @@ fn somebody_is_told_of_a_payment_that_no_rail_decides() {
 
 #[test]
 fn the_first_payment_of_a_ledger_may_come_before_any_worker() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();

@@ -41,7 +41,7 @@ async fn open(client: &Client) {
 
 #[test]
 fn a_partner_is_paid_and_a_late_order_cannot_arrive() {
-    let cluster = Cluster::start();
+    let cluster = Cluster::start_nodes(1, &[]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();
