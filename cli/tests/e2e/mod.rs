@@ -42,6 +42,5 @@ mod surplus;
 mod terminal;
 mod treasury;
 mod upgrade;
-mod vectors;
 mod vocabulary;
 mod workflows;
