@@ -67,7 +67,7 @@ fn a_backup_that_followed_is_restored_to_any_change() {
     let cluster = Cluster::start();
     // The oldest base shall hold a change: with an empty one any earlier moment can be had, as an empty cluster.
     cluster.open_ledger("840", "USD");
-    let (file, rows) = named_or_made(cluster.path(), 60_000);
+    let (file, rows) = named_or_made(cluster.path(), farthing_testkit::sized(35_000, 60_000));
     let place = cluster.path().join("backups");
     let place = place.to_str().unwrap();
     let said = cluster.path().join("said");

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use farthing_client::{Account, AccountId, Client};
 use farthing_cluster::connect::Way;
+use farthing_testkit::sized;
 use tokio::runtime::Runtime;
 
 use super::edge::process::{Edge, prepared};
@@ -73,11 +74,11 @@ fn every_certificate_is_renewed_under_load_and_nothing_fails() {
     let builder = way.client().deadline(Duration::from_secs(20));
     let client = runtime.block_on(builder.connect()).unwrap();
     runtime.block_on(prepare(&client));
-    let paying: Vec<_> = (1..=4)
+    let paying: Vec<_> = (1..=sized(1_u128, 4))
         .map(|payer| runtime.spawn(pay(client.clone(), payer << 64, Arc::clone(&stop))))
         .collect();
     let all = ["node/1", "node/2", "node/3", "client/admin", "client/shop"];
-    for _ in 0..3 {
+    for _ in 0..sized(1, 3) {
         let renewed = cluster.json(["cert", "renew"].iter().chain(&all));
         assert!(renewed["certificates"].as_array().unwrap().len() >= 8);
         // Everybody connects anew to a node that starts, and to whoever leads then.
@@ -123,7 +124,7 @@ fn whoever_is_revoked_is_out_within_five_seconds() {
     });
     // A second of it is the deadline of the payment that was under way.
     assert!(begun.elapsed() < Duration::from_secs(5), "{error}");
-    let error = runtime.block_on(way.client().deadline(Duration::from_secs(10)).connect());
+    let error = runtime.block_on(way.client().deadline(Duration::from_secs(4)).connect());
     let error = error.unwrap_err().to_string();
     assert!(error.contains("it was revoked"), "{error}");
     cluster.ok(["verify"]);

@@ -16,11 +16,15 @@ use super::certificates::as_client;
 use super::support::{Cluster, nodes, payment};
 
 const LEDGER: u32 = 5;
-/// What the modest one offers in a second, and for how long.
+/// What the modest one offers in a second.
 const OFFERED: u64 = 100;
-const SECONDS: u64 = 5;
 /// Whoever stands at a till does not wait longer.
 const IN_TIME: Duration = Duration::from_secs(1);
+
+/// How many payments it offers in all.
+fn offers() -> u64 {
+    OFFERED * farthing_testkit::sized(2, 5)
+}
 
 fn connections() -> Option<u64> {
     let named = std::env::var("FARTHING_CONNECTIONS").ok();
@@ -35,7 +39,7 @@ fn transfer() -> Transfer {
 async fn modest(client: &Client) -> (u64, [Duration; 2]) {
     let mut due = interval(Duration::from_secs(1) / OFFERED as u32);
     let mut paying = Vec::new();
-    for _ in 0..OFFERED * SECONDS {
+    for _ in 0..offers() {
         due.tick().await;
         let client = client.clone();
         paying.push(tokio::spawn(async move {
@@ -123,7 +127,7 @@ fn whoever_wants_everything_costs_the_others_little() {
         connections,
         made.load(Ordering::Relaxed)
     );
-    assert_eq!(alone.0, OFFERED * SECONDS);
+    assert_eq!(alone.0, offers());
     assert!(beside.0 * 10 >= alone.0 * 9, "{beside:?} of {alone:?}");
     assert!(held < 2_048, "{held} MiB");
 }

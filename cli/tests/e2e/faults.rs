@@ -8,14 +8,11 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::payments::{assert_books, write_file};
-use super::support::{Cluster, finished, leader, nodes};
-
-/// Enough that an import takes some seconds and is surely under way when it is disturbed.
-const PAYMENTS: u64 = 200_000;
-const DISTURBED_AT: u64 = 40_000;
+use super::support::{Cluster, fault_payments, finished, leader, nodes};
 
 /// What must hold at the end, whatever happened.
-fn assert_all_is_well(cluster: &Cluster, file: &std::path::Path, report: &Value, payments: u64) {
+fn assert_all_is_well(cluster: &Cluster, file: &std::path::Path, report: &Value) {
+    let payments = fault_payments();
     assert_eq!(report["rows"], payments);
     assert_eq!(report["refused"], 0, "{report:#}");
     let answered = report["created"].as_u64().unwrap() + report["existed"].as_u64().unwrap();
@@ -37,68 +34,58 @@ fn assert_still_importing(import: &mut std::process::Child) {
 }
 
 #[test]
-fn the_leader_is_killed() {
-    let cluster = Cluster::start();
-    let file = write_file(cluster.path(), PAYMENTS);
-    let mut import = cluster.begin_import(&file);
-    cluster.wait_for_transfers(DISTURBED_AT);
-    cluster.ok(["cluster", "kill", "leader"]);
-    assert_still_importing(&mut import);
-    let report = finished(import);
-    cluster.ok(["cluster", "up"]);
-    assert_all_is_well(&cluster, &file, &report, PAYMENTS);
-}
-
-#[test]
 fn the_leader_is_killed_again_and_again() {
-    let cluster = Cluster::start();
-    let file = write_file(cluster.path(), PAYMENTS);
-    let import = cluster.begin_import(&file);
+    let cluster = Cluster::start_for_faults();
+    let file = write_file(cluster.path(), fault_payments());
+    let mut import = cluster.begin_import(&file);
     for part in 1..=3 {
-        cluster.wait_for_transfers(part * PAYMENTS / 5);
+        cluster.wait_for_transfers(part * fault_payments() / 5);
         let deposed = cluster.wait_for_leader().to_string();
         cluster.ok(["cluster", "kill", deposed.as_str()]);
+        if part == 1 {
+            assert_still_importing(&mut import);
+        }
         cluster.ok(["cluster", "restart", deposed.as_str()]);
     }
     let report = finished(import);
-    assert_all_is_well(&cluster, &file, &report, PAYMENTS);
+    assert_all_is_well(&cluster, &file, &report);
 }
 
 #[test]
 fn a_follower_is_killed_and_comes_back() {
-    let cluster = Cluster::start();
-    let file = write_file(cluster.path(), PAYMENTS);
+    let cluster = Cluster::start_for_faults();
+    let file = write_file(cluster.path(), fault_payments());
     let mut import = cluster.begin_import(&file);
-    cluster.wait_for_transfers(DISTURBED_AT);
+    cluster.wait_for_transfers(fault_payments() / 5);
     cluster.ok(["cluster", "kill", "follower"]);
     assert_still_importing(&mut import);
-    cluster.wait_for_transfers(2 * DISTURBED_AT);
+    cluster.wait_for_transfers(2 * fault_payments() / 5);
     cluster.ok(["cluster", "up"]);
     let report = finished(import);
-    assert_all_is_well(&cluster, &file, &report, PAYMENTS);
+    assert_all_is_well(&cluster, &file, &report);
 }
 
 #[test]
 fn all_three_are_killed_and_come_back() {
-    let cluster = Cluster::start();
-    let file = write_file(cluster.path(), PAYMENTS);
+    let cluster = Cluster::start_for_faults();
+    let file = write_file(cluster.path(), fault_payments());
     let mut import = cluster.begin_import(&file);
-    cluster.wait_for_transfers(DISTURBED_AT);
+    cluster.wait_for_transfers(fault_payments() / 5);
     cluster.ok(["cluster", "kill", "all"]);
     assert_still_importing(&mut import);
     // Long enough for the SDK to notice that nobody is there.
     std::thread::sleep(Duration::from_secs(2));
     cluster.ok(["cluster", "up"]);
     let report = finished(import);
-    assert_all_is_well(&cluster, &file, &report, PAYMENTS);
+    assert_all_is_well(&cluster, &file, &report);
 }
 
 #[test]
 fn the_leader_is_paused_and_wakes_up_deposed() {
-    let cluster = Cluster::start();
-    let file = write_file(cluster.path(), PAYMENTS);
+    let cluster = Cluster::start_for_faults();
+    let file = write_file(cluster.path(), fault_payments());
     let mut import = cluster.begin_import(&file);
-    cluster.wait_for_transfers(DISTURBED_AT);
+    cluster.wait_for_transfers(fault_payments() / 5);
     let paused = cluster.wait_for_leader();
     let paused_text = paused.to_string();
     cluster.ok(["cluster", "pause", paused_text.as_str()]);
@@ -108,7 +95,7 @@ fn the_leader_is_paused_and_wakes_up_deposed() {
     });
     cluster.ok(["cluster", "resume", paused_text.as_str()]);
     let report = finished(import);
-    assert_all_is_well(&cluster, &file, &report, PAYMENTS);
+    assert_all_is_well(&cluster, &file, &report);
 }
 
 #[test]
@@ -116,9 +103,9 @@ fn a_follower_was_away_so_long_that_it_needs_a_snapshot() {
     let cluster = Cluster::start_with(&[
         ("FARTHING_NODE_LOG_KEEP_BYTES", "1048576"),
         ("FARTHING_NODE_LOG_SEGMENT_BYTES", "8388608"),
-        ("FARTHING_NODE_RUN_TRANSFERS", "50000"),
+        ("FARTHING_NODE_RUN_TRANSFERS", "20000"),
     ]);
-    let file = write_file(cluster.path(), PAYMENTS);
+    let file = write_file(cluster.path(), fault_payments());
     let status = cluster.status();
     let away: u64 = if leader(&status) == Some(1) { 2 } else { 1 };
     let away_text = away.to_string();
@@ -134,7 +121,7 @@ fn a_follower_was_away_so_long_that_it_needs_a_snapshot() {
         })
     });
     cluster.ok(["cluster", "restart", away_text.as_str()]);
-    assert_all_is_well(&cluster, &file, &report, PAYMENTS);
+    assert_all_is_well(&cluster, &file, &report);
     let status = cluster.status();
     let node = &status["nodes"][away as usize - 1];
     assert!(

@@ -10,10 +10,9 @@ use farthing_testkit::Process;
 use serde_json::Value;
 
 use super::payments::{assert_books, write_file};
-use super::support::{Cluster, finished, leader, node_environment, nodes, succeeded};
-
-const PAYMENTS: u64 = 200_000;
-const CHANGED_AT: u64 = 40_000;
+use super::support::{
+    Cluster, fault_payments, finished, leader, node_environment, nodes, succeeded,
+};
 
 fn ids(status: &Value) -> Vec<u64> {
     nodes(status)
@@ -26,7 +25,7 @@ fn assert_all_is_well(cluster: &Cluster, file: &std::path::Path, members: &[u64]
     let status = cluster.wait_until_level();
     assert_eq!(ids(&status), members);
     for node in nodes(&status) {
-        assert_eq!(node["transfer_count"], PAYMENTS, "{status:#}");
+        assert_eq!(node["transfer_count"], fault_payments(), "{status:#}");
         assert_ne!(node["role"], "learner", "{status:#}");
     }
     assert_books(&cluster.way(), file);
@@ -37,10 +36,10 @@ fn assert_all_is_well(cluster: &Cluster, file: &std::path::Path, members: &[u64]
 
 #[test]
 fn nodes_are_added_and_removed_under_load_and_no_id_comes_twice() {
-    let cluster = Cluster::start();
-    let file = write_file(cluster.path(), PAYMENTS);
+    let cluster = Cluster::start_for_faults();
+    let file = write_file(cluster.path(), fault_payments());
     let import = cluster.begin_import(&file);
-    cluster.wait_for_transfers(CHANGED_AT);
+    cluster.wait_for_transfers(fault_payments() / 5);
     let added = cluster.json(["cluster", "add"]);
     assert_eq!(added["nodes"][1]["did"], "votes", "{added:#}");
     cluster.ok(["cluster", "add"]);
@@ -70,10 +69,10 @@ fn nodes_are_added_and_removed_under_load_and_no_id_comes_twice() {
 
 #[test]
 fn a_lost_node_is_replaced_under_a_new_id() {
-    let cluster = Cluster::start();
-    let file = write_file(cluster.path(), PAYMENTS);
+    let cluster = Cluster::start_for_faults();
+    let file = write_file(cluster.path(), fault_payments());
     let import = cluster.begin_import(&file);
-    cluster.wait_for_transfers(CHANGED_AT);
+    cluster.wait_for_transfers(fault_payments() / 5);
     cluster.ok(["cluster", "kill", "follower"]);
     let status = cluster.status();
     let lost = nodes(&status)

@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use farthing_testkit::sized;
+
 use super::payments::assert_books;
 use super::support::{Cluster, leader, nodes};
 
@@ -183,17 +185,22 @@ fn a_short_measurement_balances() {
     assert_eq!(report["settings"]["in_flight"], 64);
     let p50 = report["latency_us"]["p50"].as_u64();
     assert!(p50 < Some(500_000), "{report:#}");
-    for (shape, phases, finding) in [
-        ("ramp", 10, "kept_up_per_second"),
-        ("spike", 3, "normal_again_s"),
+    for (shape, duration, phases, finding) in [
+        ("ramp", sized("2s", "5s"), 10, "kept_up_per_second"),
+        ("spike", "5s", 3, "normal_again_s"),
     ] {
-        let offered = ["--rate", "200", "--callers", "50", "--duration", "5s"];
+        let offered = ["--rate", "200", "--callers", "50", "--duration", duration];
         let report = cluster.json(["bench", "--shape", shape].iter().chain(&offered));
         assert_eq!(report["phases"].as_array().map(Vec::len), Some(phases));
         assert!(report["finding"][finding].is_u64(), "{report:#}");
         assert_eq!(report["balances_ok"], true);
     }
-    let contention = cluster.json(shape.iter().chain(&["100000", "--shape", "contention"]));
+    let contention =
+        cluster.json(
+            shape
+                .iter()
+                .chain(&[sized("20000", "100000"), "--shape", "contention"]),
+        );
     assert!(contention["finding"]["hot_of_uniform_percent"].as_u64() > Some(0));
     let lookups = cluster.json(
         shape

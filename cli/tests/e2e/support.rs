@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use farthing_client::{AccountId, Transfer, TransferId};
 use farthing_cluster::connect::Way;
+use farthing_testkit::sized;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -27,6 +28,11 @@ pub(crate) fn node_environment() -> [(&'static str, String); 3] {
         ("FARTHING_NODE_DISK_BALLAST_BYTES", "0".to_owned()),
         ("FARTHING_LOOPBACK", crate::port::host().to_string()),
     ]
+}
+
+/// Enough payments that an import is still in flight when a test injects its fault after a fifth of them.
+pub(crate) fn fault_payments() -> u64 {
+    sized(80_000, 200_000)
 }
 
 impl Cluster {
@@ -56,6 +62,13 @@ impl Cluster {
             ]
             .concat(),
         )
+    }
+
+    /// Three nodes on which an import of [`fault_payments`] takes some seconds. In the short form a delay for each log
+    /// entry makes it that slow, and leaves the CPUs to other tests.
+    pub(crate) fn start_for_faults() -> Self {
+        let delay = ("FARTHING_NODE_FAILPOINTS", "state.before_apply=sleep(300)");
+        Self::start_with(sized(Some(delay), None).as_slice())
     }
 
     /// Registers a ledger whose amounts have cents; what the command says.

@@ -171,6 +171,9 @@ async fn killed_at_every_step_of_a_snapshots_installation() {
     create_accounts(&leader.client()).await;
     let follower = cluster.others(leader.id).next().unwrap();
     let (mut acknowledged, mut attempted) = (0, 0);
+    // Transfers without an id fill the log, and add nothing to the state that is scanned after each point.
+    let count = farthing_testkit::sized(100, 8_000);
+    let padding = vec![farthing_ledger::Transfer::default(); 8_001 - count];
     for point in points(&["storage.install.", "storage.generation."]) {
         // A follower that stays away until the log it would need is gone.
         let from = follower
@@ -189,8 +192,9 @@ async fn killed_at_every_step_of_a_snapshots_installation() {
             }
             assert!(began.elapsed() < PATIENCE, "the log is not purged");
             // An election may come between, and leave it open whether they were paid.
-            attempted += 8_000;
-            acknowledged += pay(&client, 8_000).await.unwrap_or(0);
+            attempted += count as u128;
+            acknowledged += pay(&client, count).await.unwrap_or(0);
+            let _ = client.submit(vec![transfers_section(&padding)]).await;
             // Whatever is paid while the snapshot is made has to be checked later, for each point again.
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

@@ -11,7 +11,6 @@ use farthing_proto::packed::transfers_section;
 
 use crate::support::{self, Client, Cluster, account, fresh_id, fresh_ledger, packed_transfer};
 
-const DURATION: Duration = Duration::from_secs(11);
 /// On a slow machine it goes on until it has tested enough, but no longer than this.
 const DURATION_MAX: Duration = Duration::from_secs(60);
 const WRITERS: u64 = 3;
@@ -257,11 +256,12 @@ fn clients(cluster: &Cluster) -> Vec<Client> {
 /// Moves leadership by asking, by killing and by pausing, in turn. Returns how often it moved.
 async fn disturb(cluster: &Cluster, history: &History) -> u64 {
     let began = Instant::now();
+    let duration = Duration::from_secs(farthing_testkit::sized(4, 11));
     let mut changes = 0;
     for round in 0.. {
         tokio::time::sleep(Duration::from_millis(600)).await;
         let enough = history.is_enough(changes);
-        if began.elapsed() >= if enough { DURATION } else { DURATION_MAX } {
+        if began.elapsed() >= if enough { duration } else { DURATION_MAX } {
             break;
         }
         let leader = cluster.leader().await;

@@ -67,7 +67,7 @@ async fn a_learner_that_never_answered_gets_no_vote_however_short_the_log_is() {
 async fn two_operators_at_once_do_not_undo_each_other() {
     let mut cluster = Cluster::start(3);
     let client = cluster.leader_client().await;
-    for later in [5, 10, 15, 20, 30] {
+    for later in farthing_testkit::sized(vec![5, 20], vec![5, 10, 15, 20, 30]) {
         let (first, second) = (learner(&client).await, learner(&client).await);
         for id in [first, second] {
             let joined = run(&mut cluster, &client, id).await;

@@ -15,7 +15,6 @@ use super::{
     PATIENCE, PAYER, RECEIVERS, connect, initiate, prepare, receiver, reserve, settlements, stand,
 };
 
-const PENDINGS: u64 = 6_000;
 const KILLS: u64 = 8;
 
 /// The end, and how much of it was posted.
@@ -30,6 +29,8 @@ fn expected(number: u64) -> (PendingStatus, u128) {
 
 #[test]
 fn a_worker_that_is_killed_loses_none_and_repeats_none() {
+    // In both forms the holds keep coming for six seconds.
+    let (holds, pause_ms): (u64, u64) = farthing_testkit::sized((1_500, 80), (6_000, 20));
     let cluster = Cluster::start();
     let way = cluster.way();
     let report = cluster.path().join("report");
@@ -40,9 +41,9 @@ fn a_worker_that_is_killed_loses_none_and_repeats_none() {
     let initiator = {
         let client = client.clone();
         runtime.spawn(async move {
-            for first in (1..=PENDINGS - 20).step_by(20) {
+            for first in (1..=holds - 20).step_by(20) {
                 initiate(&client, first..first + 20).await;
-                tokio::time::sleep(Duration::from_millis(20)).await;
+                tokio::time::sleep(Duration::from_millis(pause_ms)).await;
             }
         })
     };
@@ -60,7 +61,7 @@ fn a_worker_that_is_killed_loses_none_and_repeats_none() {
         } else {
             worker.kill();
         }
-        let known = runtime.block_on(stand(&client, 1..=PENDINGS));
+        let known = runtime.block_on(stand(&client, 1..=holds));
         let open = known
             .iter()
             .filter(|pending| pending.status == PendingStatus::Pending);
@@ -68,16 +69,16 @@ fn a_worker_that_is_killed_loses_none_and_repeats_none() {
     }
     // They did something, and they did not do all.
     let last = *settled_at_kills.last().unwrap() as u64;
-    assert!(last > 0 && last < PENDINGS, "{settled_at_kills:?}");
+    assert!(last > 0 && last < holds, "{settled_at_kills:?}");
     let worker = Worker::start(&way, &report);
     runtime.block_on(async {
         initiator.await.unwrap();
         // Held back, so that the killed ones cannot have done all.
-        initiate(&client, PENDINGS - 19..PENDINGS + 1).await;
+        initiate(&client, holds - 19..holds + 1).await;
         let begun = Instant::now();
         loop {
-            let known = stand(&client, 1..=PENDINGS).await;
-            assert_eq!(known.len() as u64, PENDINGS);
+            let known = stand(&client, 1..=holds).await;
+            assert_eq!(known.len() as u64, holds);
             let mut open = known
                 .iter()
                 .filter(|pending| pending.status == PendingStatus::Pending)
@@ -94,9 +95,9 @@ fn a_worker_that_is_killed_loses_none_and_repeats_none() {
     worker.stop();
     runtime.block_on(async {
         let settlements = settlements(&client).await;
-        let ends = stand(&client, 1..=PENDINGS).await;
+        let ends = stand(&client, 1..=holds).await;
         let mut credits: BTreeMap<AccountId, u128> = BTreeMap::new();
-        for number in 1..=PENDINGS {
+        for number in 1..=holds {
             let id = TransferId(number.into());
             let (end, amount) = expected(number);
             assert_eq!(ends[number as usize - 1].status, end, "{number}");
@@ -114,7 +115,7 @@ fn a_worker_that_is_killed_loses_none_and_repeats_none() {
             }
             *credits.entry(receiver(number)).or_default() += amount;
         }
-        assert_eq!(settlements.len() as u64, PENDINGS);
+        assert_eq!(settlements.len() as u64, holds);
         let ids: Vec<AccountId> = (0..RECEIVERS).map(receiver).collect();
         for account in client.lookup_accounts(&ids).await.unwrap() {
             let account = account.unwrap();
@@ -129,7 +130,7 @@ fn a_worker_that_is_killed_loses_none_and_repeats_none() {
         let said: Vec<u64> = said.split(' ').map(|word| word.parse().unwrap()).collect();
         let cursor = Cursor::open(&client, "cards").await.unwrap();
         assert_eq!(said[1..], [0, cursor.sequence()]);
-        assert!(said[0] >= PENDINGS - last, "{said:?} {settled_at_kills:?}");
+        assert!(said[0] >= holds - last, "{said:?} {settled_at_kills:?}");
     });
     cluster.ok(["verify"]);
 }

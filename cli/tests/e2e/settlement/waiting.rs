@@ -30,11 +30,11 @@ fn what_expires_while_it_is_put_off_is_done_with() {
             .build(move |pending| {
                 count.fetch_add(1, Ordering::SeqCst);
                 async move {
-                    if pending.transfer.timeout == 8 {
+                    if pending.transfer.timeout == 4 {
                         return Ok(Decision::Later(HOUR));
                     }
                     // A rail that says yes, too late.
-                    tokio::time::sleep(Duration::from_secs(11)).await;
+                    tokio::time::sleep(Duration::from_secs(7)).await;
                     Ok(Decision::Post)
                 }
             })
@@ -44,8 +44,8 @@ fn what_expires_while_it_is_put_off_is_done_with() {
         let worker = tokio::spawn(worker.run(async {
             let _ = stopped.await;
         }));
-        create(&client, (1..=PUT_OFF).map(|number| reserve(number, 8))).await;
-        create(&client, (1_001..=1_010).map(|number| reserve(number, 9))).await;
+        create(&client, (1..=PUT_OFF).map(|number| reserve(number, 4))).await;
+        create(&client, (1_001..=1_010).map(|number| reserve(number, 5))).await;
         until(&progress, "they are put off", |now| now.waiting == PUT_OFF).await;
         let now = until(&progress, "all expire", |now| now.expired == PUT_OFF + 10).await;
         assert_eq!(
@@ -90,14 +90,14 @@ fn worker(
 
 #[test]
 fn those_put_off_hold_the_cursor_and_not_the_others() {
-    const OTHERS: u64 = 3_000;
+    let others: u64 = farthing_testkit::sized(300, 3_000);
     let cluster = Cluster::start_nodes(1, &[]);
     let way = cluster.way();
     Runtime::new().unwrap().block_on(async {
         let client = connect(&way).await;
         prepare(&client).await;
         initiate(&client, 1..=40).await;
-        initiate(&client, 1_001..=1_000 + OTHERS).await;
+        initiate(&client, 1_001..=1_000 + others).await;
         let first_sequence = stand(&client, 1..=1).await[0].sequence;
         let let_go = Arc::new(AtomicBool::new(false));
 
@@ -118,11 +118,11 @@ fn those_put_off_hold_the_cursor_and_not_the_others() {
         let roomy = worker(&client, 50, &let_go);
         let progress = roomy.progress();
         let roomy = tokio::spawn(roomy.run(std::future::pending()));
-        until_all(&client, 1_001..=1_000 + OTHERS, PendingStatus::Posted).await;
-        let now = until(&progress, "it knows", |now| now.posted == OTHERS).await;
+        until_all(&client, 1_001..=1_000 + others, PendingStatus::Posted).await;
+        let now = until(&progress, "it knows", |now| now.posted == others).await;
         assert!(now.open == 40 && now.open_most <= 50, "{now:?}");
         assert_eq!(now.low_water, first_sequence - 1);
-        assert!(now.lag() > OTHERS, "{now:?}");
+        assert!(now.lag() > others, "{now:?}");
         roomy.abort();
         let _ = roomy.await;
 
@@ -133,20 +133,20 @@ fn those_put_off_hold_the_cursor_and_not_the_others() {
         let last = tokio::spawn(last.run(async {
             let _ = stopped.await;
         }));
-        until(&progress, "it finds them", |now| now.found == OTHERS).await;
+        until(&progress, "it finds them", |now| now.found == others).await;
         assert_eq!(progress.get().open, 40);
         let_go.store(true, Ordering::SeqCst);
         until(&progress, "all are settled", |now| {
-            now.posted == OTHERS + 40
+            now.posted == others + 40
         })
         .await;
-        let now = until(&progress, "the cursor follows", |now| now.saved > OTHERS).await;
+        let now = until(&progress, "the cursor follows", |now| now.saved > others).await;
         assert_eq!((now.open, now.contradicted), (0, 0));
         assert!(now.open_most <= 50);
         stop.send(()).unwrap();
         last.await.unwrap().unwrap();
         let settlements = settlements(&client).await;
-        assert_eq!(settlements.len() as u64, OTHERS + 40);
+        assert_eq!(settlements.len() as u64, others + 40);
         assert!(settlements.values().all(|settled| settled.len() == 1));
     });
 }

@@ -10,7 +10,7 @@
 
 use std::collections::HashSet;
 
-use farthing_testkit::Random;
+use farthing_testkit::{Random, sized};
 
 use crate::disk::{Crash, MemoryDisk, Operation, Survival};
 
@@ -172,7 +172,7 @@ fn campaign(name: &str, enough: usize, mut run: impl FnMut(u64) -> usize) {
 #[test]
 fn whatever_a_crash_leaves_acknowledged_records_are_there_and_nothing_else() {
     // Long enough to begin new segments and to give old ones back.
-    campaign("chosen cuts", 4_000, |seed| {
+    campaign("chosen cuts", sized(1_000, 4_000), |seed| {
         let steps = if seed <= 3 { 60 } else { 120 };
         cut_the_power_everywhere(seed, &script(seed, steps), Cuts::Chosen)
     });
@@ -181,7 +181,7 @@ fn whatever_a_crash_leaves_acknowledged_records_are_there_and_nothing_else() {
 #[test]
 fn whatever_byte_a_write_is_torn_at_acknowledged_records_are_there_and_nothing_else() {
     // The first script has every kind of record once; those after it are random, and longer from one to the next.
-    campaign("every cut", 1_000, |seed| {
+    campaign("every cut", sized(1, 1_000), |seed| {
         let steps = match seed {
             1 => one_of_each(),
             _ => script(seed, 5 + 5 * seed as usize),

@@ -1,7 +1,10 @@
 //! Opening a damaged log on request: what comes before the damage stays, no vote is forgotten, nothing is destroyed.
 
-use crate::disk::{Crash, MemoryDisk, Survival};
+use std::collections::HashSet;
 
+use crate::disk::{Crash, Disk as _, MemoryDisk, Survival};
+
+use super::variants::fingerprint;
 use super::*;
 
 /// Several segments, with votes among the entries, closed cleanly.
@@ -165,6 +168,7 @@ fn crash_while_cutting(disk: &MemoryDisk, number: u64, byte: usize, before: &Vie
     }
     let image = image.duplicate();
     salvage(&image).unwrap().close();
+    let mut seen = HashSet::new();
     for position in 0..=image.position() {
         let crash = Crash::after(&image, position);
         let parts = [
@@ -180,6 +184,11 @@ fn crash_while_cutting(disk: &MemoryDisk, number: u64, byte: usize, before: &Vie
         {
             for names in 0..=crash.unsynced_names() {
                 let again = crash.image(names, |write| if write == 0 { first } else { others });
+                // Most of these crashes leave the same bytes. What was quarantined so far may differ.
+                let quarantined = again.list(&PathBuf::from(DIR).join("damaged")).ok();
+                if !seen.insert((fingerprint(&again), quarantined, position)) {
+                    continue;
+                }
                 let what = format!(
                     "byte {byte}, position {position}, {first:?}, {others:?}, {names} names"
                 );

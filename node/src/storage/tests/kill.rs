@@ -140,8 +140,8 @@ fn killed_at_every_step_of_a_run() {
 
 #[test]
 fn killed_at_every_step_of_a_checkpoint() {
-    for point in points("storage.checkpoint.") {
-        for nth in [1, 2] {
+    for (number, point) in points("storage.checkpoint.").enumerate() {
+        for nth in farthing_testkit::sized(vec![2 - number as u64 % 2], vec![1, 2]) {
             let dir = tempfile::tempdir().unwrap();
             assert!(
                 kill_at(dir.path(), None, point, nth, 200),

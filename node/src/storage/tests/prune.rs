@@ -206,7 +206,7 @@ fn compare_reads(
     random: &mut Random,
 ) -> usize {
     let (sealed, mut archived) = (pruned.seal().unwrap(), 0);
-    for _ in 0..150 {
+    for _ in 0..farthing_testkit::sized(40, 150) {
         let [one, other] = [0; 2].map(|_| random.pick(state.transfers()).transfer);
         let account = one.debit_account_id;
         let filter = TransferFilter {
@@ -386,7 +386,8 @@ fn a_pruning_state_applies_and_reads_as_its_twin() {
         let (reader, count) = (handle.reader().unwrap(), |status| {
             statuses.iter().filter(|it| **it == status).count()
         });
-        assert!(count(ARCHIVED) > 10 && count(ORIGINAL_ARCHIVED) > 10 && archived_reads > 50);
+        assert!(count(ARCHIVED) > 10 && count(ORIGINAL_ARCHIVED) > 10);
+        assert!(archived_reads > farthing_testkit::sized(12, 50));
         assert!(reader.pruned().deleted_holds > 20);
         assert!(state.account(RAIL).unwrap().debits_posted > 100);
         let unindexed = reader.pruned().replayed.unindexed_holds;

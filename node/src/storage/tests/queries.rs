@@ -16,7 +16,6 @@ use super::*;
 use crate::storage::Reader;
 use crate::storage::query::{BalanceRow, Cause, Group, Mark, Page, Paging, StatementRows, Sums};
 
-const QUERIES: u64 = 20_000;
 /// What a question is made of, and how many ways there are of each: the pairs of all these are to be met.
 const DIMENSIONS: [usize; 10] = [3, 3, 4, 4, 4, 2, 2, 3, 3, 2];
 
@@ -349,7 +348,8 @@ fn queries() -> u64 {
     let asked = std::env::var("FARTHING_QUERIES").ok();
     asked
         .and_then(|asked| asked.parse().ok())
-        .unwrap_or(QUERIES)
+        // The short form takes three logs, one for each size of run.
+        .unwrap_or(farthing_testkit::sized(3_600, 20_000))
 }
 
 #[test]

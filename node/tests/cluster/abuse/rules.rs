@@ -226,10 +226,16 @@ async fn rules_broken_one_at_a_time() {
                 wrong.push(format!("{what}, listener {listener}: {end:?}"));
             }
         }
-        for (what, bytes) in costs_the_stream() {
-            let mut wire = Wire::open(&address).await;
-            wire.send(&bytes).await;
-            let (ended, seen) = wire.stream_ended().await;
+        // Each waits for a second on a connection of its own.
+        let address = &address;
+        let cases = costs_the_stream()
+            .into_iter()
+            .map(|(what, bytes)| async move {
+                let mut wire = Wire::open(address).await;
+                wire.send(&bytes).await;
+                (what, wire.stream_ended().await)
+            });
+        for (what, (ended, seen)) in futures::future::join_all(cases).await {
             if !ended {
                 wrong.push(format!("{what}, listener {listener}: {seen:?}"));
             }

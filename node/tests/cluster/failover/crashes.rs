@@ -157,7 +157,7 @@ async fn everything_survives_the_end_of_all_nodes() {
 async fn the_first_read_after_the_end_of_all_nodes_sees_everything() {
     let cluster = Cluster::start(3);
     let mut bank = Bank::open(&cluster).await;
-    for round in 1..=4 {
+    for round in 1..=farthing_testkit::sized(2, 4) {
         let leader = cluster.leader().await;
         bank.settle(&cluster, bank.transfer()).await;
         cluster.nodes().iter().for_each(Node::kill);

@@ -67,7 +67,8 @@ async fn heals(cluster: &Cluster, bank: &mut Bank, node: &Node) {
 /// The third node is away, so the leader has heard of every entry, and might be the only one that knows of a lost vote.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_that_lost_its_last_block_hears_every_voter_and_is_refilled() {
-    for is_zeroed in [true, false] {
+    // The leader's test below has the misplaced block.
+    for is_zeroed in farthing_testkit::sized(vec![true], vec![true, false]) {
         let cluster = Cluster::start(3);
         let mut bank = Bank::open(&cluster).await;
         let leader = cluster.leader().await;

@@ -235,7 +235,9 @@ async fn disks_that_are_really_full_end_no_node() {
         ("--run-transfers", "2000"),
     ];
     let cluster = Cluster::prepare(3, &flags);
-    let _disks = Disks::mount(&cluster, 160).expect("this test needs permission to mount a tmpfs");
+    let mebibytes = farthing_testkit::sized(128, 160);
+    let _disks =
+        Disks::mount(&cluster, mebibytes).expect("this test needs permission to mount a tmpfs");
     // The mount hides the permit that `prepare` wrote.
     assert_eq!(cluster.node(1).init(), Some(0));
     cluster.nodes().iter().for_each(Node::start);

@@ -151,7 +151,10 @@ async fn purge(cluster: &Cluster) {
 async fn a_state_behind_a_purged_log_comes_from_a_peer() {
     let flags = [
         ("--run-interval-ms", "200"),
-        ("--log-keep-bytes", "16777216"),
+        (
+            "--log-keep-bytes",
+            farthing_testkit::sized("1048576", "16777216"),
+        ),
     ];
     let cluster = Cluster::start_with(3, &flags);
     let mut bank = Bank::open(&cluster).await;
