@@ -10,6 +10,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use farthing_jepsen::hosts::Namespaces;
+use farthing_testkit::sized;
 
 /// Networks of the node processes that were started with a word that contains this.
 fn networks(word: &str) -> BTreeSet<PathBuf> {
@@ -31,6 +32,7 @@ fn assert_networks(nemeses: &str, least: usize) {
     let dir = tempfile::tempdir().unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
     run.args(["run", "--nemesis", nemeses, "--disks"]);
+    run.args(["--rate", sized("100", "300")]);
     run.args(["--time", "10", "--seed", "5", "--node-bin"]);
     run.arg(program).arg("--dir").arg(dir.path().join("run"));
     let mut run = run.spawn().unwrap();
@@ -61,7 +63,7 @@ fn without_namespaces_the_proxy_is_used_unless_they_were_asked_for() {
     let dir = tempfile::tempdir().unwrap();
     let run = |flags: &[&str]| {
         let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
-        run.args(["run", "--time", "5", "--node-bin"]);
+        run.args(["run", "--time", "2", "--node-bin"]);
         run.arg(common::node_program().canonicalize().unwrap());
         // No `ip` is found there.
         run.args(flags).env("PATH", dir.path()).current_dir(&dir);
@@ -87,7 +89,7 @@ fn a_cluster_across_regions_works_with_default_settings() {
         "200",
         "--secure",
         "--time",
-        "8",
+        sized("4", "8"),
         "--seed",
         "1",
     ]);

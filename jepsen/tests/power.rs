@@ -16,6 +16,7 @@ fn run(dir: &Path, seconds: &str, flags: &[&str]) -> i32 {
     command
         .args(["run", "--nemesis", "power-loss", "--target", "all"])
         .args(["--hosts", "proxy", "--seed", "31", "--time", seconds])
+        .args(["--rate", farthing_testkit::sized("150", "300")])
         .args(flags)
         .arg("--node-bin")
         .arg(program)

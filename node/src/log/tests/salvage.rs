@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use crate::disk::{Crash, Disk as _, MemoryDisk, Survival};
+use crate::disk::{Crash, MemoryDisk, Survival};
 
 use super::variants::fingerprint;
 use super::*;
