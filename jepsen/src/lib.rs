@@ -16,7 +16,6 @@ pub mod follow;
 mod hash;
 pub mod history;
 pub mod hosts;
-mod id_index;
 pub mod matrix;
 pub mod model;
 pub mod nemesis;

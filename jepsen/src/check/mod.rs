@@ -30,9 +30,6 @@ pub use report::{Checker, Counts, Report, VIOLATIONS_MAX, Verdict, Violation, Wi
 
 use crate::history::{Event, HistoryError, Reader};
 
-/// Events that are taken in together, so that the wait for memory is one for all of their ids.
-const PREFETCH_EVENTS: usize = 64;
-
 /// Judges the history of a file.
 ///
 /// # Errors
@@ -46,19 +43,11 @@ pub fn check(path: &Path) -> Result<Report, HistoryError> {
 /// # Errors
 /// When it cannot be read: that is no verdict.
 pub fn check_events(
-    mut events: impl Iterator<Item = Result<Event, HistoryError>>,
+    events: impl Iterator<Item = Result<Event, HistoryError>>,
 ) -> Result<Report, HistoryError> {
     let mut collector = collect::Collector::default();
-    let mut next = Vec::with_capacity(PREFETCH_EVENTS);
-    loop {
-        for event in events.by_ref().take(PREFETCH_EVENTS) {
-            next.push(event?);
-        }
-        if next.is_empty() {
-            break;
-        }
-        collector.prefetch(&next);
-        next.drain(..).for_each(|event| collector.event(event));
+    for event in events {
+        collector.event(event?);
     }
     let (trace, mut findings) = collector.finish();
     let order = order::Order::of(&trace, &mut findings);

@@ -18,68 +18,21 @@ pub struct Number(pub u128);
 /// Above this a JSON reader may round.
 const EXACT_MAX: u128 = (1 << 53) - 1;
 
-/// The digits of an id, without an allocation.
-struct Digits {
-    bytes: [u8; 32],
-    from: usize,
-}
-
-impl Digits {
-    fn of(mut value: u128) -> Self {
-        let mut bytes = [b'0'; 32];
-        let mut from = 32;
-        loop {
-            from -= 1;
-            bytes[from] = b"0123456789abcdef"[(value & 15) as usize];
-            value >>= 4;
-            if value == 0 {
-                break;
-            }
-        }
-        Self { bytes, from }
-    }
-
-    fn text(&self) -> &str {
-        std::str::from_utf8(&self.bytes[self.from..]).unwrap_or("0")
-    }
-}
-
-const NO_DIGIT: u8 = u8::MAX;
-const DIGIT_VALUES: [u8; 256] = {
-    let (mut values, mut byte) = ([NO_DIGIT; 256], 0);
-    while byte < 128 {
-        if let Some(value) = (byte as u8 as char).to_digit(16) {
-            values[byte] = value as u8;
-        }
-        byte += 1;
-    }
-    values
-};
-
 /// Reads 1 to 32 hexadecimal digits.
 pub(crate) fn parse_hex(text: &str) -> Option<u128> {
-    if text.is_empty() || text.len() > 32 {
-        return None;
-    }
-    // By a table: whether a digit is a letter is a branch that no processor can guess.
-    let (mut value, mut all) = (0_u128, 0);
-    for byte in text.bytes() {
-        let digit = DIGIT_VALUES[usize::from(byte)];
-        all |= digit;
-        value = value << 4 | u128::from(digit);
-    }
-    (all != NO_DIGIT).then_some(value)
+    let is_digits = text.len() <= 32 && !text.starts_with('+');
+    u128::from_str_radix(text, 16).ok().filter(|_| is_digits)
 }
 
 impl Serialize for Hex {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(Digits::of(self.0).text())
+        serializer.collect_str(self)
     }
 }
 
 impl fmt::Display for Hex {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(Digits::of(self.0).text())
+        write!(f, "{:x}", self.0)
     }
 }
 
@@ -188,6 +141,7 @@ mod tests {
         for text in [
             "\"\"",
             "\"g\"",
+            "\"+1\"",
             "\"123456789012345678901234567890123\"",
             "1",
         ] {

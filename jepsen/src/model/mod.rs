@@ -169,11 +169,6 @@ impl Model {
         true
     }
 
-    /// Says which ids of transfers will be asked about soon. It changes nothing but the time that takes.
-    pub fn prefetch(&self, ids: &[u128]) {
-        self.transfers.prefetch(ids);
-    }
-
     /// Makes room for so many more transfers.
     pub fn reserve(&mut self, transfers: usize) {
         self.transfers.reserve(transfers);

@@ -3,7 +3,6 @@
 use farthing_client::{AccountId, PendingStatus, Transfer, TransferFlags, TransferId};
 
 use crate::hash::FastMap;
-use crate::id_index::IdIndex;
 
 /// A stored transfer; both halves of its numbers side by side, so that no padding is needed.
 #[derive(Clone, Copy, Debug)]
@@ -35,7 +34,7 @@ struct Detail {
 #[derive(Debug, Default)]
 pub(super) struct Store {
     rows: Vec<Row>,
-    by_id: IdIndex,
+    by_id: FastMap<[u64; 2], u32>,
     details: Vec<Detail>,
     /// Details without links, which repeat.
     common: FastMap<Detail, u32>,
@@ -64,13 +63,8 @@ impl Store {
         self.by_id.reserve(count);
     }
 
-    pub(super) fn prefetch(&self, ids: &[u128]) {
-        self.by_id.prefetch(ids);
-    }
-
     pub(super) fn find(&self, id: u128) -> Option<u32> {
-        let key = split(id);
-        self.by_id.find(id, |row| self.rows[row as usize].id == key)
+        self.by_id.get(&split(id)).copied()
     }
 
     /// Where a pending transfer stands; `None` of any other.
@@ -108,7 +102,7 @@ impl Store {
                 lists[account as usize].push(row);
             }
         }
-        self.by_id.insert(transfer.id.0, row);
+        self.by_id.insert(stored.id, row);
         row
     }
 
@@ -117,7 +111,7 @@ impl Store {
         let Some(last) = self.rows.len().checked_sub(1) else {
             return;
         };
-        self.by_id.remove(join(self.rows[last].id), last as u32);
+        self.by_id.remove(&self.rows[last].id);
         for account in [self.rows[last].debit, self.rows[last].credit] {
             if let Some(lists) = &mut self.of_account {
                 lists[account as usize].pop();

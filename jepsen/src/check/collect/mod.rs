@@ -50,17 +50,6 @@ pub(super) struct Collector {
 }
 
 impl Collector {
-    /// Says which events come next. It changes nothing but the time they take.
-    pub(super) fn prefetch(&self, events: &[Event]) {
-        let mut ids = Vec::with_capacity(events.len());
-        for event in events {
-            if let Value::Transfers(items) = &event.value {
-                ids.extend(items.iter().map(|item| item.id.0));
-            }
-        }
-        self.trace.items.ids.prefetch(&ids);
-    }
-
     pub(super) fn event(&mut self, event: Event) {
         let Ok(index) = u32::try_from(event.index) else {
             return self.harness(event.index, "more than 2^32 events".into());

@@ -19,14 +19,11 @@ use farthing_client::{Account, Transfer};
 use super::order::{Attempt, Order, has_known_entry};
 use super::real_time::{Interval, RealTime};
 use super::report::{Checker, Findings};
-use super::trace::{Creates, End, NEVER, Op, Trace};
+use super::trace::{End, NEVER, Op, Trace};
 use crate::model::Model;
 
 /// After so many violations the state is anyone's guess; the search for other orders stops.
 const SEARCH_UNTIL: u64 = 200;
-
-/// Requests whose ids the model is told of at once.
-const PREFETCH_REQUESTS: usize = 32;
 
 /// What is looked at when the log has reached an index.
 #[derive(Clone, Copy, Debug)]
@@ -73,10 +70,7 @@ pub(super) fn replay(trace: &Trace, order: &Order, findings: &mut Findings) -> (
     replay.model.reserve(trace.items.ids.len());
     let looks = looks(trace, order);
     let mut next = 0;
-    for (number, attempt) in order.attempts.iter().enumerate() {
-        if number.is_multiple_of(PREFETCH_REQUESTS) {
-            replay.prefetch(order.attempts[number..].iter().take(PREFETCH_REQUESTS));
-        }
+    for attempt in &order.attempts {
         let op = &trace.ops[attempt.op as usize];
         if !has_known_entry(op) {
             replay.floating.push_back(*attempt);
@@ -124,15 +118,6 @@ fn looks(trace: &Trace, order: &Order) -> Vec<(u64, Look)> {
 }
 
 impl Replay<'_> {
-    fn prefetch<'a>(&self, attempts: impl Iterator<Item = &'a Attempt>) {
-        let items = &self.trace.items;
-        let ops = attempts.map(|attempt| &self.trace.ops[attempt.op as usize]);
-        let transfers = ops.filter(|op| op.creates == Creates::Transfers);
-        let slots = transfers.flat_map(Op::items).map(|item| items.get(item).id);
-        let ids: Vec<u128> = slots.map(|slot| items.ids.id(slot)).collect();
-        self.model.prefetch(&ids);
-    }
-
     fn float_all(&mut self) {
         while let Some(attempt) = self.floating.pop_front() {
             self.apply(attempt);
