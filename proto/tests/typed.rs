@@ -170,6 +170,10 @@ fn an_amount_is_never_guessed() {
     );
     assert_eq!(with(Some(AmountChoice::All(true)), &[], 7), refused("all"));
     assert_eq!(
+        with(Some(AmountChoice::All(true)), &[VoidPendingTransfer], 0),
+        refused("all")
+    );
+    assert_eq!(
         with(Some(AmountChoice::All(false)), &[PostPendingTransfer], 7),
         refused("amount")
     );

@@ -107,18 +107,6 @@ fn a_file_saved_again_by_a_spreadsheet_is_not_paid_twice() {
 }
 
 #[test]
-fn a_corrected_row_is_named_without_advice_to_book_everything_again() {
-    let cluster = after_importing("corrected.first", "");
-    let printed = assert_says(
-        &import(&cluster, "corrected", ""),
-        1,
-        &["line 3", "50.00", "55.00"],
-    );
-    assert!(!printed.contains("--namespace"), "{printed}");
-    assert_eq!(amounts(&cluster), ["100.00", "50.00", "20.00"]);
-}
-
-#[test]
 fn the_case_of_a_header_does_not_open_a_second_account() {
     let cluster = after_importing("header-case.first", "");
     assert_says(

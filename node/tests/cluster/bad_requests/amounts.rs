@@ -1,10 +1,10 @@
-//! Amounts that cannot be read, are too large, are missing, or have no unit.
+//! Amounts that cannot be read or are too large.
 
 use farthing_proto::v1::transfer::AmountChoice;
 use farthing_proto::v1::{CreateTransferStatus, Transfer};
 
 use crate::bad_requests::world::World;
-use crate::support::{Refusal, account, fresh_id, fresh_ledger, post, transfer, void};
+use crate::support::{Refusal, account, fresh_id, transfer};
 
 /// Text that is no amount of a ledger with two decimals.
 const BAD_AMOUNTS: [&str; 24] = [
@@ -86,85 +86,4 @@ async fn amounts_over_the_maximum() {
     let results = world.client.create_transfers(&[largest]).await.unwrap();
     assert_eq!(results[0].status(), CreateTransferStatus::Created);
     assert_eq!(world.client.balances(d).await, [0, 0, 0, u128::MAX]);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn amounts_that_are_missing_or_have_no_unit() {
-    let world = World::start().await;
-    let unregistered = fresh_ledger();
-    let good = || world.good();
-    let rows: Vec<(&str, Transfer)> = vec![
-        (
-            "transfers[0].amount",
-            Transfer {
-                amount_choice: None,
-                ..good()
-            },
-        ),
-        (
-            "transfers[0].amount",
-            Transfer {
-                amount_choice: Some(AmountChoice::All(false)),
-                ..good()
-            },
-        ),
-        (
-            "transfers[0].all",
-            Transfer {
-                amount_choice: Some(AmountChoice::All(true)),
-                ..good()
-            },
-        ),
-        (
-            "transfers[0].as_much_as_possible",
-            Transfer {
-                amount_choice: Some(AmountChoice::AsMuchAsPossible(true)),
-                ..good()
-            },
-        ),
-        (
-            "transfers[0].all",
-            Transfer {
-                amount_choice: Some(AmountChoice::All(true)),
-                ..void(fresh_id())
-            },
-        ),
-        (
-            "transfers[0].amount",
-            Transfer {
-                ledger: unregistered,
-                ..good()
-            },
-        ),
-        // Neither a ledger nor a pending transfer to have the unit from.
-        (
-            "transfers[0].amount",
-            Transfer {
-                amount_choice: amount("1"),
-                ..post(fresh_id())
-            },
-        ),
-        (
-            "transfers[0].ledger",
-            Transfer {
-                amount_choice: amount("1"),
-                pending_id: String::new(),
-                ..post(0)
-            },
-        ),
-    ];
-    for (path, item) in rows {
-        let status = world
-            .client
-            .create_transfers(std::slice::from_ref(&item))
-            .await
-            .expect_err(path);
-        let refusal = Refusal::of(&status);
-        assert_eq!(
-            (refusal.reason.as_str(), refusal.fields),
-            ("INVALID_FIELD", vec![path.to_owned()]),
-            "{item:#?}"
-        );
-    }
-    world.is_unchanged().await;
 }

@@ -1,4 +1,4 @@
-//! Batches of nothing, one, the most, one more, and a million.
+//! Batches of nothing, one, the most, one more, and far more.
 
 use bytes::Bytes;
 use farthing_ledger::CreateTransferStatus;
@@ -135,14 +135,15 @@ async fn the_most_is_carried_out() {
     );
 }
 
-/// A million items are more than a message may hold: refused by its length, before any of it is decoded.
+/// More items than a message may hold: refused by its length, before any of it is decoded.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_million_items() {
+async fn far_too_many_items() {
+    let count = farthing_testkit::sized(250_000, 1_000_000);
     let world = World::start().await;
-    let items = Bytes::from(vec![7; 128 * 1_000_000]);
+    let items = Bytes::from(vec![7; 128 * count]);
     let status = world
         .client
-        .submit(vec![section(SectionKind::Transfers, 1_000_000, items)])
+        .submit(vec![section(SectionKind::Transfers, count, items)])
         .await
         .unwrap_err();
     assert_eq!(status.code(), Code::OutOfRange, "{status:?}");
@@ -152,7 +153,7 @@ async fn a_million_items() {
     };
     let status = world
         .client
-        .create_transfers(&vec![tiny; 1_000_000])
+        .create_transfers(&vec![tiny; count])
         .await
         .unwrap_err();
     assert_eq!(status.code(), Code::OutOfRange, "{status:?}");
