@@ -13,7 +13,7 @@ use super::check::code;
 use crate::disk;
 use crate::hosts::Namespaces;
 use crate::nemesis::{Name as Nemesis, Target};
-use crate::run::{HostsMode, Options, Summary, Topology, accompanied, interrupted};
+use crate::run::{HostsMode, Options, Summary, accompanied, interrupted};
 use crate::workload::Name as Workload;
 
 const NO_NAMESPACES: &str =
@@ -189,6 +189,11 @@ impl Shape {
             has_clocks,
             damages: self.damages,
             faults_every: self.faults_every,
+            round_trip: Duration::ZERO,
+            balancer: false,
+            billing: false,
+            wallets: false,
+            partial: false,
             dir: dir.canonicalize()?,
         })
     }
@@ -228,15 +233,11 @@ fn has_flag(program: &Path, flag: &str) -> anyhow::Result<bool> {
 
 /// Carries a run out on a runtime of its own.
 pub(super) fn carry_out(options: &Options) -> anyhow::Result<Summary> {
-    carry_out_across(options, Topology::default())
-}
-
-fn carry_out_across(options: &Options, topology: Topology) -> anyhow::Result<Summary> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(4)
         .enable_all()
         .build()?;
-    runtime.block_on(crate::run::run_across(options, topology))
+    runtime.block_on(crate::run::run(options))
 }
 
 /// One line on a run that has ended.
@@ -262,13 +263,6 @@ pub(super) fn say(summary: &Summary, out: &mut impl Write) -> io::Result<()> {
 impl Run {
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let round_trip = Duration::from_millis(self.round_trip.into());
-        let topology = Topology {
-            round_trip,
-            balancer: self.balancer,
-            billing: self.billing,
-            wallets: self.wallets,
-            partial: self.partial,
-        };
         if !round_trip.is_zero() && self.shape.hosts != Some(HostsMode::Proxy) {
             bail!("--round-trip needs --hosts proxy");
         }
@@ -285,9 +279,16 @@ impl Run {
             let name = format!("{}-{}-{seed}", first(&workloads), first(&nemeses));
             super::output_path("runs").join(name)
         });
-        let options = self
-            .shape
-            .options(&self.workload, &self.nemesis, seed, &dir)?;
+        let options = Options {
+            round_trip,
+            balancer: self.balancer,
+            billing: self.billing,
+            wallets: self.wallets,
+            partial: self.partial,
+            ..self
+                .shape
+                .options(&self.workload, &self.nemesis, seed, &dir)?
+        };
         let mut out = io::stdout().lock();
         let between = match options.hosts() {
             HostsMode::Proxy => "loopback addresses behind a fault proxy",
@@ -296,8 +297,8 @@ impl Run {
             }
         };
         writeln!(out, "seed {seed}, hosts: {between}")?;
-        writeln!(out, "{}", options.command_across(topology))?;
-        let summary = carry_out_across(&options, topology)?;
+        writeln!(out, "{}", options.command())?;
+        let summary = carry_out(&options)?;
         say(&summary, &mut out)?;
         writeln!(out, "{}", options.dir.display())?;
         Ok(ExitCode::from(code(summary.report.verdict)))

@@ -8,7 +8,7 @@ use anyhow::bail;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::options::{Options, Topology};
+use super::options::Options;
 use crate::history::{Facts, Function, Recorder, Value};
 use crate::hosts::Balancer;
 use crate::nemesis::Field;
@@ -29,16 +29,12 @@ pub(super) struct Load {
 
 impl Load {
     /// Creates the accounts and lets the workers begin.
-    pub(super) async fn start(
-        options: &Options,
-        topology: Topology,
-        field: &Arc<Field>,
-    ) -> anyhow::Result<Self> {
+    pub(super) async fn start(options: &Options, field: &Arc<Field>) -> anyhow::Result<Self> {
         let mut shared = Shared::default();
         shared.has_other_ledgers =
-            topology.billing || topology.wallets || !options.other_ledgers().is_empty();
+            options.billing || options.wallets || !options.other_ledgers().is_empty();
         let shared = Arc::new(shared);
-        let balancer = match topology.balancer {
+        let balancer = match options.balancer {
             true => Some(
                 Balancer::start(field.cluster.nodes.iter().map(|it| it.through).collect()).await?,
             ),

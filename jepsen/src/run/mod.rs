@@ -25,7 +25,6 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 pub use folder::{Summary, summary_of};
 pub(crate) use interrupt::{interrupted, is_interrupted};
-pub(crate) use options::Topology;
 pub use options::{HostsMode, Options, accompanied};
 
 use crate::billing::wallets::{self, Wallets};
@@ -47,17 +46,12 @@ const FAULT_ENDS: Duration = Duration::from_secs(120);
 /// Every node serves again so long after the heal.
 const READY_MS: u64 = 45_000;
 
-/// Carries a run out and judges it. The folder then holds the history, the nodes' logs, the time line, the report and
-/// the verdict.
+/// Carries a run out and judges it. The folder then holds the history, the nodes' logs, the time line and the
+/// verdict.
 ///
 /// # Errors
 /// When the harness could not do its work at all.
 pub async fn run(options: &Options) -> anyhow::Result<Summary> {
-    run_across(options, Topology::default()).await
-}
-
-/// A run on this network.
-pub(crate) async fn run_across(options: &Options, topology: Topology) -> anyhow::Result<Summary> {
     if is_interrupted() {
         bail!("interrupted");
     }
@@ -71,7 +65,7 @@ pub(crate) async fn run_across(options: &Options, topology: Topology) -> anyhow:
     let stage = Stage::default();
     let mut nemeses = Vec::new();
     let is_whole = tokio::select! {
-        done = carry_out(options, topology, &recorder, &stage, &mut nemeses) => done.map(|()| true)?,
+        done = carry_out(options, &recorder, &stage, &mut nemeses) => done.map(|()| true)?,
         () = interrupted() => {
             stop_early(&stage, &recorder)?;
             false
@@ -92,7 +86,6 @@ pub(crate) async fn run_across(options: &Options, topology: Topology) -> anyhow:
         interrupted_report(&mut judged);
     }
     let mut summary = summary_of(options, judged, began.elapsed());
-    summary.command = options.command_across(topology);
     summary.was_interrupted = !is_whole;
     folder::save(options, &summary)?;
     timeline::write(&options.dir).context("timeline.txt")?;
@@ -137,7 +130,6 @@ fn interrupted_report(report: &mut Report) {
 
 async fn carry_out(
     options: &Options,
-    topology: Topology,
     recorder: &Recorder,
     stage: &Stage,
     nemeses: &mut Vec<JoinHandle<()>>,
@@ -158,17 +150,17 @@ async fn carry_out(
     let cluster = Cluster::prepare(&layout)
         .await
         .context("cannot set up the nodes")?;
-    cluster.links.set_round_trip(topology.round_trip);
+    cluster.links.set_round_trip(options.round_trip);
     let (mut required, mut other_ledgers) = (options.required(), options.other_ledgers());
-    if topology.wallets {
+    if options.wallets {
         required.extend(wallets::REQUIRED.map(|point| (point.to_owned(), 1)));
         other_ledgers.push(wallets::LEDGER);
     }
-    if topology.billing {
+    if options.billing {
         required.extend(billing::REQUIRED.map(|point| (point.to_owned(), 1)));
         other_ledgers.extend([billing::LEDGER, billing::streams::LEDGER]);
     }
-    if topology.partial {
+    if options.partial {
         // The usual counts assume random plans of short faults.
         for (point, least) in &mut required {
             if point.starts_with("fault.") {
@@ -179,7 +171,7 @@ async fn carry_out(
     }
     let facts = RunFacts {
         seed: options.seed,
-        command: options.command_across(topology),
+        command: options.command(),
         nodes: cluster.ids(),
         ready_within_ms: READY_MS,
         required,
@@ -219,7 +211,7 @@ async fn carry_out(
             .await
             .context("cannot grant permissions")?;
     }
-    let load = load::Load::start(options, topology, &field).await?;
+    let load = load::Load::start(options, &field).await?;
     let addresses = |through: bool| -> Vec<_> {
         let nodes = field.cluster.nodes.iter();
         nodes
@@ -241,11 +233,11 @@ async fn carry_out(
         true => Some(Settlements::start(&field, options.seed).await?),
         false => None,
     };
-    let billing = match topology.billing {
+    let billing = match options.billing {
         true => Some(Billing::start(&field, options.seed).await?),
         false => None,
     };
-    let wallets = match topology.wallets {
+    let wallets = match options.wallets {
         true => Some(Wallets::start(&field, options.seed).await?),
         false => None,
     };
@@ -262,7 +254,7 @@ async fn carry_out(
     *nemeses = options
         .nemeses
         .iter()
-        .filter(|_| !topology.partial)
+        .filter(|_| !options.partial)
         .map(|name| {
             let steps = nemesis::plan(
                 *name,
@@ -274,7 +266,7 @@ async fn carry_out(
             nemesis::spawn(nemesis::run(Arc::clone(&field), *name, steps, start))
         })
         .collect();
-    if topology.partial {
+    if options.partial {
         nemesis::partial::run(
             &field,
             &options.program.with_file_name("farthing"),

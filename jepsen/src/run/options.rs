@@ -54,18 +54,18 @@ pub struct Options {
     pub damages: u32,
     /// The node program can read its clock's error from a file.
     pub has_clocks: bool,
+    /// Latency between nodes before any fault.
+    pub round_trip: Duration,
+    /// Recorded requests go through one load balancer.
+    pub balancer: bool,
+    /// Billing clients run beside the workloads.
+    pub billing: bool,
+    /// Callers race on wallets beside the workloads.
+    pub wallets: bool,
+    /// Long faults of one node at a time replace the random ones.
+    pub partial: bool,
     /// What the run leaves behind.
     pub dir: PathBuf,
-}
-
-/// The network of a run before any fault, and whether it has billing clients.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Topology {
-    pub(crate) round_trip: Duration,
-    pub(crate) balancer: bool,
-    pub(crate) billing: bool,
-    pub(crate) wallets: bool,
-    pub(crate) partial: bool,
 }
 
 fn names<T>(list: &[T], text: impl Fn(&T) -> &'static str) -> String {
@@ -150,27 +150,19 @@ impl Options {
                 command.push_str(&format!(" --target {}", value.get_name()));
             }
         }
-        command
-    }
-
-    pub(crate) fn command_across(&self, topology: Topology) -> String {
-        let mut command = self.command();
-        if !topology.round_trip.is_zero() {
-            command.push_str(&format!(
-                " --round-trip {}",
-                topology.round_trip.as_millis()
-            ));
+        if !self.round_trip.is_zero() {
+            command.push_str(&format!(" --round-trip {}", self.round_trip.as_millis()));
         }
-        if topology.balancer {
+        if self.balancer {
             command.push_str(" --balancer");
         }
-        if topology.partial {
+        if self.partial {
             command.push_str(" --partial");
         }
-        if topology.wallets {
+        if self.wallets {
             command.push_str(" --wallets");
         }
-        if topology.billing {
+        if self.billing {
             command.push_str(" --billing");
         }
         command
