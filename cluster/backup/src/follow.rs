@@ -18,7 +18,7 @@ use crate::error::Error;
 use crate::gather::Gathered;
 use crate::place::Place;
 use crate::probe::probe;
-use crate::prune::{Pruned, prune_with};
+use crate::prune::{Pruned, prune};
 use crate::retention::Retention;
 use crate::take::{committed_index, source, take};
 
@@ -64,24 +64,11 @@ pub enum Told<'a> {
 
 /// Follows until `stop` is cancelled; what is gathered then is kept first. The log is uploaded whatever happens to bases and pruning.
 /// Failures are retried, except another cluster or history, and repeated denial of the log's uploads.
+/// Pruning keeps the restore points of the last `keep_for`: see [`Retention`].
 ///
 /// # Errors
 /// See [`Error`].
 pub async fn follow(
-    client: &Client,
-    place: &Place,
-    options: &FollowOptions,
-    stop: &CancellationToken,
-    told: &(dyn Fn(Told<'_>) + Sync),
-) -> Result<(), Error> {
-    follow_with(client, place, options, None, stop, told).await
-}
-
-/// Like [`follow`], and keeps the restore points of the last `keep_for`: see [`Retention`].
-///
-/// # Errors
-/// See [`Error`].
-pub async fn follow_with(
     client: &Client,
     place: &Place,
     options: &FollowOptions,
@@ -259,7 +246,7 @@ impl Follower<'_> {
         let base = take(self.client, self.place, taking).await?;
         (self.told)(Told::Base(&base));
         if self.retention != Retention::default() {
-            let pruned = prune_with(self.place, self.retention).await?;
+            let pruned = prune(self.place, self.retention).await?;
             if pruned.bases != 0 {
                 (self.told)(Told::Pruned(&pruned));
             }

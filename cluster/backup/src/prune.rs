@@ -66,27 +66,12 @@ fn candidates(catalog: &Catalog) -> Vec<Candidate<'_>> {
     all
 }
 
-/// Keeps the newest `keep` bases, at least one, and the log from the oldest of them on. Files of the last day stay: they may be of a
-/// base that somebody is taking.
+/// Keeps the bases that `retention` asks for, at least one, and the log from the oldest of them on. Files of the last day stay: they may
+/// be of a base that somebody is taking. Before it deletes a base, it reads the oldest one that stays, and keeps more if that one is corrupt.
 ///
 /// # Errors
 /// When the place cannot be read or reached; what is kept is complete at every moment.
-pub async fn prune(place: &Place, keep: usize) -> Result<Pruned, Error> {
-    prune_with(
-        place,
-        Retention {
-            count: Some(keep),
-            age: None,
-        },
-    )
-    .await
-}
-
-/// Like [`prune`]. Before it deletes a base, it reads the oldest one that stays, and keeps more if that one is corrupt.
-///
-/// # Errors
-/// As [`prune`].
-pub async fn prune_with(place: &Place, retention: Retention) -> Result<Pruned, Error> {
+pub async fn prune(place: &Place, retention: Retention) -> Result<Pruned, Error> {
     if crate::Archive::read(place).await?.is_some() {
         return Err(place.failed("it is an archive, and the only copy of its history"));
     }
@@ -208,12 +193,16 @@ mod tests {
             .open(dir.path().join("files/2-1/old"));
         let before = SystemTime::now() - Duration::from_secs(2 * 86_400);
         old.unwrap().set_modified(before).unwrap();
+        let newest = Retention {
+            count: Some(1),
+            age: None,
+        };
         for marker in ["pending/2-1", "pending/2-1_00000000000000000007"] {
             place.put(marker, "".into()).await.unwrap();
-            assert_eq!(prune(&place, 1).await.unwrap().files, 0);
+            assert_eq!(prune(&place, newest).await.unwrap().files, 0);
             place.delete(marker).await.unwrap();
         }
-        assert_eq!(prune(&place, 1).await.unwrap().files, 1);
+        assert_eq!(prune(&place, newest).await.unwrap().files, 1);
         assert!(dir.path().join("files/2-1/young").exists());
     }
 }

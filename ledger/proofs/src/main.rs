@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    farthing_proofs::check::command::main_with_version(farthing_version::version!())
+    farthing_proofs::check::command::main(farthing_version::version!())
 }

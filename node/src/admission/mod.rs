@@ -22,8 +22,7 @@ use farthing_ledger::RequestResults;
 use tokio::sync::oneshot;
 
 pub use self::room::{Permit, REQUEST_OVERHEAD_BYTES, Room};
-pub(crate) use self::work::Priority;
-pub use self::work::Work;
+pub use self::work::Priority;
 use crate::consensus;
 use crate::consensus::Member;
 use crate::vitals::{Level, Verdict};
@@ -155,21 +154,10 @@ impl Handle {
         &self,
         permit: Permit,
         request: Vec<u8>,
-        work: Work,
-        deadline: Instant,
-    ) -> Result<Answer, Refusal> {
-        self.submit_with_priority(permit, request, work.into(), deadline)
-            .await
-    }
-
-    pub(crate) async fn submit_with_priority(
-        &self,
-        permit: Permit,
-        request: Vec<u8>,
         priority: Priority,
         deadline: Instant,
     ) -> Result<Answer, Refusal> {
-        self.check_priority(priority)?;
+        self.check(priority)?;
         let (answer, result) = oneshot::channel();
         let waiting = Waiting {
             request,
@@ -194,11 +182,7 @@ impl Handle {
     ///
     /// # Errors
     /// Why it would be refused; nothing happened.
-    pub fn check(&self, work: Work) -> Result<(), Refusal> {
-        self.check_priority(work.into())
-    }
-
-    pub(crate) fn check_priority(&self, priority: Priority) -> Result<(), Refusal> {
+    pub(crate) fn check(&self, priority: Priority) -> Result<(), Refusal> {
         if !self.consensus.is_leader() {
             return Err(self.not_leader());
         }

@@ -123,11 +123,6 @@ impl Policy {
         self.stage
     }
 
-    /// What mistakes cost.
-    pub fn costs(&self) -> Costs {
-        self.costs
-    }
-
     /// One stage further: a policy is never active that was not in the shadow.
     #[must_use]
     pub fn promoted(self) -> Self {

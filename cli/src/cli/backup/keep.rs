@@ -4,7 +4,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use clap::Args;
-use farthing_backup::{Catalog, FollowOptions, Place, Told, follow_with, take};
+use farthing_backup::{Catalog, FollowOptions, Place, Told, follow, take};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::super::globals::Globals;
@@ -124,7 +124,7 @@ impl FollowArgs {
             tell(told);
         };
         tokio::select! {
-            ended = follow_with(&client, &place, &options, self.keep_for, &runtime.stop, &report) => ended.map_err(failure),
+            ended = follow(&client, &place, &options, self.keep_for, &runtime.stop, &report) => ended.map_err(failure),
             never = metrics.track_age(&client), if is_monitored => match never {},
             never = readiness => never,
         }

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::sync::Mutex;
 
 use clap::{Args, Subcommand};
-use farthing_backup::{Catalog, Place, Retention, Wanted, prune_with};
+use farthing_backup::{Catalog, Place, Retention, Wanted, prune};
 
 use self::keep::{CreateArgs, FollowArgs};
 pub(in crate::cli) use self::shown::Restored;
@@ -124,7 +124,7 @@ impl BackupCommand {
                     count: keep.map(|keep| keep as usize),
                     age: keep_for,
                 };
-                let pruned = prune_with(&place, retention).await.map_err(failure)?;
+                let pruned = prune(&place, retention).await.map_err(failure)?;
                 printer.print(&PrunedRow::from(&pruned))?;
                 if let Some(why) = pruned.refused {
                     return Err(Failure::new(Code::Io, "some old objects were not deleted")

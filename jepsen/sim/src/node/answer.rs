@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use farthing_ledger::AccountId;
-use farthing_node::admission::{self, Refusal, Work};
+use farthing_node::admission::{self, Priority, Refusal};
 use farthing_node::consensus::clocks::Clock as _;
 use http::{Request, Response};
 use tonic::Status;
@@ -74,7 +74,7 @@ impl Machine {
             Err(error) => return Reply::Refused(error.to_string()),
         };
         match door
-            .submit(permit, request.to_vec(), Work::New, deadline)
+            .submit(permit, request.to_vec(), Priority::New, deadline)
             .await
         {
             Ok(answer) => Reply::Answer {

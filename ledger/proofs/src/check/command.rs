@@ -45,14 +45,9 @@ pub struct Command {
     files: Vec<PathBuf>,
 }
 
-/// Runs the program.
-pub fn main() -> ExitCode {
-    main_with_version(env!("CARGO_PKG_VERSION"))
-}
-
-/// [`main`], with the text that `--version` prints.
+/// Runs the program. `version` is the text that `--version` prints.
 #[must_use]
-pub fn main_with_version(version: &'static str) -> ExitCode {
+pub fn main(version: &'static str) -> ExitCode {
     // Clap ends the process with 2 by itself when the command line is wrong.
     let matches = Command::command().version(version).get_matches();
     let command = Command::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());

@@ -421,7 +421,7 @@ impl Context {
         }
         let admission = &self.inner.admission;
         admission
-            .check_priority(work)
+            .check(work)
             .and_then(|()| admission.permit(&access.principal(), bytes))
             .map_err(|refusal| self.refused(refusal))
     }
@@ -444,7 +444,7 @@ impl Context {
         let answer = self
             .inner
             .admission
-            .submit_with_priority(permit, request, work, deadline)
+            .submit(permit, request, work, deadline)
             .await;
         let took = begun.elapsed();
         if let Ok(answer) = &answer {
