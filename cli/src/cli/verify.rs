@@ -64,7 +64,7 @@ impl VerifyArgs {
         };
         let meter = Meter::default();
         let show = |node, progress: &VerifyProgress| meter.show(node, progress);
-        let verified = verify::verify_from(&client, &members, self.wait, start, &show).await?;
+        let verified = verify::verify(&client, &members, self.wait, start, &show).await?;
         printer.print(&verified)?;
         let report = verified.report;
         if report.ok {

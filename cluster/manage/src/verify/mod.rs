@@ -32,19 +32,6 @@ pub struct Member {
     pub address: String,
 }
 
-/// Checks all these nodes. `wait` is how long to try to catch them at equal indexes.
-///
-/// # Errors
-/// [`Code::NotReachable`] when a node does not answer: then nothing is known, neither good nor bad.
-pub async fn verify(
-    client: &Client,
-    members: &[Member],
-    wait: Duration,
-) -> Result<VerifyReport, Failure> {
-    let verified = verify_from(client, members, wait, Start::Beginning, &|_, _| ()).await?;
-    Ok(verified.report)
-}
-
 /// Where each node starts its check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -55,11 +42,12 @@ pub enum Start {
     VerifiedPoint,
 }
 
-/// Like [`verify`], from `start`. `progress` gets each node's id and progress about once a second.
+/// Checks all these nodes, from `start`. `wait` is how long to try to catch them at equal indexes. `progress` gets each node's id and
+/// progress about once a second.
 ///
 /// # Errors
-/// As [`verify`].
-pub async fn verify_from(
+/// [`Code::NotReachable`] when a node does not answer: then nothing is known, neither good nor bad.
+pub async fn verify(
     client: &Client,
     members: &[Member],
     wait: Duration,
