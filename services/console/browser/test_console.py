@@ -20,7 +20,9 @@ sync_api = pytest.importorskip("playwright.sync_api")
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 TOOL = os.environ["FARTHING_BIN"]
-BROWSER = os.environ.get("FARTHING_BROWSER") or shutil.which("chromium") or shutil.which("google-chrome")
+# The headless shell comes first, because it needs far less CPU for each window.
+BROWSERS = ["chromium-headless-shell", "chromium", "google-chrome"]
+BROWSER = os.environ.get("FARTHING_BROWSER") or next(filter(None, map(shutil.which, BROWSERS)), None)
 WIDE = {"width": 1280, "height": 900}
 
 # One rail that works, one whose payees do not exist, and one that nobody can reach.
@@ -157,16 +159,15 @@ def patient(condition, seconds: int = 30) -> None:
 def browser():
     with sync_api.sync_playwright() as playwright:
         # In a container there is no user namespace for the browser's own sandbox.
-        browser = playwright.chromium.launch(executable_path=BROWSER, args=["--no-sandbox"])
+        browser = playwright.chromium.launch(executable_path=BROWSER, args=["--no-sandbox", "--disable-gpu"])
         yield browser
         browser.close()
 
 
-@pytest.fixture(params=["light", "dark"])
-def page(request, browser, ledger):
-    context = browser.new_context(color_scheme=request.param, viewport=WIDE)
+@pytest.fixture
+def page(browser, ledger):
+    context = browser.new_context(color_scheme="light", viewport=WIDE)
     page = context.new_page()
-    page.scheme = request.param
     wrong: list[str] = []
     page.on("pageerror", lambda error: wrong.append(str(error)))
     page.on("console", lambda message: wrong.append(message.text) if message.type == "error" else None)
@@ -177,9 +178,8 @@ def page(request, browser, ledger):
 
 
 def shown(page, name: str, tmp_path: pathlib.Path) -> None:
-    """A picture that is not blank; by day it is that of the documentation."""
-    rewrite = os.environ.get("REWRITE_IMAGES") and page.scheme == "light"
-    path = (ROOT / "docs/images" if rewrite else tmp_path) / f"{name}.png"
+    """A picture that is not blank; it is that of the documentation."""
+    path = (ROOT / "docs/images" if os.environ.get("REWRITE_IMAGES") else tmp_path) / f"{name}.png"
     page.screenshot(path=path)
     assert path.stat().st_size > 20_000, "next to nothing is on it"
 
@@ -193,9 +193,6 @@ def colour(page, of: str) -> int:
 def test_the_overview_is_live(page, ledger, tmp_path):
     page.get_by_role("heading", name="Nodes").wait_for()
     assert page.locator("#nodes tr").count() == 3
-    background, text = colour(page, "backgroundColor"), colour(page, "color")
-    assert (background > text) == (page.scheme == "light"), "light by day, dark by night"
-    assert abs(background - text) > 300, "hard to read"
     # The chart has a line once the payments of some seconds have come.
     paying = threading.Thread(target=ledger.run, args=("bench", "--rate", "2000", "--callers", "100", "--duration", "4s"))
     paying.start()
@@ -204,6 +201,16 @@ def test_the_overview_is_live(page, ledger, tmp_path):
     page.wait_for_function("before => document.querySelector('dl').innerText !== before", arg=before, timeout=20_000)
     paying.join()
     shown(page, "console", tmp_path)
+
+
+@pytest.mark.parametrize("scheme", ["light", "dark"])
+def test_the_colours_follow_the_system(page: sync_api.Page, scheme: str) -> None:
+    page.emulate_media(color_scheme=scheme)
+    page.reload()
+    page.locator("#chart-rate canvas").wait_for()
+    background, text = colour(page, "backgroundColor"), colour(page, "color")
+    assert (background > text) == (scheme == "light"), "light by day, dark by night"
+    assert abs(background - text) > 300, "hard to read"
 
 
 def test_an_account_is_found_without_a_mouse(page):
