@@ -5,11 +5,11 @@
 
 use farthing_client::{AccountId, Transfer, TransferFlags};
 
-use super::duplicates::{explained_key};
-use super::entries::{Line};
-use crate::files::records::{excerpt};
-use crate::files::store::{FileStore};
+use super::duplicates::explained_key;
+use super::entries::Line;
 use super::{Cash, Error, Flow, Item, Kind, STATED, day_of, signed};
+use crate::files::records::excerpt;
+use crate::files::store::FileStore;
 use crate::workflow::books::{incoming_account, owed_account, rail_account};
 use crate::workflow::moves::MOVE_CODE;
 
@@ -140,12 +140,7 @@ impl Cash<'_> {
     }
 
     /// Adds an entry that names a move. Up to `fee_max` that a bank has deducted on the way is a fee.
-    pub(in crate::files) fn add_arrival(
-        &mut self,
-        id: u128,
-        line: &Line<'_>,
-        fee_max: i128,
-    ) {
+    pub(crate) fn add_arrival(&mut self, id: u128, line: &Line<'_>, fee_max: i128) {
         let item = self.edit(id);
         if line.amount < 0 && -line.amount <= fee_max && !item.parts.contains(&-line.amount) {
             return self.add_entry(line, Kind::Fee, line.amount);

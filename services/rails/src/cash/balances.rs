@@ -4,11 +4,11 @@ use farthing_client::{AccountId, Client, format_id};
 use serde::Serialize;
 
 use super::bank_accounts::{self, BankAccount};
-use crate::workflow::books::{rail_account};
-use crate::files::{Error};
-use crate::workflow::{units_per_minor};
 use crate::adapter::Now;
+use crate::files::Error;
 use crate::order::Currency;
+use crate::workflow::books::rail_account;
+use crate::workflow::units_per_minor;
 
 const ACCOUNTS_PER_LOOKUP: usize = 1_000;
 

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use farthing_client::{AccountId, Error};
 use sha2::{Digest as _, Sha256};
 
-use crate::files::{FileRail};
-use super::{Day};
+use super::Day;
 use super::entries::Line;
-use crate::files::records::{Key, load_all, update};
-use crate::files::report::{Report};
-use crate::files::store::{FileStore};
 use crate::adapter::Now;
+use crate::files::FileRail;
+use crate::files::records::{Key, load_all, update};
+use crate::files::report::Report;
+use crate::files::store::FileStore;
 use crate::workflow::steps::SECOND_NS;
 
 /// Starts the reference that we give to an entry without one.

@@ -6,10 +6,10 @@ use farthing_reconcile::bookings::{Booking, Page, Part};
 use farthing_reconcile::{Balance, Direction};
 use serde::{Deserialize, Serialize};
 
-use super::{Cash, Day, Flow, STATED, Statements, day_of};
 use super::duplicates::{UNREFERENCED, digest};
+use super::{Cash, Day, Flow, STATED, Statements, day_of};
 use crate::files::records::{derived_id, load, load_all};
-use crate::files::report::{Report};
+use crate::files::report::Report;
 use crate::files::{CONCURRENCY, Error, FileRail};
 
 /// The formats whose balances are final.
@@ -18,7 +18,7 @@ const PAGES_A_DAY_MAX: usize = 64;
 
 /// One transaction of an entry.
 #[derive(Debug, Clone)]
-pub(super) struct Line<'a> {
+pub(crate) struct Line<'a> {
     /// Derived from the bank account and what the bank reports, so it survives a restore.
     pub(crate) id: u128,
     /// The same from only the entry's reference, date and amount.

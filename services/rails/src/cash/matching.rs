@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Cash, Day, Flow, Kind, Returned};
 use super::duplicates::Screen;
 use super::entries::Line;
+use super::{Cash, Day, Flow, Kind, Returned};
 use crate::files::orders::{Orders, State};
-use crate::files::records::{excerpt};
+use crate::files::records::excerpt;
 use crate::files::{Error, FileRail};
 use crate::reasons;
 use crate::workflow::returns::{identification_of, key_of};

@@ -11,7 +11,7 @@ pub mod balances;
 pub mod bank_accounts;
 mod confirmed;
 pub mod deposits;
-mod duplicates;
+pub(crate) mod duplicates;
 mod entries;
 mod item;
 mod matching;
@@ -36,11 +36,11 @@ pub(crate) use self::item::{
     Day, Flow, Item, Kind, RETURNS, Returned, STATED, TRANSIT_DAYS, day_of,
 };
 pub(crate) use self::scan::signed;
-use crate::cash::accounts::{Sharing};
-use crate::files::records::{Chain, Key, Stored, derived_id, load, load_all, update};
-use crate::files::store::{FileStore};
-use crate::files::{Error, Settings};
 use crate::adapter::Now;
+use crate::cash::accounts::Sharing;
+use crate::files::records::{Chain, Key, Stored, derived_id, load, load_all, update};
+use crate::files::store::FileStore;
+use crate::files::{Error, Settings};
 use crate::order::Currency;
 use crate::workflow::books::rail_account;
 use crate::workflow::store::Store;

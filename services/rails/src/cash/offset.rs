@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::duplicates::explained_key;
 use super::{Cash, Day, Flow, Item, Kind, STATED, TRANSIT_DAYS, day_of};
-use super::duplicates::{explained_key};
 use crate::workflow::state::is_zero;
 
 /// The items that one entry can settle in one chain.

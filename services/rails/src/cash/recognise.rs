@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::try_join_all;
 
-use crate::files::{Error};
-use super::{Cash, Kind};
 use super::entries::Line;
 use super::matching::candidates;
-use crate::files::orders::{Orders};
+use super::{Cash, Kind};
+use crate::files::Error;
+use crate::files::orders::Orders;
 use crate::workflow::payout::Payout;
 use crate::workflow::returns::{key_of, names_order};
 use crate::workflow::{Phase, moves};

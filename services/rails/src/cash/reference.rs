@@ -5,7 +5,7 @@
 
 use farthing_client::AccountId;
 
-use crate::files::records::{derived_id};
+use crate::files::records::derived_id;
 use crate::payee::creditor_reference;
 
 /// Crockford's base 32, which has no letters that look like digits.

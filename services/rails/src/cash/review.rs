@@ -6,12 +6,12 @@ use std::sync::Mutex;
 use farthing_client::AccountId;
 use futures::future::try_join_all;
 
+use super::suspense;
 use super::{Cash, Item, Kind, STATED, day_of};
-use crate::files::notify::{News};
+use crate::files::notify::News;
 use crate::files::orders::{Record, State};
 use crate::files::records::{Chain, Key, SUSPENSE, Stored, slots};
 use crate::files::{CONCURRENCY, Error, FileRail};
-use super::{suspense};
 use crate::reasons;
 use crate::workflow::books::{fees_account, owed_account};
 use crate::workflow::payout::Payout;

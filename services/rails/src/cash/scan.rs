@@ -6,15 +6,15 @@ use farthing_client::{AccountId, Transfer, TransferFilter, TransferFlags, format
 use farthing_ledger::Balances;
 use serde::{Deserialize, Serialize};
 
+use super::deposits::echo_keys;
 use super::unidentified::FUNDING;
 use super::{ADJUSTMENT_CODE, Cash, Day, Error, Flow, Kind, day_of};
 use crate::ach::outgoing::identification;
+use crate::files::DEPOSIT_CODE;
 use crate::workflow::Phase;
 use crate::workflow::books::{
     fees_account, incoming_account, owed_account, rail_account, transit_account,
 };
-use crate::files::{DEPOSIT_CODE};
-use super::deposits::{echo_keys};
 use crate::workflow::moves::MOVE_CODE;
 use crate::workflow::payout::Payout;
 use crate::workflow::returns::order_key;

@@ -4,7 +4,7 @@ use farthing_client::{AccountId, Client, Transfer, TransferId, format_id, servic
 use serde::{Deserialize, Serialize};
 
 use crate::files::records::{Chain, SUSPENSE, slots};
-use crate::files::store::{FileStore};
+use crate::files::store::FileStore;
 use crate::files::{DEPOSIT_CODE, Error};
 use crate::order::Currency;
 use crate::workflow::store::Cluster;

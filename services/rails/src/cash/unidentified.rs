@@ -3,10 +3,10 @@
 use farthing_client::{Transfer, parse_id};
 use tracing::info;
 
-use crate::files::records::{SUSPENSE, slots};
-use crate::files::{DEPOSIT_CODE};
-use super::{suspense};
+use super::suspense;
 use super::{Cash, Error, Item, Kind, TRANSIT_DAYS};
+use crate::files::DEPOSIT_CODE;
+use crate::files::records::{SUSPENSE, slots};
 
 /// The group of transfers that record our own money by hand.
 pub(super) const FUNDING: &str = "funding";

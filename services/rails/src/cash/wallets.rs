@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use farthing_client::{Account, AccountId, Error, parse_id};
 use farthing_ledger::billing::is_name;
 
-use crate::files::config::{DepositSettings};
 use super::reference;
-use crate::files::store::{FileStore};
+use crate::files::config::DepositSettings;
+use crate::files::store::FileStore;
 
 /// Bounds the lookups that a payer's text can cause.
 const CANDIDATES_MAX: usize = 16;

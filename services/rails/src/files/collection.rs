@@ -22,7 +22,7 @@ const NEEDS_WORKER: &str = "a file with it may still be in the bank's outbox; ru
 
 /// What workers know about a rail's outbox.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Outbox {
+pub(crate) struct Outbox {
     /// The last restore before the last listing; `None` before the first.
     listed: Option<u64>,
     files: BTreeSet<String>,
@@ -98,7 +98,10 @@ pub async fn retire(client: &Client, rail: &str) -> Result<(), Error> {
     )
     .await?;
     let name = crate::cash::accounts::resolve_in(store, rail).await?;
-    if !crate::cash::accounts::with_books(store).await?.contains(&name) {
+    if !crate::cash::accounts::with_books(store)
+        .await?
+        .contains(&name)
+    {
         crate::cash::Head::unblock(store, &name).await?;
     }
     Ok(())
@@ -188,10 +191,7 @@ async fn lost_file(
 }
 
 /// Ensures that no file with this payout can reach the bank after an operator records it as unpaid.
-pub(crate) async fn withdraw(
-    store: &dyn FileStore,
-    id: u128,
-) -> Result<(), DeskError> {
+pub(crate) async fn withdraw(store: &dyn FileStore, id: u128) -> Result<(), DeskError> {
     let payout = Payout::load(store, id).await?.ok_or(DeskError::NotFound)?;
     let is = payout.workflow.phase.name();
     let refused = |problem| Err(DeskError::Phase { is, problem });

@@ -7,10 +7,10 @@ use farthing_client::CreateTransferStatus;
 use tokio::time::Instant;
 use tracing::{error, warn};
 
-use crate::cash::{Cash};
 use super::quarantine::{self, Receipt, Verdict};
 use super::records::{Chain, Stored, excerpt, load_all};
 use super::{ALERT_INTERVAL, Error, FileRail, Listed, report};
+use crate::cash::Cash;
 use crate::workflow::Progress;
 use crate::workflow::worker::lock;
 

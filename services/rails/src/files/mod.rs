@@ -6,18 +6,18 @@
 //! Start reading at `outbox`, which explains why a file is delivered once, then [`crate::cash`], which accounts for every entry of the bank.
 
 pub mod collection;
-mod config;
+pub(crate) mod config;
 pub mod corrections;
 mod delivery;
 mod inbox;
-mod notify;
-mod orders;
+pub(crate) mod notify;
+pub(crate) mod orders;
 mod outage;
-mod outbox;
+pub(crate) mod outbox;
 pub mod quarantine;
 pub(crate) mod records;
 mod render;
-mod report;
+pub(crate) mod report;
 mod statuses;
 pub(crate) mod store;
 mod transport;
@@ -32,22 +32,23 @@ use tracing::warn;
 
 pub(crate) use self::collection::withdraw;
 pub use self::config::{Format, Settings};
-pub use crate::cash::deposits::{DEPOSIT_CODE};
 use self::records::{Chain, Key};
 use self::store::FileStore;
 pub use self::transport::{Listed, Spool, Transport};
-use crate::workflow::store::{Cluster};
-use crate::workflow::worker::{lock};
-use crate::workflow::{Clock, Progress};
 use crate::calendar::Calendar;
+pub use crate::cash::deposits::DEPOSIT_CODE;
+use crate::cash::{self, accounts, deposits};
 use crate::order::Currency;
 use crate::reasons::Rejections;
 use crate::registry::Rail;
+use crate::workflow::store::Cluster;
+use crate::workflow::worker::lock;
+use crate::workflow::{Clock, Progress};
 
 /// A failing exchange raises an alert after this long, and a quarantined file repeats its alert.
 const ALERT_INTERVAL: Duration = Duration::from_secs(600);
 /// Ledger calls in flight for one report.
-const CONCURRENCY: usize = 128;
+pub(crate) const CONCURRENCY: usize = 128;
 
 /// Why an operation on a file rail failed.
 #[derive(Debug, thiserror::Error)]
@@ -76,14 +77,14 @@ pub enum Error {
 /// A rail in one currency. The rails of a bank account share its cash book.
 pub struct FileRail {
     name: String,
-    bank_account: String,
+    pub(crate) bank_account: String,
     calendar: Calendar,
-    currency: Currency,
+    pub(crate) currency: Currency,
     format: Format,
-    settings: Settings,
+    pub(crate) settings: Settings,
     transport: Arc<dyn Transport>,
-    store: Arc<dyn FileStore>,
-    clock: Arc<Clock>,
+    pub(crate) store: Arc<dyn FileStore>,
+    pub(crate) clock: Arc<Clock>,
     seen: tokio::sync::Mutex<inbox::Seen>,
     rejections: Rejections,
     outage: Mutex<Option<outage::Outage>>,

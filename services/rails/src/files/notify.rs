@@ -5,8 +5,8 @@ use std::sync::Mutex;
 use farthing_client::format_id;
 use tracing::warn;
 
-use crate::cash::accounts::{resolve_in};
 use super::{Error, FileRail};
+use crate::cash::accounts::resolve_in;
 use crate::failure::Failure;
 use crate::workflow::chain::{Step, write};
 use crate::workflow::desk::TRIES;

@@ -25,10 +25,7 @@ pub(super) struct Outage {
 
 impl FileRail {
     /// One poll of the sending side, which also finds out whether the rail works.
-    pub(crate) async fn poll_outbox(
-        &self,
-        progress: &Mutex<Progress>,
-    ) -> Result<(), Error> {
+    pub(crate) async fn poll_outbox(&self, progress: &Mutex<Progress>) -> Result<(), Error> {
         let sent = async {
             self.probe().await?;
             self.send_due_files().await

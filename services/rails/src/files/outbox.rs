@@ -9,7 +9,6 @@
 use farthing_client::{AccountId, PendingStatus, TransferId};
 use serde::{Deserialize, Serialize};
 
-use crate::cash::accounts::position::{Headroom};
 use super::collection::Outbox;
 use super::corrections;
 use super::delivery::Staged;
@@ -20,6 +19,7 @@ use super::records::{
 use super::{Error, FileRail, Format};
 use crate::ach::outgoing::identification;
 use crate::adapter::Now;
+use crate::cash::accounts::position::Headroom;
 use crate::failure::{Class, Failure};
 use crate::http::bank::expired;
 use crate::order::Order;

@@ -26,7 +26,7 @@ pub struct Quarantined {
 
 /// What became of one version of a file.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct Receipt {
+pub(crate) struct Receipt {
     pub(super) verdict: Verdict,
     /// Its slot in the quarantine list.
     slot: Option<u32>,
@@ -117,11 +117,7 @@ pub async fn release(client: &Client, rail: &str, file: &str) -> Result<(), Erro
     release_in(&Cluster::new(client), rail, file).await
 }
 
-pub(crate) async fn release_in(
-    store: &dyn FileStore,
-    rail: &str,
-    file: &str,
-) -> Result<(), Error> {
+pub(crate) async fn release_in(store: &dyn FileStore, rail: &str, file: &str) -> Result<(), Error> {
     let mut chain = Chain::default();
     for mut receipt in receipts(store, rail, file).await? {
         if receipt.value.verdict == Verdict::Open {
@@ -140,11 +136,7 @@ pub async fn dismiss(client: &Client, rail: &str, file: &str) -> Result<(), Erro
     dismiss_in(&Cluster::new(client), rail, file).await
 }
 
-pub(crate) async fn dismiss_in(
-    store: &dyn FileStore,
-    rail: &str,
-    file: &str,
-) -> Result<(), Error> {
+pub(crate) async fn dismiss_in(store: &dyn FileStore, rail: &str, file: &str) -> Result<(), Error> {
     for receipt in receipts(store, rail, file).await? {
         if !close(store, receipt, Chain::default()).await? {
             return Err(busy());

@@ -3,10 +3,10 @@
 use farthing_reconcile::Reading;
 use farthing_reconcile::bookings::{self, Booking, Page};
 
-use crate::cash::duplicates::{UNREFERENCED, digest};
 use crate::ach::change::Change;
 use crate::ach::{Addenda, File, Side};
 use crate::adapter::{Return, Standing};
+use crate::cash::duplicates::{UNREFERENCED, digest};
 use crate::iso20022::{Returns, StatusReport};
 use crate::order::Currency;
 use crate::reasons;

@@ -7,13 +7,13 @@ use farthing_client::format_id;
 use futures::future::try_join_all;
 use tracing::warn;
 
-use crate::cash::{Cash, Flow, RETURNS, Returned, day_of};
 use super::notify::News;
 use super::orders::{Record, State};
 use super::records::{Chain, Key, Stored, excerpt};
 use super::report::Report;
 use super::{CONCURRENCY, Error, FileRail, corrections};
 use crate::adapter::{Return, Standing};
+use crate::cash::{Cash, Flow, RETURNS, Returned, day_of};
 use crate::reasons;
 use crate::workflow::Progress;
 use crate::workflow::payout::Payout;

@@ -7,9 +7,9 @@ use farthing_ledger::{RecordItem, Transfer, TransferFlags};
 
 use super::books::{link, transit_account};
 use super::directory::Written;
-use crate::cash::accounts::{Sharing};
 use super::payout::Payout;
 use super::store::Store;
+use crate::cash::accounts::Sharing;
 
 /// What became of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

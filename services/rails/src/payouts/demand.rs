@@ -6,10 +6,10 @@
 use farthing_client::Error;
 
 use super::directory::{DIRECTORY_NAMESPACE, Entry};
-use crate::files::store::{FileStore};
 use super::funds::Need;
 use super::payout::Payout;
 use crate::adapter::Now;
+use crate::files::store::FileStore;
 
 const MS_NS: u64 = 1_000_000;
 /// Any number below a million would do. Another payout that has it by chance costs one read.

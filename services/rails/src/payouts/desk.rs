@@ -6,7 +6,6 @@ use tokio::sync::Mutex;
 use super::books::{self, hold};
 use super::chain::{Step, write};
 use super::directory;
-use crate::files::store::{FileStore};
 use super::operator::{self, Action};
 use super::payment::{Payment, PaymentError, units_per_minor};
 use super::payout::Payout;
@@ -14,6 +13,7 @@ use super::restore::mark_reconciled;
 use super::state::Workflow;
 use super::store::{Cluster, shared_record};
 use crate::adapter::Now;
+use crate::files::store::FileStore;
 use crate::payee::{self, Details};
 
 /// Why a payment was not started, or not changed.

@@ -6,8 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use super::books::{incoming_account, rail_account};
 use super::demand::marked;
-use crate::cash::accounts::{Sharing};
-use crate::cash::accounts::position::{Headroom};
 use super::heal::Adjustment;
 use super::held::Held;
 use super::payout::Payout;
@@ -15,6 +13,8 @@ use super::state::{Note, Phase};
 use super::step::Carrier;
 use super::steps::{Money, SECOND_NS};
 use crate::adapter::Now;
+use crate::cash::accounts::Sharing;
+use crate::cash::accounts::position::Headroom;
 use crate::failure::{Class, Failure};
 
 /// Every check writes the payout's next due time, so checks become rarer.
@@ -25,7 +25,7 @@ pub(super) const FALLBACKS_MAX: usize = 4;
 
 /// The funds with which a rail would take a payout.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Need {
+pub(crate) struct Need {
     pub(crate) rail: String,
     /// In minor units, with the fee.
     pub(crate) amount: u64,

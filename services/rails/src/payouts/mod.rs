@@ -14,13 +14,13 @@
 
 pub mod books;
 mod by_hand;
-mod chain;
+pub(crate) mod chain;
 mod change;
 mod chooser;
 mod circumstances;
 mod clock;
 mod demand;
-mod desk;
+pub(crate) mod desk;
 pub mod directory;
 mod divide;
 mod extension;
@@ -29,31 +29,31 @@ pub mod heal;
 mod held;
 mod learned;
 mod lessons;
-mod moves;
+pub(crate) mod moves;
 mod open;
-mod operator;
+pub(crate) mod operator;
 mod payment;
-mod payout;
+pub(crate) mod payout;
 mod progress;
 mod record;
 mod reinitiation;
 mod restore;
-mod returns;
+pub(crate) mod returns;
 mod routed;
-mod select;
+pub(crate) mod select;
 mod shared_lessons;
 #[cfg(test)]
 mod simulation;
-mod state;
+pub(crate) mod state;
 mod step;
 pub mod steps;
-mod store;
+pub(crate) mod store;
 #[cfg(test)]
 mod tests;
-mod text;
+pub(crate) mod text;
 pub mod treasury;
 mod unknown;
-mod worker;
+pub(crate) mod worker;
 
 pub use self::chooser::{Chooser, Limits};
 pub use self::circumstances::{Choice, Circumstances};

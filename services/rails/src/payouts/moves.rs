@@ -6,15 +6,15 @@
 use farthing_client::AccountId;
 
 use super::books::{incoming_account, rail_account};
-use crate::cash::accounts::position::{has_statements};
-use crate::cash::accounts::{list_in, resolve_in};
-use crate::files::store::{FileStore};
-use crate::files::{self, Error};
 use super::payout::Payout;
 use super::steps::SECOND_NS;
 use super::{DeskError, Payment, Phase, Workflow, desk};
 use crate::ach::outgoing::identification;
 use crate::adapter::Now;
+use crate::cash::accounts::position::has_statements;
+use crate::cash::accounts::{list_in, resolve_in};
+use crate::files::Error;
+use crate::files::store::FileStore;
 use crate::payee::{self, Details};
 
 /// The transfer code of moves and of funding.

@@ -20,7 +20,7 @@ use crate::reasons;
 /// Stored under `safety` in the record.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Safety {
+pub(crate) struct Safety {
     /// Order ids used so far. Unlike `attempts`, a retry does not reset it.
     pub(crate) orders: u32,
     /// Part of every order id. It changes when a doubt is lifted, because the next ids may have been used before a restore.

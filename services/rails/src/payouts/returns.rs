@@ -11,7 +11,6 @@ use tracing::{error, warn};
 use super::books::{move_fee, return_fee, transfers};
 use super::chain::Step;
 use super::circumstances::Circumstances;
-use crate::cash::accounts::{Sharing};
 use super::lessons::Lessons;
 use super::operator::UNKNOWN_ORDER;
 use super::payout::Payout;
@@ -21,6 +20,7 @@ use super::store::Store;
 use super::worker::lock;
 use crate::ach::outgoing::identification;
 use crate::adapter::{Now, Return, Returns, Standing};
+use crate::cash::accounts::Sharing;
 use crate::failure::Failure;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
@@ -52,7 +52,7 @@ pub(crate) fn names_order(reference: &str, order: u128) -> bool {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Handled {
+pub(crate) enum Handled {
     /// It is booked, or concerns an order that was never charged.
     Done,
     Later,

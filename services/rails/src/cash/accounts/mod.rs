@@ -9,10 +9,10 @@ use farthing_client::{AccountId, Client, Transfer, TransferFlags, TransferId};
 use serde::{Deserialize, Serialize};
 
 use self::settings::name_of;
-use crate::files::{Error};
-use super::{Head};
+use super::Head;
+use crate::files::Error;
 use crate::files::records::{Chain, Key, Stored, load_all, load_or_new, update};
-use crate::files::store::{FileStore};
+use crate::files::store::FileStore;
 use crate::order::Party;
 use crate::registry::{Kind, Rail, Registry};
 use crate::workflow::books::{owed_account, rail_account};
@@ -53,9 +53,7 @@ impl Sharing {
         load_or_new(store, Key::hashed(&["shared rails"])).await
     }
 
-    pub(crate) async fn load(
-        store: &dyn Store,
-    ) -> Result<Self, farthing_client::Error> {
+    pub(crate) async fn load(store: &dyn Store) -> Result<Self, farthing_client::Error> {
         Ok(Self::stored(store).await?.value)
     }
 
@@ -182,10 +180,7 @@ pub async fn register(client: &Client, registry: &Registry) -> Result<(), Error>
     register_in(&Cluster::new(client), registry).await
 }
 
-pub(crate) async fn register_in(
-    store: &dyn FileStore,
-    registry: &Registry,
-) -> Result<(), Error> {
+pub(crate) async fn register_in(store: &dyn FileStore, registry: &Registry) -> Result<(), Error> {
     let mut rails = settings::complete(registry)?.rails;
     // Every US rail can pay to a routing number, and ACH cannot pay to a BIC.
     rails.sort_by_key(|rail| (settings::party(rail).is_none(), rail.adapter != Kind::Ach));
@@ -226,10 +221,7 @@ pub async fn resolve(client: &Client, name: &str) -> Result<String, Error> {
     resolve_in(&Cluster::new(client), name).await
 }
 
-pub(crate) async fn resolve_in(
-    store: &dyn FileStore,
-    name: &str,
-) -> Result<String, Error> {
+pub(crate) async fn resolve_in(store: &dyn FileStore, name: &str) -> Result<String, Error> {
     Ok(Sharing::load(store).await?.account_of(name).to_owned())
 }
 
@@ -247,9 +239,7 @@ pub(crate) async fn with_books(store: &dyn FileStore) -> Result<BTreeSet<String>
 
 /// Moves to each bank account what is in the ledger accounts that its rails had before they joined it. Workers repeat this, because
 /// a rejected order or an old funding script can still put money there.
-pub(crate) async fn consolidate(
-    store: &dyn FileStore,
-) -> Result<(), farthing_client::Error> {
+pub(crate) async fn consolidate(store: &dyn FileStore) -> Result<(), farthing_client::Error> {
     for (rail, name) in Sharing::load(store).await?.0 {
         for ledger in store.ledgers().await? {
             let unit = ledger

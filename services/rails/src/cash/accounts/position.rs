@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use farthing_client::Client;
 use farthing_ledger::Balances;
 
-use crate::cash::{Blocked, Cash, Head, signed};
 use super::super::proof::retried;
 use super::{Error, FileStore, Sharing, with_books};
 use crate::adapter::Now;
+use crate::cash::{Blocked, Cash, Head, signed};
 use crate::failure::{Class, Failure};
 use crate::workflow::books::{incoming_account, owed_account, rail_account};
 use crate::workflow::payout::Payout;

@@ -13,11 +13,11 @@ use serde::{Serialize, Serializer};
 pub use self::resolve::{Resolution, accept_remainder, resolve};
 #[cfg(test)]
 pub(crate) use self::resolve::{accept_remainder_in, resolve_in};
+use super::accounts;
 use super::{Cash, Day, Item, Kind, day_of};
-use crate::files::store::{FileStore};
-use crate::files::{Error};
-use super::{accounts};
 use crate::adapter::Now;
+use crate::files::Error;
+use crate::files::store::FileStore;
 use crate::order::Currency;
 use crate::workflow::steps::SECOND_NS;
 use crate::workflow::store::Cluster;
@@ -106,6 +106,14 @@ pub struct Proof {
     pub alert: Option<String>,
     /// Moves to this account that lack one of their ends. They are not part of the sum.
     pub moves: Vec<Difference>,
+}
+
+impl Proof {
+    /// Whether there is a statement, and no exception or alert.
+    #[must_use]
+    pub fn passes(&self) -> bool {
+        self.bank_balance.is_some() && self.alert.is_none() && self.exceptions.is_empty()
+    }
 }
 
 fn date(day: Day) -> Option<String> {
@@ -291,11 +299,7 @@ pub async fn of(client: &Client, rail: &str, now: Now) -> Result<Proof, Error> {
     of_in(&Cluster::new(client), rail, now).await
 }
 
-pub(crate) async fn of_in(
-    store: &dyn FileStore,
-    rail: &str,
-    now: Now,
-) -> Result<Proof, Error> {
+pub(crate) async fn of_in(store: &dyn FileStore, rail: &str, now: Now) -> Result<Proof, Error> {
     let name = &accounts::resolve_in(store, rail).await?;
     retried(|| Cash::snapshot(store, name, now))
         .await?

@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use farthing_client::{AccountId, Client, format_id};
 use farthing_ledger::custody::{ADJUSTMENT_CODE, INCURRED_ADJUSTMENT_CODE};
 
-use crate::cash::{Cash, Kind};
+use super::super::accounts;
 use super::super::duplicates::resolved_key;
-use crate::files::store::{FileStore};
-use crate::files::{Error};
-use super::super::{accounts};
 use super::{Difference, retried};
 use crate::adapter::Now;
+use crate::cash::{Cash, Kind};
+use crate::files::Error;
+use crate::files::store::FileStore;
 use crate::workflow::Phase;
 use crate::workflow::books::{fees_account, incoming_account};
 use crate::workflow::payout::Payout;

@@ -14,7 +14,7 @@ use farthing_treasury::operate::{
 use farthing_treasury::trade::Trade;
 
 use super::ledger::Ledger;
-use crate::files::store::{FileStore as _};
+use crate::files::store::FileStore as _;
 use crate::workflow::store::{Call, Store as _};
 use crate::workflow::treasury::{BankMover, MoveStore};
 use crate::workflow::worker::lock;

@@ -6,12 +6,12 @@ use farthing_treasury::plan::AMOUNT_MAX;
 use super::outcome::setbacks;
 use super::pools::{Banks, Pool};
 use crate::adapter::Now;
+use crate::cash::bank_accounts::position_in;
+use crate::files::Error;
+use crate::files::store::FileStore;
 use crate::order::Currency;
-use crate::cash::bank_accounts::{position_in};
 use crate::workflow::books::rail_account;
 use crate::workflow::demand;
-use crate::files::{Error};
-use crate::files::store::{FileStore};
 
 pub(super) async fn inspect(
     store: &dyn FileStore,

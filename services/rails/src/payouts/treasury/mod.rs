@@ -19,8 +19,8 @@ use futures::future::BoxFuture;
 
 use self::pools::Banks;
 use super::Clock;
-use crate::files::store::{FileStore};
 use super::store::{Call, Cluster};
+use crate::files::store::FileStore;
 
 /// The rail of moves that send no order to a bank: ledger transfers and currency conversions.
 pub const BOOKS: &str = "books";
@@ -67,7 +67,7 @@ impl BankMover {
         Self::over(Arc::new(Cluster::new(client)), code, clock)
     }
 
-    pub(crate) fn over(store: Arc<dyn MoveStore>, code: u16, clock: Arc<Clock>) -> Self {
+    pub(super) fn over(store: Arc<dyn MoveStore>, code: u16, clock: Arc<Clock>) -> Self {
         Self { store, clock, code }
     }
 

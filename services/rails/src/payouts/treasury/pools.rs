@@ -7,12 +7,12 @@ use farthing_treasury::operate::{Holds, MOVES_CODE, MoverError, PoolRule, Rules}
 use farthing_treasury::plan::Way;
 
 use super::BOOKS;
+use crate::cash::bank_accounts::{BankAccount, list_in};
+use crate::files::store::FileStore;
+use crate::files::{Error, collection};
 use crate::order::{Currency, Party};
 use crate::payee::{self, Details, compact};
-use crate::cash::bank_accounts::{BankAccount, list_in};
 use crate::workflow::books::{OWED_CODE, RAIL_CODE, TRANSIT_CODE, rail_account};
-use crate::files::store::{FileStore};
-use crate::files::{Error, collection};
 use crate::workflow::{Payment, moves};
 
 /// For how long a move is tried. A payout with this deadline may settle later, as it must over a weekend.

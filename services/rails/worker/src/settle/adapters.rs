@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use farthing_client::{AccountId, Client};
 use farthing_rails::adapter::Adapter;
+use farthing_rails::cash::bank_accounts;
+use farthing_rails::files::{Error, FileRail};
 use farthing_rails::private::PrivateRail;
 use farthing_rails::registry::{Kind, Rail, Registry};
 use farthing_rails::route::{Config, Router};
 use farthing_rails::simulator::{Script, SimulatedRail};
-use farthing_rails::files::{Error, FileRail};
 use farthing_rails::workflow::{Clock, Desk, Routed, Worth};
-use farthing_rails::cash::{bank_accounts};
 use rand::Rng;
 use serde::Deserialize;
 

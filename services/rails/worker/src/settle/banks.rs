@@ -5,13 +5,13 @@ use std::sync::Arc;
 use farthing_client::Client;
 use farthing_rails::ach::adapter::AchBank;
 use farthing_rails::ach::outgoing::Originator;
+use farthing_rails::files::{Error, FileRail, Format, Spool, Transport};
 use farthing_rails::http::Http;
 use farthing_rails::http::bank::BankConfig;
 use farthing_rails::iso20022::Profile;
 use farthing_rails::iso20022::adapter::{CreditTransferBank, Dialect};
 use farthing_rails::registry::{Kind, Rail};
 use farthing_rails::workflow::Clock;
-use farthing_rails::files::{Error, FileRail, Format, Spool, Transport};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 

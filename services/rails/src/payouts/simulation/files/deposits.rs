@@ -1,7 +1,7 @@
 //! A credit reaches the right wallet or suspense, once.
 
 use super::*;
-use crate::cash::{reference};
+use crate::cash::reference;
 
 async fn site() -> Site {
     Site::sepa(&deposits_from("camt.054")).await

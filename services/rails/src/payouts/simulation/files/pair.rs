@@ -1,8 +1,8 @@
 //! A site with a second rail, on another bank account or on the same.
 
 use super::*;
+use crate::cash::accounts::consolidate;
 use crate::cash::bank_accounts::{self, Position};
-use crate::cash::accounts::{consolidate};
 
 pub(super) const SECOND: &str = "second";
 pub(super) const OTHER_ACCOUNT: &str = "DE02120300000000202051";

@@ -8,14 +8,14 @@ use serde_json::json;
 use super::super::treasurer::Treasury;
 use super::*;
 use crate::calendar::Calendar;
+use crate::cash::bank_accounts;
 use crate::failure::Class;
+use crate::files::{Listed, Transport};
 use crate::http::bank::{self, Bank, BankConfig};
 use crate::http::{Answer, Endpoint, NoAnswer};
 use crate::iso20022::adapter::CreditTransferBank;
 use crate::route::Preference;
-use crate::files::{Listed, Transport};
 use crate::workflow::{Phase, demand};
-use crate::cash::{bank_accounts};
 
 const RAILS: &str = "currencies.EUR.fee = [{ fixed = 5 }]
 calendar = { cut_offs = ['16:00'], settlement = { business_days = 1 } }

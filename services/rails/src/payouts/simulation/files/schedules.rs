@@ -7,7 +7,7 @@ use farthing_testkit::Random;
 use tokio::task::JoinSet;
 
 use super::*;
-use crate::cash::{reference};
+use crate::cash::reference;
 
 const PAYOUTS: u64 = 4;
 

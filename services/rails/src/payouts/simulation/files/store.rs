@@ -13,7 +13,7 @@ use farthing_ledger::{
 use farthing_testkit::Random;
 
 use super::super::ledger::Ledger;
-use crate::files::store::{FileStore};
+use crate::files::store::FileStore;
 use crate::files::{Listed, Transport};
 use crate::workflow::store::{Call, Store as _};
 use crate::workflow::worker::lock;

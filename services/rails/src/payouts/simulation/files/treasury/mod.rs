@@ -23,7 +23,7 @@ use self::company::{ABROAD, ACCOUNTS, BankAccount, Company, MAIN, PAY, Setup, Wo
 use self::operator::Conversion;
 use super::schedules::{Outcome, check_seeds, simulate};
 use super::*;
-use crate::cash::{bank_accounts};
+use crate::cash::bank_accounts;
 use crate::workflow::simulation::treasurer::Treasury;
 
 struct Run {
