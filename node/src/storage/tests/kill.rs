@@ -88,6 +88,8 @@ fn kill_at(dir: &Path, source: Option<&Path>, point: &str, nth: u64, transfers_m
 /// The state is that of some commit, and the log repeats the rest.
 fn assert_recovers(dir: &Path, transfers_max: usize, what: &str) {
     let log = the_log();
+    // Most of the time goes to the files of each run, so the short form writes fewer and larger ones.
+    let transfers_max = transfers_max * farthing_testkit::sized(5, 1);
     let (mut writer, handle) = open(config(dir, transfers_max));
     let at = writer
         .applied()

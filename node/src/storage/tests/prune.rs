@@ -533,7 +533,9 @@ mod kills {
 
     #[test]
     fn killed_at_every_step_of_pruning() {
-        let log = pruning_log(7, SETTING_ARCHIVED);
+        let mut log = pruning_log(7, SETTING_ARCHIVED);
+        // The short form ends after one more archive.
+        log.truncate(farthing_testkit::sized(3 * PERIOD + 24, 5 * PERIOD));
         let digest = super::super::compare::reference_digest(&reference(&log, log.len()));
         for point in POINTS {
             let dir = tempfile::tempdir().unwrap();
