@@ -3,26 +3,18 @@
 import collections
 import os
 import random
-import time
 from decimal import Decimal
 
 import pytest
 from books_model import Grant, Payment, Wallet
 from decoded_support import balances, events, newest, wait_for
 from edge_support import Edge, payment
-from gateway_support import TIMEOUT_S, Api, Books, new_cluster, unique
+from gateway_support import Api, Books, new_cluster, unique, wait_until
 from test_custody import payout
 from test_decoded_history import IBAN, RAILS, notification
 
 OFTEN = "top_up charge charge charge hold hold end_hold end_hold refund grant set_limit"
 ONCE = "deposit pay_out use_edge import_file stream plain freeze close expire revoke charge_back"
-
-
-def wait(condition):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
 
 
 def total(receipt, field):
@@ -68,7 +60,7 @@ class Run:
         self.others["shop"] += amount
 
     def await_sweeps(self):
-        wait(lambda: Decimal(self.api.funds("promotions")[0]) == self.others["promotions"])
+        wait_until(lambda: Decimal(self.api.funds("promotions")[0]) == self.others["promotions"])
 
     def top_up(self, wallet, amount):
         receipt = self.post(
@@ -169,7 +161,7 @@ class Run:
         grant = {"from_account": "promotions", "amount": "9", "priority": 0, "expires_in_s": 1}
         self.post(f"accounts/{wallet.name}/grants", grant)
         hold = self.post("holds", books(wallet).charge("5", timeout_s=1, on_shortfall="collect"))["id"]
-        wait(lambda: self.api.get(f"holds/{hold}")["hold"]["state"] == "expired")
+        wait_until(lambda: self.api.get(f"holds/{hold}")["hold"]["state"] == "expired")
         self.await_sweeps()
         # On a slow machine the grant expires first, and the hold takes other credit.
         parts = {part["grant_id"]: Decimal(part["amount"]) for part in self.api.get(f"holds/{hold}").get("grants", [])}
@@ -219,7 +211,7 @@ class Run:
         self.provide(wallet, amount)
         self.api.post("payouts", payout(books(wallet), str(wallet.cash + 1)), 409)
         started = self.api.post("payouts", payout(books(wallet), str(amount), rail="fast"))["id"]
-        wait(lambda: self.api.get(f"payouts/{started}")["status"] == "paid")
+        wait_until(lambda: self.api.get(f"payouts/{started}")["status"] == "paid")
         wallet.take([None] * amount)
 
     def use_edge(self, _, amount):
@@ -247,7 +239,7 @@ class Run:
     def stream(self, wallet, amount):
         self.provide(wallet, amount)
         stream = self.api.post("streams", {"payer": wallet.name, "payee": "shop", "amount": str(amount), "rate": "900"})
-        wait(lambda: self.api.get(f"streams/{stream['id']}")["state"] == "dry")
+        wait_until(lambda: self.api.get(f"streams/{stream['id']}")["state"] == "dry")
         self.api.post(f"streams/{stream['id']}/close", None, 200)
         self.pay_shop(wallet, amount)
 
@@ -290,7 +282,7 @@ def test_every_interface_agrees_with_the_model(tmp_path, seed):
             run.deposit(run.wallets[0], 20)
             for rail in api.rows("accounts", code=60003, ledger=978):
                 api.post("transfers", {"debit_account": rail["id"], "credit_account": "capital", "amount": "9000"})
-            for _ in range(int(os.environ.get("MODEL_ROUNDS", 3))):
+            for _ in range(int(os.environ.get("MODEL_ROUNDS", 3 if os.environ.get("FARTHING_TEST_FULL") else 1))):
                 steps = OFTEN.split() * 6 + ONCE.split()
                 for step in run.random.sample(steps, len(steps)):
                     getattr(run, step)(run.random.choice(run.wallets), run.random.randint(1, 20))

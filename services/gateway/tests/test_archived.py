@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from edge_support import ACT, Edge
-from gateway_support import ENVIRONMENT, TIMEOUT_S, Api, Books, Cluster, new_cluster, open_books
+from gateway_support import ENVIRONMENT, TIMEOUT_S, Api, Books, Cluster, new_cluster, open_books, wait_until
 
 
 @dataclasses.dataclass
@@ -26,14 +26,6 @@ class Pruned:
     last_archived: int
     followed: pathlib.Path
     """The directory of a file sink that ran throughout."""
-
-
-def wait_for(condition):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not (found := condition()):
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
-    return found
 
 
 def sequences(directory):
@@ -63,12 +55,12 @@ def pruned(tmp_path_factory):
         for batch in range(3):
             filler = [item(f"{batch}-{n}", books.charge("1", debit_account=books.bank)) for n in range(200)]
             api.post("bulk/transactions", {"transactions": filler}, 200)
-        wait_for(lambda: len(sequences(followed)) > 600)
+        wait_until(lambda: len(sequences(followed)) > 600)
         cluster.run("archive", "retention", "1s", "--allow-short")
         time.sleep(1.5)
         cluster.run("backup", "create", directory / "backups")
         cluster.run("archive", "create", directory / "backups")
-        last_archived = wait_for(lambda: cluster.json("archive", "list")["pruned_sequence"])
+        last_archived = wait_until(lambda: cluster.json("archive", "list")["pruned_sequence"])
         for number in range(3):
             api.post("transfers", books.charge("2", metadata={"age": "new"}), key=f"new-{number}")
         cluster.run(*plain, "--id", 71)
@@ -145,7 +137,7 @@ def test_a_new_sink_starts_after_the_archive_only_when_told_to(pruned, tmp_path,
 
 def test_a_running_sink_misses_nothing(pruned):
     newest = pruned.api.get("events", after=pruned.last_archived)["newest_sequence"]
-    wait_for(lambda: sequences(pruned.followed)[-1] >= newest)
+    wait_until(lambda: sequences(pruned.followed)[-1] >= newest)
     assert sequences(pruned.followed)[:newest] == list(range(1, newest + 1))
 
 

@@ -2,11 +2,10 @@
 
 import datetime
 import pathlib
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 import pytest
-from gateway_support import Api, Books, Cluster, new_cluster, open_books
+from gateway_support import Api, Books, Cluster, new_cluster, open_books, wait_until
 
 IBAN = "NL91ABNA0417164300"
 RAILS = """
@@ -27,13 +26,6 @@ currencies = { EUR.amount_max = 100000, USD.amount_max = 100000 }
 settings = { seed = 1, conditions = [{ success_rate = 1.0 }] }
 """
 Site = tuple[Cluster, Api, Books, pathlib.Path]
-
-
-def wait_until(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
 
 
 @pytest.fixture(scope="module")

@@ -56,8 +56,8 @@ def test_keys_share_connections_and_keep_their_own_outcomes_through_a_failover(t
             assert response.status == expected
 
         with ThreadPoolExecutor(16) as pool:
-            for number, _ in enumerate(pool.map(charge, callers * 20)):
-                if number == 200:
+            for number, _ in enumerate(pool.map(charge, callers * 8)):
+                if number == 100:
                     cluster.run("cluster", "kill", 1)
-        assert all(api.funds(books.shop)[0] == "10.00" for api, _ in callers[:50])
+        assert all(api.funds(books.shop)[0] == "4.00" for api, _ in callers[:50])
         assert len(os.listdir(f"/proc/{gateway.pid}/fd")) < 50

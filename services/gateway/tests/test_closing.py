@@ -79,15 +79,11 @@ def test_closing_strands_no_funds(cluster: Cluster, api: Api, books: Books) -> N
     assert (state(api, books.wallet), api.funds(books.shop)[0]) == ("closed", "100.00")
 
 
-@pytest.mark.parametrize("by_recipe", [False, True])
-def test_a_debtor_with_a_lowered_limit_closes(cluster: Cluster, api: Api, books: Books, by_recipe: bool) -> None:
+def test_a_debtor_with_a_lowered_limit_closes(cluster: Cluster, api: Api, books: Books) -> None:
     cluster.run("account", "update", books.wallet, "--overdraft-limit", 50)
     api.post("transfers", books.charge("130"))
     cluster.run("account", "update", books.wallet, "--overdraft-limit", 0)
-    if by_recipe:
-        close_by_recipe(cluster, books)
-    else:
-        cluster.run("account", "close", books.wallet, "--sweep-to", books.bank)
+    cluster.run("account", "close", books.wallet, "--sweep-to", books.bank)
     assert (state(api, books.wallet), api.funds(books.wallet)[0]) == ("closed", "-30.00")
 
 

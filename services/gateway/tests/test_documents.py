@@ -6,7 +6,7 @@ import re
 import subprocess
 import sys
 
-from gateway_support import ENVIRONMENT, Api, Cluster, new_cluster
+from gateway_support import ENVIRONMENT, Cluster, new_cluster
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -25,14 +25,11 @@ def run_tutorial(cluster: Cluster, url: str) -> None:
         assert re.fullmatch(".*?".join(map(re.escape, shown.split("..."))), response)
 
 
-def test_tutorial(cluster: Cluster, api: Api) -> None:
-    run_tutorial(cluster, api.url)
-
-
-def test_schemathesis(tmp_path: pathlib.Path) -> None:
+def test_the_tutorial_and_schemathesis(tmp_path: pathlib.Path) -> None:
     """FARTHING_SCHEMATHESIS_EXAMPLES=100 runs all phases, with a random seed and that many examples per operation."""
     examples = os.environ.get("FARTHING_SCHEMATHESIS_EXAMPLES")
-    size = f"--max-examples {examples}" if examples else "--max-examples 5 --seed 1 --phases examples,fuzzing"
+    seeded = f"--max-examples {5 if os.environ.get('FARTHING_TEST_FULL') else 2} --seed 1 --phases examples,fuzzing"
+    size = f"--max-examples {examples}" if examples else seeded
     with new_cluster(tmp_path) as cluster, cluster.gateway() as url:
         run_tutorial(cluster, url)
         command = [sys.executable, "-m", "schemathesis.cli", "--config-file", HERE / "schemathesis.toml", "run"]

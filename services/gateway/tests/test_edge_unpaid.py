@@ -1,17 +1,8 @@
 """An accepted payment is booked, or listed until it is."""
 
-import time
-
 from edge_support import Edge
-from gateway_support import TIMEOUT_S, unique
+from gateway_support import unique, wait_until
 from test_edge_keys import received
-
-
-def until(condition):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
 
 
 def listed(edge):
@@ -38,7 +29,7 @@ def test_the_funds_for_a_frozen_payee_wait_in_suspense(cluster, api, books):
         edge.run("edge", "resolve", dropped, "--cancel")
         assert "already resolved" in edge.run("edge", "resolve", dropped, "--book", status=2)
         cluster.run("account", "unfreeze", books.shop)
-        until(lambda: not listed(edge))
+        wait_until(lambda: not listed(edge))
         assert api.funds(books.wallet) == ("95.00", "95.00")
         booked = api.get(f"transfers/{kept}")
         assert (booked["id"], booked["metadata"]) == (kept, {"call": "7"})
@@ -57,7 +48,7 @@ def test_a_payment_that_lost_its_reservation_is_retried(cluster, api, books):
         edge.restart()
         assert listed(edge) == [("late", "exceeds_credits", False, "retry")]
         api.post("transfers", {"debit_account": books.bank, "credit_account": books.wallet, "amount": "6"})
-        until(lambda: not listed(edge))
+        wait_until(lambda: not listed(edge))
         assert (api.get(f"transfers/{paid}")["id"], api.funds(books.wallet)) == (paid, ("1.00", "1.00"))
 
 
@@ -69,7 +60,7 @@ def test_caps_outlive_freezes_new_terms_and_disks(cluster, api, books):
         edge.run("edge", "settle")
         assert listed(edge) == [("before", "debit_account_already_closed", True, "retry")]
         cluster.run("account", "unfreeze", books.wallet)
-        until(lambda: not listed(edge))
+        wait_until(lambda: not listed(edge))
         for asked in (edge, other):
             assert "over_cap" in asked.pay(books, "large", "30", status=1)
         edge.allow(books, "--cap=4/24h")
@@ -116,4 +107,4 @@ def test_a_refused_payment_does_not_lock_the_wallet(cluster, api, books):
         cluster.run("account", "freeze", books.shop)
         edge.pay(books, "suspended", "50")
         assert "credit_account_already_closed" in edge.pay(books, "refused", "50", status=1)
-        until(lambda: api.funds(books.wallet) == ("100.00", "37.50"))
+        wait_until(lambda: api.funds(books.wallet) == ("100.00", "37.50"))

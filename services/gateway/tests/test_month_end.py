@@ -10,8 +10,7 @@ from urllib.parse import unquote, urlencode
 from zoneinfo import ZoneInfo
 
 import pytest
-from gateway_support import ENVIRONMENT, Api, new_cluster, unique
-from test_bank_accounts import wait_until
+from gateway_support import ENVIRONMENT, Api, new_cluster, unique, wait_until
 from test_time_ranges import just_after
 from test_wallets import grant
 

@@ -7,14 +7,7 @@ import socket
 import subprocess
 import time
 
-from gateway_support import ENVIRONMENT, TIMEOUT_S, Api, new_cluster, open_books
-
-
-def wait_for(condition):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
+from gateway_support import ENVIRONMENT, TIMEOUT_S, Api, new_cluster, open_books, wait_until
 
 
 def status(api, path):
@@ -41,7 +34,7 @@ def test_a_sink_leaves_a_node_that_is_cut_off(tmp_path):
         with contextlib.ExitStack() as sinks:
             for number in range(8):
                 sinks.enter_context(cluster.background("sink", "run", "file", "--to", tmp_path / f"events/{number}"))
-            wait_for(lambda: delivered().count('"USD"') == 8)
+            wait_until(lambda: delivered().count('"USD"') == 8)
 
 
 def test_a_gateway_outlives_its_nodes_and_reports_readiness(tmp_path):
@@ -54,9 +47,9 @@ def test_a_gateway_outlives_its_nodes_and_reports_readiness(tmp_path):
         cluster.run("cluster", "remove", 1)
         for api in (unused, used):
             assert api.funds(books.wallet) == ("100.00", "100.00")
-        wait_for(lambda: status(used, "/readyz") == 200)
+        wait_until(lambda: status(used, "/readyz") == 200)
         cluster.run("cluster", "kill", "all")
-        wait_for(lambda: status(used, "/readyz") == 503)
+        wait_until(lambda: status(used, "/readyz") == 503)
         assert status(used, "/healthz") == 200
 
 

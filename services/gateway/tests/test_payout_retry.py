@@ -3,8 +3,7 @@
 import json
 import pathlib
 
-from gateway_support import Api, new_cluster, open_books
-from test_bank_accounts import wait_until
+from gateway_support import Api, new_cluster, open_books, wait_until
 
 PARTY = {"name": "Ada", "account": "DE89370400440532013000"}
 RAIL = """

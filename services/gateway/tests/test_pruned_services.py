@@ -12,8 +12,8 @@ from edge_support import ACT, Edge, call, endpoint, payment
 from farthing import Archived, Client, NamedPayment
 from farthing._proto import edge_pb2
 from farthing.billing import Leg, NewAccount, Transaction
-from gateway_support import ENVIRONMENT, Api, new_cluster, open_books, unique
-from test_bank_accounts import IBAN, RAILS, wait_until
+from gateway_support import ENVIRONMENT, Api, new_cluster, open_books, unique, wait_until
+from test_bank_accounts import IBAN, RAILS
 from test_edge_keys import received
 
 

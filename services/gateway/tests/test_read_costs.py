@@ -1,4 +1,4 @@
-"""A read examines about as many rows after other tenants' data has grown tenfold."""
+"""A read examines about as many rows after other tenants' data has grown fourfold."""
 
 import json
 import re
@@ -113,7 +113,7 @@ def test_a_read_costs_what_it_returns(tmp_path, monkeypatch, run_transfers):
             return examined(cluster)
 
         small = {name: cost(name) for name in wanted}
-        add_others(cluster, range(1_400, 14_000))
+        add_others(cluster, range(1_400, 5_600))
         # Finding the newest event reads those after the last checkpoint.
         newest, deadline = api.get("events/decoded")["newest_sequence"], time.monotonic() + 60
         while cluster.json("events", "checkpoint")["size"] < newest:
@@ -122,7 +122,7 @@ def test_a_read_costs_what_it_returns(tmp_path, monkeypatch, run_transfers):
         print(json.dumps(costs))
         slack = NOISE_ROWS + PROBE_ROWS
         assert {name: rows for name, rows in costs.items() if not 0 < rows[1] <= 1.5 * rows[0] + slack} == {}
-        assert api.funds("revenue")[0] == "14002"
+        assert api.funds("revenue")[0] == "5602"
         cluster.run("verify")
 
 

@@ -1,14 +1,13 @@
 """The gateway scores payments at a real edge, and passes on fraud reports."""
 
 import signal
-import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
 from edge_support import ACT, NEW_DEVICE, Edge, payment
-from gateway_support import Api, Books, Cluster, open_books
+from gateway_support import Api, Books, Cluster, open_books, wait_until
 
 
 @pytest.fixture
@@ -109,14 +108,13 @@ def test_every_source_is_scored_and_those_that_pay_are_learned(scored: Api, edge
 
 @pytest.mark.parametrize("is_late", [False, True])
 def test_a_payment_after_a_settlement_is_scored(is_late: bool, scored: Api, edge: Edge) -> None:
-    for cost in ["0", "4", "10.000", "10.01", "150"]:
-        holder, payer = open_books(scored), open_books(scored)
-        hold = scored.post("holds", holder.charge("10", timeout_s=1 if is_late else 3600))["id"]
+    holders = {cost: open_books(scored) for cost in ["0", "4", "10.000", "10.01", "150"]}
+    timeout_s = 1 if is_late else 3600
+    holds = {cost: scored.post("holds", it.charge("10", timeout_s=timeout_s))["id"] for cost, it in holders.items()}
+    for cost, holder in holders.items():
+        hold, payer = holds[cost], open_books(scored)
         if is_late:
-            deadline = time.monotonic() + 60
-            while scored.funds(holder.wallet)[1] != "100.00":
-                assert time.monotonic() < deadline
-                time.sleep(0.1)
+            wait_until(lambda holder=holder: scored.funds(holder.wallet)[1] == "100.00")
             scored.post("transfers", holder.charge("97"))
         settle = {"kind": "settle", "original_id": hold, "amount": cost, "on_shortfall": "collect"}
         legs = [settle, payer.charge("10", kind="transfer")]

@@ -4,8 +4,7 @@ import csv
 import math
 import pathlib
 import random
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 import onnx
@@ -13,20 +12,13 @@ import pytest
 from edge_support import ACT, NEW_DEVICE, Edge, call, payment
 from farthing._proto import risk_pb2 as pb
 from farthing_risk_train.export import name_features
-from gateway_support import TIMEOUT_S, Api, Books, Cluster, new_cluster, open_books, unique
+from gateway_support import Api, Books, Cluster, new_cluster, open_books, unique, wait_until
 
 
 @pytest.fixture
 def fresh(tmp_path: pathlib.Path) -> Iterator[Cluster]:
     with new_cluster(tmp_path) as started:
         yield started
-
-
-def wait_until(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
 
 
 def score(edge: Edge, books: Books, device: str) -> Any:

@@ -113,8 +113,6 @@ def test_payouts_grants_and_freezes_appear_in_words(cluster, api, books, staff):
     for command in [["account", "statement"], ["transfer", "list", "--account"]]:
         table = cluster.run(*staff[1], *command, books.wallet)
         assert all(word in table for word in [*words, "Payouts in transit"]), table
-    # A later test's worker would pay it.
-    api.post(f"payouts/{sent['id']}/cancel", {}, 200)
 
     # A client chooses its own codes and user data, which must not earn a label.
     forged = [

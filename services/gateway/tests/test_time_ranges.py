@@ -9,8 +9,7 @@ from decimal import Decimal
 
 import pytest
 from farthing import Client, FarthingError, GrantCredit, ReportAccounts, SetLimit, TransferFilter
-from gateway_support import ENVIRONMENT, Api, Cluster, new_cluster
-from test_bank_accounts import wait_until
+from gateway_support import ENVIRONMENT, Api, Cluster, new_cluster, wait_until
 
 NEW_YEAR, FEBRUARY, MARCH = (f"2026-0{month}-01T00:00:00Z" for month in (1, 2, 3))
 

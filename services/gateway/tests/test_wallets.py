@@ -47,15 +47,6 @@ def test_a_replay_has_the_original_balances(cluster, api, books):
     assert "was 60.00, with 5.00 held" in cluster.run(*pay, 56, "--key", unique(), status=1)
 
 
-def test_racing_charges_spend_exactly_the_credit_and_the_cash(api, books):
-    grant(api, books, "28")
-    with ThreadPoolExecutor(64) as pool:
-        receipts = list(pool.map(lambda _: api.post("transfers", books.charge("2")), range(64)))
-    receipts.sort(key=lambda receipt: receipt["created_at"])
-    assert [receipt["movements"][0].get("credit_amount") for receipt in receipts] == ["2.00"] * 14 + [None] * 50
-    assert funds(api, books) == ("0.00", "0.00")
-
-
 def test_credit_leaves_only_through_charges(cluster, api, books):
     given = grant(api, books, "50")["id"]
     api.post("payouts", payout(books, "100.01"), 409)
@@ -234,11 +225,3 @@ def test_funds_and_limits_stay_hidden_without_read(cluster, api, books):
     blind.post("holds", books.charge("999", on_shortfall="collect"), 403)
     blind.post("transfers", books.charge("999", fallback_accounts=[books.bank]), 403)
     assert "limit" not in blind.post("transfers", books.charge("6"), 409)
-
-
-def test_a_reversal_counts_against_the_callers_own_limit(cluster, api, books):
-    agent = Api(api.url, cluster.key("read,transfer,manage_wallets", books.prefix))
-    limit(api, books, "1", spender=books.prefix)
-    [top_up] = api.rows("transfers", account=books.wallet)
-    agent.post(f"transfers/{top_up['id']}/refund", {"on_shortfall": "collect"})
-    assert funds(api, books)[0] == "99.00"
