@@ -17,6 +17,7 @@ pub trait Query: Clone + Send + Sync + 'static {
     /// One row of a response.
     type Row: Send + 'static;
 
+    #[doc(hidden)]
     fn fetch(self, billing: &Billing) -> BoxFuture<'_, Result<Self::Page, Error>>;
     #[doc(hidden)]
     fn paging(&mut self) -> &mut PageRequest;
