@@ -38,7 +38,7 @@ def started(directory: Path, *flags: str) -> Iterator[Cluster]:
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    with started(tmp_path_factory.mktemp("metered")) as cluster:
+    with started(tmp_path_factory.mktemp("metered"), "--nodes=1") as cluster:
         yield cluster
 
 

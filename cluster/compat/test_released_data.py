@@ -73,33 +73,25 @@ def test_backup_restores_to_the_same_answers(today):
         today.run("cluster down")
 
 
-def test_imported_file_books_nothing_again(today):
+def test_imported_file_books_nothing_again_and_gets_names_and_new_rows(today: Binaries) -> None:
+    flags = "--named-accounts --debit-prefix customers: --credit-prefix terminals:"
+    (today.directory / "new.csv").write_text("payment_id,time,customer_id,terminal_id,amount\nn,2024-03-01,0,9999,1\n")
     with today.node():
         before = today.run("account list --limit 0")
         today.run("import payments.csv")
         assert today.run("account list --limit 0") == before
-
-
-def test_imported_file_gets_names_and_new_rows(today: Binaries) -> None:
-    flags = "--named-accounts --debit-prefix customers: --credit-prefix terminals:"
-    (today.directory / "new.csv").write_text("payment_id,time,customer_id,terminal_id,amount\nn,2024-03-01,0,9999,1\n")
-    with today.node():
         assert today.run(f"import payments.csv {flags}")[0]["created"] == 0
         assert today.run(f"import payments.csv {flags} --original-times")[0]["created"] == 0
         assert_contains(today.run(f"import new.csv {flags}")[0], {"created": 1, "accounts_created": 1}, "report")
 
 
-def test_open_hold_can_be_posted(today):
-    with today.node():
-        today.run("transfer create --post 12 --amount all")
-        assert_contains(account(today, 2), {"credits_posted": "52.50", "credits_pending": "0.00"}, "payee")
-
-
-def test_old_holds_show_their_state_and_old_transfers_can_be_refunded(today: Binaries) -> None:
+def test_old_holds_show_their_state_and_are_posted_and_old_transfers_refunded(today: Binaries) -> None:
     with today.node():
         holds = [today.run(f"transfer get {number}")[0]["hold"] for number in (12, 13, 14)]
         assert [hold["state"] for hold in holds] == ["open", "posted", "voided"]
         assert holds[1]["posted_amount"] == "10.00"
+        today.run("transfer create --post 12 --amount all")
+        assert_contains(account(today, 2), {"credits_posted": "52.50", "credits_pending": "0.00"}, "payee")
         assert today.run("transaction create --leg refund=11")[0]["amount"] == "12.50"
         today.run("verify")
 
