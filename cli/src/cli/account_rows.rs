@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use farthing_client::billing::AccountView;
 use farthing_client::{Client, convert};
 use farthing_ledger::{Account, AccountFlags};
-use serde::Serialize;
+use farthing_views::{AccountDetails, Plain, Totals};
+use serde::{Serialize, Serializer};
 
 use super::items::{Freshness, scales_at};
-use super::views::{LOOKUP_MAX, metadata_text, padded, unreadable};
+use super::views::{LOOKUP_MAX, cell, fields_except, metadata_text, or, unless_zero, unreadable};
 use crate::connect::failure;
 use crate::failure::Failure;
-use crate::output::{self, Align, Report, Table, uuid};
+use crate::output::{Align, Report, Table, uuid};
 
 /// An account, its balances in the ledger's unit.
 #[derive(Debug, Serialize)]
@@ -20,33 +21,19 @@ pub(super) struct AccountRow {
     ledger: u32,
     code: u16,
     flags: Vec<&'static str>,
-    debits_posted: String,
-    credits_posted: String,
-    debits_pending: String,
-    credits_pending: String,
+    #[serde(flatten)]
+    totals: Totals,
     user_data_128: String,
     user_data_64: u64,
     user_data_32: u32,
     timestamp: u64,
-    #[serde(flatten)]
-    details: Option<Details>,
+    /// Events have none.
+    #[serde(flatten, serialize_with = "view_fields")]
+    view: Option<farthing_views::Account<Plain>>,
 }
 
-/// What the billing calls add to an account.
-#[derive(Debug, Default, Serialize)]
-struct Details {
-    name: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    label: String,
-    balance: String,
-    available: String,
-    overdraft_limit: Option<String>,
-    description: String,
-    metadata: BTreeMap<String, String>,
-    version: u64,
-    state: String,
-    #[serde(skip)]
-    currency: String,
+fn view_fields<S: Serializer>(view: &impl Serialize, serializer: S) -> Result<S::Ok, S::Error> {
+    fields_except(view, &["id", "ledger", "code", "totals"], serializer)
 }
 
 /// CSV's headings of an account's totals, and those for people.
@@ -56,6 +43,16 @@ pub(super) const TOTALS: [(&str, &str); 4] = [
     ("debits pending", "held"),
     ("credits pending", "incoming holds"),
 ];
+
+/// In the order of [`TOTALS`].
+pub(super) fn totals_cells(totals: &Totals) -> [String; 4] {
+    [
+        totals.debits_posted.to_string(),
+        totals.credits_posted.to_string(),
+        totals.debits_pending.to_string(),
+        totals.credits_pending.to_string(),
+    ]
+}
 
 const FLAG_NAMES: [(AccountFlags, &str); 6] = [
     (AccountFlags::LINKED, "linked"),
@@ -74,23 +71,11 @@ const FLAG_NAMES: [(AccountFlags, &str); 6] = [
 
 impl AccountRow {
     fn from_view(view: AccountView) -> Result<Self, Failure> {
-        let scale = view.scale;
-        let account =
-            convert::account::stored_from_wire(&view.account.unwrap_or_default(), scale as u8);
+        let (stored, scale) = (view.account.clone().unwrap_or_default(), view.scale as u8);
+        let account = convert::account::stored_from_wire(&stored, scale).map_err(unreadable)?;
         Ok(Self {
-            details: Some(Details {
-                name: view.name,
-                label: view.label,
-                balance: padded(&view.balance, scale),
-                available: padded(&view.available, scale),
-                overdraft_limit: view.overdraft_limit.map(|limit| padded(&limit, scale)),
-                description: view.description,
-                metadata: view.metadata,
-                version: view.version,
-                state: view.state,
-                currency: view.currency,
-            }),
-            ..Self::of(&account.map_err(unreadable)?, scale as u8)
+            view: Some(view.into()),
+            ..Self::of(&account, scale)
         })
     }
 
@@ -100,7 +85,6 @@ impl AccountRow {
 
     /// Of a ledger with so many decimals.
     pub(super) fn of(account: &Account, scale: u8) -> Self {
-        let text = |amount: u128| output::scaled(&amount.to_string(), scale);
         Self {
             id: uuid(account.id.0),
             ledger: account.ledger,
@@ -110,16 +94,19 @@ impl AccountRow {
                 .filter(|(flag, _)| account.flags.contains(*flag))
                 .map(|(_, name)| *name)
                 .collect(),
-            debits_posted: text(account.debits_posted),
-            credits_posted: text(account.credits_posted),
-            debits_pending: text(account.debits_pending),
-            credits_pending: text(account.credits_pending),
+            totals: Totals::of_units(&account.balances(), scale),
             user_data_128: uuid(account.user_data_128),
             user_data_64: account.user_data_64,
             user_data_32: account.user_data_32,
             timestamp: account.timestamp,
-            details: None,
+            view: None,
         }
+    }
+
+    fn is_frozen(&self) -> bool {
+        self.view
+            .as_ref()
+            .is_some_and(|view| view.state == "frozen")
     }
 }
 
@@ -177,31 +164,20 @@ impl Accounts {
         ]);
         for row in &self.0 {
             let mut flags = row.flags.join(" ");
-            if row
-                .details
-                .as_ref()
-                .is_some_and(|details| details.state == "frozen")
-            {
+            if row.is_frozen() {
                 flags.push_str(" (frozen)");
             }
-            let mut cells = vec![
-                row.id.clone(),
-                row.ledger.to_string(),
-                row.code.to_string(),
-                row.debits_posted.clone(),
-                row.credits_posted.clone(),
-                row.debits_pending.clone(),
-                row.credits_pending.clone(),
-                flags,
-            ];
-            if let Some(details) = &row.details {
+            let mut cells = vec![row.id.clone(), row.ledger.to_string(), row.code.to_string()];
+            cells.extend(totals_cells(&row.totals));
+            cells.push(flags);
+            if let Some(view) = &row.view {
                 cells.extend([
-                    details.name.clone(),
-                    details.balance.clone(),
-                    details.available.clone(),
-                    details.overdraft_limit.clone().unwrap_or_default(),
-                    details.description.clone(),
-                    metadata_text(&details.metadata),
+                    view.details.name.clone(),
+                    view.balance.to_string(),
+                    view.available.to_string(),
+                    cell(view.details.overdraft_limit.as_ref()),
+                    view.details.description.clone(),
+                    metadata_text(&view.details.metadata),
                 ]);
             }
             table.row(cells);
@@ -233,40 +209,31 @@ impl Report for Accounts {
         ];
         let mut table = Table::new(&[&[("id", Align::Left)], &optional[..]].concat());
         let has_codes = self.0.iter().any(|row| row.code != 1);
-        let none = Details::default();
+        let none = AccountDetails::from(AccountView::default());
         for row in &self.0 {
-            let details = row.details.as_ref().unwrap_or(&none);
-            let or =
-                |text: &str, other: &str| if text.is_empty() { other } else { text }.to_owned();
-            let unless_zero = |amount: &str| {
-                if amount.trim_matches(['0', '.']).is_empty() {
-                    ""
-                } else {
-                    amount
-                }
-                .to_owned()
-            };
+            let view = row.view.as_ref();
+            let details = view.map_or(&none, |view| &view.details);
             let flags = row.flags.iter().map(|flag| match *flag {
                 "debits_must_not_exceed_credits" => "wallet",
-                "closed" if details.state == "frozen" => "frozen",
+                "closed" if row.is_frozen() => "frozen",
                 flag => flag,
             });
             table.row(vec![
                 row.id.clone(),
-                or(&details.name, &details.label),
+                or(&details.name, &cell(details.label.as_ref())),
                 or(&details.currency, &row.ledger.to_string()),
                 if has_codes {
                     row.code.to_string()
                 } else {
                     String::new()
                 },
-                row.debits_posted.clone(),
-                row.credits_posted.clone(),
-                details.balance.clone(),
-                row.debits_pending.clone(),
-                unless_zero(&row.credits_pending),
-                details.available.clone(),
-                unless_zero(details.overdraft_limit.as_deref().unwrap_or_default()),
+                row.totals.debits_posted.to_string(),
+                row.totals.credits_posted.to_string(),
+                cell(view.map(|view| &view.balance)),
+                row.totals.debits_pending.to_string(),
+                unless_zero(Some(&row.totals.credits_pending)),
+                cell(view.map(|view| &view.available)),
+                unless_zero(details.overdraft_limit.as_ref()),
                 flags.collect::<Vec<_>>().join(" "),
                 details.description.clone(),
                 metadata_text(&details.metadata),

@@ -5,10 +5,10 @@ use std::process::ExitCode;
 
 use clap::Args;
 use farthing_client::billing::{
-    BalanceChange, LegKind, ListStatementRequest, PageRequest, ReportAccounts, ReportRange,
-    TransferFilter,
+    BalanceChange, ListStatementRequest, PageRequest, ReportAccounts, ReportRange, TransferFilter,
 };
-use farthing_client::{AccountId, Client, convert};
+use farthing_client::{AccountId, Client};
+use farthing_views::{Decimal, Draw, Plain, StatementSummary, Transfer};
 use serde::Serialize;
 
 use super::account_ref::AccountRef;
@@ -17,10 +17,9 @@ use super::items::Freshness;
 use super::listing::range_failure;
 use super::report::{By, Groups, Usage};
 use super::values::moment_text;
-use super::views::{padded, unreadable};
-use super::wallet::Draw;
+use super::wallet::draw_text;
 use crate::failure::{Code, Failure};
-use crate::output::{Align, Printer, Report, Table, scaled, uuid};
+use crate::output::{Align, Printer, Report, Table, uuid};
 
 /// A statement is printed whole, so that its lines add up.
 const LINES_MAX: usize = 1_000_000;
@@ -45,10 +44,8 @@ pub(super) struct AccountStatement {
 #[derive(Debug, Serialize)]
 struct Statement {
     currency: String,
-    opening_balance: String,
-    debits: String,
-    credits: String,
-    closing_balance: String,
+    #[serde(flatten)]
+    summary: StatementSummary,
     lines: Vec<Line>,
 }
 
@@ -58,21 +55,21 @@ struct Line {
     transfer_id: String,
     transaction_id: String,
     kind: &'static str,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    label: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    label: Option<String>,
     counterparty: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    counterparty_label: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    counterparty_label: Option<String>,
     side: &'static str,
-    amount: String,
+    amount: Decimal,
     /// Whether the amount counts towards the balance.
     posted: bool,
-    balance: String,
+    balance: Decimal,
     description: String,
     #[serde(flatten)]
-    draw: Option<Draw>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    spender: String,
+    draw: Draw,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spender: Option<String>,
     #[serde(skip_serializing_if = "String::is_empty")]
     key: String,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -111,7 +108,7 @@ impl AccountStatement {
                 .await
                 .map_err(range_failure)?;
             for change in page.rows {
-                lines.push(Line::new(account, change)?);
+                lines.push(Line::new(account, change));
             }
             if lines.len() > LINES_MAX {
                 return Err(Failure::new(
@@ -126,11 +123,8 @@ impl AccountStatement {
             }
         };
         printer.print(&Statement {
-            opening_balance: padded(&summary.opening_balance, summary.scale),
-            debits: padded(&summary.debits, summary.scale),
-            credits: padded(&summary.credits, summary.scale),
-            closing_balance: padded(&summary.closing_balance, summary.scale),
-            currency: summary.currency,
+            currency: summary.currency.clone(),
+            summary: summary.into(),
             lines,
         })?;
         Ok(ExitCode::SUCCESS)
@@ -156,53 +150,44 @@ impl AccountStatement {
 }
 
 impl Line {
-    fn new(account: AccountId, change: BalanceChange) -> Result<Self, Failure> {
+    fn new(account: AccountId, change: BalanceChange) -> Self {
         let view = change.transfer.unwrap_or_default();
-        let (kind, posted) = match view.kind() {
-            _ if change.expired => ("expiry", false),
-            LegKind::Hold => ("hold", false),
-            LegKind::Void => ("void", false),
-            LegKind::Transfer => ("transfer", true),
-            LegKind::Capture => ("capture", true),
-            LegKind::Refund => ("refund", true),
-        };
-        let transfer = convert::transfer::stored_from_wire(
-            &view.transfer.unwrap_or_default(),
-            view.scale as u8,
-        )
-        .map_err(unreadable)?;
-        let (side, other, name, counterparty_label) = match transfer.debit_account_id == account {
+        let balance = Decimal::new(&change.balance, view.scale);
+        let view = Transfer::<Plain>::from(view);
+        let kind = if change.expired { "expiry" } else { view.kind };
+        let (side, other, name, counterparty_label) = match view.debit_account_id == uuid(account.0)
+        {
             true => (
                 "debit",
-                transfer.credit_account_id,
+                view.credit_account_id,
                 view.credit_account_name,
                 view.credit_account_label,
             ),
             false => (
                 "credit",
-                transfer.debit_account_id,
+                view.debit_account_id,
                 view.debit_account_name,
                 view.debit_account_label,
             ),
         };
-        Ok(Self {
+        Self {
             timestamp: change.timestamp,
-            transfer_id: uuid(transfer.id.0),
+            transfer_id: view.id,
             transaction_id: view.transaction_id,
             kind,
             label: view.label,
             counterparty_label,
-            counterparty: if name.is_empty() { uuid(other.0) } else { name },
+            counterparty: if name.is_empty() { other } else { name },
             side,
-            amount: scaled(&transfer.amount.to_string(), view.scale as u8),
-            posted,
-            balance: padded(&change.balance, view.scale),
+            amount: view.amount,
+            posted: !matches!(kind, "expiry" | "hold" | "void"),
+            balance,
             description: view.description,
-            draw: view.draw.map(Draw::from),
+            draw: view.draw,
             spender: view.spender,
             key: view.key,
             metadata: view.metadata,
-        })
+        }
     }
 }
 
@@ -232,30 +217,30 @@ impl Statement {
             "",
             "",
             "",
-            &self.opening_balance,
+            &self.summary.opening_balance.0,
             "",
             "",
         ]);
         for line in &self.lines {
-            let amount_if = |is_shown: bool| if is_shown { line.amount.as_str() } else { "" };
+            let amount_if = |is_shown: bool| if is_shown { line.amount.0.as_str() } else { "" };
             row([
                 &moment_text(line.timestamp),
                 &line.transfer_id,
                 line.kind,
-                match with_labels && !line.counterparty_label.is_empty() {
-                    true => &line.counterparty_label,
-                    false => &line.counterparty,
+                match &line.counterparty_label {
+                    Some(label) if with_labels => label,
+                    _ => &line.counterparty,
                 },
                 amount_if(!line.posted),
                 amount_if(line.posted && line.side == "debit"),
                 amount_if(line.posted && line.side == "credit"),
-                &line.balance,
+                &line.balance.0,
                 if line.description.is_empty() {
-                    &line.label
+                    line.label.as_deref().unwrap_or_default()
                 } else {
                     &line.description
                 },
-                &Draw::cell(line.draw.as_ref(), &line.spender),
+                &draw_text(&line.draw, line.spender.as_deref()),
             ]);
         }
         row([
@@ -264,9 +249,9 @@ impl Statement {
             "(closing)",
             "",
             "",
-            &self.debits,
-            &self.credits,
-            &self.closing_balance,
+            &self.summary.debits.0,
+            &self.summary.credits.0,
+            &self.summary.closing_balance.0,
             "",
             "",
         ]);

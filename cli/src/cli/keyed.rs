@@ -5,12 +5,13 @@ use std::process::ExitCode;
 use clap::Args;
 use farthing_client::billing::{Decision, ItemResult, TransactionResult, wire};
 use farthing_client::{Client, Error, Reason, ids};
+use farthing_views::{Draw, Plain};
 
 use super::account_ref::expand_bank;
 use super::notes::Notes;
 use super::support::NOT_FOUND_ADVICE;
 use super::transfer_rows::Transfers;
-use super::wallet::{cause, print_balances};
+use super::wallet::{cause, draw_text, print_balances};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::{self, Printer, uuid};
@@ -214,7 +215,7 @@ async fn print(
                 .iter()
                 .filter_map(|movement| movement.draw.clone())
             {
-                output::tell(super::wallet::Draw::from(draw).text());
+                output::tell(draw_text(&Draw::new::<Plain>(Some(draw)), None));
             }
             Transfers::from_wire(&result.transfers)?
         }

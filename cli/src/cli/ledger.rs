@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use farthing_ledger::{Ledger, LedgerFlags};
+use farthing_views::Plain;
 use serde::Serialize;
 
 use super::globals::Globals;
@@ -37,10 +38,9 @@ pub(super) enum LedgerCommand {
 }
 
 #[derive(Debug, Serialize)]
-struct LedgerRow {
-    number: u32,
-    currency: String,
-    scale: u8,
+pub(super) struct LedgerRow {
+    #[serde(flatten)]
+    view: farthing_views::Ledger<Plain>,
     registered: bool,
     timestamp: u64,
 }
@@ -52,9 +52,7 @@ struct Ledgers(Vec<LedgerRow>);
 impl From<Ledger> for LedgerRow {
     fn from(ledger: Ledger) -> Self {
         Self {
-            number: ledger.ledger,
-            currency: ledger.currency().unwrap_or_default().to_owned(),
-            scale: ledger.scale,
+            view: ledger.into(),
             registered: ledger.flags.contains(LedgerFlags::REGISTERED),
             timestamp: ledger.timestamp,
         }
@@ -71,9 +69,9 @@ impl Report for Ledgers {
         ]);
         for row in &self.0 {
             table.row(vec![
-                row.number.to_string(),
-                row.currency.clone(),
-                row.scale.to_string(),
+                row.view.number.to_string(),
+                row.view.currency.clone(),
+                row.view.scale.to_string(),
                 if row.registered { "yes" } else { "no" }.to_owned(),
             ]);
         }

@@ -65,7 +65,6 @@ mod support;
 mod top;
 mod transaction;
 mod transfer;
-mod transfer_details;
 mod transfer_list;
 mod transfer_rows;
 mod treasury;

@@ -4,17 +4,15 @@ use farthing_client::billing::BalanceChange;
 use farthing_client::convert;
 use farthing_client::queries::{SumRow, read};
 use farthing_ledger::{AccountId, Balances};
+use farthing_views::{Decimal, Totals};
 use serde::Serialize;
 
+use super::account_rows::{TOTALS, totals_cells};
 use super::values::moment_text;
-use super::views::padded;
+use super::views::cell;
 use crate::connect::failure;
 use crate::failure::Failure;
-use crate::output::{self, Align, Report, Table, uuid};
-
-fn text(units: u128, scale: u8) -> String {
-    output::scaled(&units.to_string(), scale)
-}
+use crate::output::{Align, Report, Table, uuid};
 
 /// An account's balances after one change of them, in the ledger's unit.
 #[derive(Debug, Serialize)]
@@ -27,12 +25,10 @@ struct Shown {
     side: &'static str,
     expired: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
-    amount: Option<String>,
-    debits_posted: String,
-    credits_posted: String,
-    debits_pending: String,
-    credits_pending: String,
-    balance: String,
+    amount: Option<Decimal>,
+    #[serde(flatten)]
+    totals: Totals,
+    balance: Decimal,
     description: String,
 }
 
@@ -49,11 +45,8 @@ impl Shown {
             side: "",
             expired: false,
             amount: None,
-            debits_posted: text(balances.debits_posted, scale),
-            credits_posted: text(balances.credits_posted, scale),
-            debits_pending: text(balances.debits_pending, scale),
-            credits_pending: text(balances.credits_pending, scale),
-            balance: padded(&balance, scale.into()),
+            totals: Totals::of_units(balances, scale),
+            balance: Decimal::new(&balance, scale.into()),
             description: String::new(),
         }
     }
@@ -81,7 +74,7 @@ impl BalanceRows {
                     "credit"
                 },
                 expired: change.expired,
-                amount: Some(text(transfer.amount, scale)),
+                amount: Some(Decimal::of_units(transfer.amount, scale)),
                 description: match view.description.is_empty() {
                     true => view.label,
                     false => view.description,
@@ -121,18 +114,15 @@ impl Report for BalanceRows {
                 true => format!("{}, expired", row.side),
                 false => row.side.to_owned(),
             };
-            table.row(vec![
+            let mut cells = vec![
                 moment_text(row.timestamp),
-                row.transfer_id.clone().unwrap_or_default(),
+                cell(row.transfer_id.as_ref()),
                 side,
-                row.amount.clone().unwrap_or_default(),
-                row.debits_posted.clone(),
-                row.credits_posted.clone(),
-                row.debits_pending.clone(),
-                row.credits_pending.clone(),
-                row.balance.clone(),
-                row.description.clone(),
-            ]);
+                cell(row.amount.as_ref()),
+            ];
+            cells.extend(totals_cells(&row.totals));
+            cells.extend([row.balance.to_string(), row.description.clone()]);
+            table.row(cells);
         }
         table
     }
@@ -140,7 +130,7 @@ impl Report for BalanceRows {
     fn display_table(&self) -> Table {
         self.table()
             .without_empty(&["description"])
-            .reworded(&super::account_rows::TOTALS)
+            .reworded(&TOTALS)
     }
 }
 
@@ -150,9 +140,9 @@ struct Sum {
     period_start: u64,
     code: u16,
     debit_count: u64,
-    debits_posted: String,
+    debits_posted: Decimal,
     credit_count: u64,
-    credits_posted: String,
+    credits_posted: Decimal,
 }
 
 #[derive(Debug, Serialize)]
@@ -165,9 +155,9 @@ impl SumRows {
             period_start: row.period_start,
             code: row.code,
             debit_count: row.debit_count,
-            debits_posted: text(row.debits_posted, scale),
+            debits_posted: Decimal::of_units(row.debits_posted, scale),
             credit_count: row.credit_count,
-            credits_posted: text(row.credits_posted, scale),
+            credits_posted: Decimal::of_units(row.credits_posted, scale),
         };
         Self(rows.iter().map(sum).collect())
     }
@@ -196,9 +186,9 @@ impl Report for SumRows {
                 period,
                 code,
                 row.debit_count.to_string(),
-                row.debits_posted.clone(),
+                row.debits_posted.to_string(),
                 row.credit_count.to_string(),
-                row.credits_posted.clone(),
+                row.credits_posted.to_string(),
             ]);
         }
         table

@@ -120,7 +120,7 @@ impl List {
                 consistency: None,
             });
         let views = self.extent.rows(found).await.map_err(failure)?;
-        printer.print(&Streams(views.into_iter().map(Stream::from).collect()))?;
+        printer.print(&Streams(farthing_views::all(views)))?;
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -183,7 +183,7 @@ impl StreamCommand {
                 let view = found.ok_or_else(|| {
                     Failure::new(Code::NotFound, format!("stream {id} not found"))
                 })?;
-                printer.print(&Stream::from(view))?;
+                printer.print(&Stream(view.into()))?;
                 return Ok(ExitCode::SUCCESS);
             }
         };
@@ -203,7 +203,7 @@ impl StreamCommand {
         if result.replayed {
             printer.say("The change was already applied, so nothing was done.")?;
         }
-        printer.print(&Receipt::from(result))?;
+        printer.print(&Receipt(result.into()))?;
         Ok(ExitCode::SUCCESS)
     }
 }

@@ -1,99 +1,61 @@
 //! The output of `farthing stream`.
 
-use farthing_client::billing::{StreamResult, StreamView};
+use farthing_views::{Plain, StreamReceipt, is_zero};
 use serde::Serialize;
 
 use super::values::moment_text;
-use super::views::padded;
+use super::views::or;
 use crate::output::{Align, Report, Table};
 
+type View = farthing_views::Stream<Plain>;
+
 #[derive(Debug, Serialize)]
-pub(super) struct Stream {
-    id: String,
-    state: String,
-    payer_id: String,
-    payee_id: String,
-    payer_name: String,
-    payee_name: String,
-    ledger: u32,
-    currency: String,
-    rate: String,
-    funded: String,
-    paid: String,
-    due: String,
-    remaining: String,
-    refunded: String,
-    arrears: String,
-    runs_dry_at: Option<u64>,
-    as_of: u64,
+#[serde(transparent)]
+pub(super) struct Stream(pub(super) View);
+
+fn pairs(stream: &View) -> Vec<(&'static str, String)> {
+    vec![
+        ("id", stream.id.clone()),
+        ("state", stream.state.clone()),
+        ("payer", stream.payer_id.clone()),
+        ("payee", stream.payee_id.clone()),
+        ("ledger", stream.ledger.to_string()),
+        ("currency", stream.currency.clone()),
+        ("rate per second", stream.rate.to_string()),
+        ("funded", stream.funded.to_string()),
+        ("paid", stream.paid.to_string()),
+        ("due", stream.due.to_string()),
+        ("remaining", stream.remaining.to_string()),
+        ("refunded", stream.refunded.to_string()),
+        ("arrears", stream.arrears.to_string()),
+        (
+            "runs dry at",
+            stream.runs_dry_at.map(moment_text).unwrap_or_default(),
+        ),
+        ("as of", moment_text(stream.as_of)),
+    ]
 }
 
-impl From<StreamView> for Stream {
-    fn from(view: StreamView) -> Self {
-        Self {
-            id: view.id,
-            state: view.state,
-            payer_id: view.payer_id,
-            payee_id: view.payee_id,
-            payer_name: view.payer_name,
-            payee_name: view.payee_name,
-            ledger: view.ledger,
-            currency: view.currency,
-            rate: view.rate,
-            funded: padded(&view.funded, view.scale),
-            paid: padded(&view.paid, view.scale),
-            due: padded(&view.due, view.scale),
-            remaining: padded(&view.remaining, view.scale),
-            refunded: padded(&view.refunded, view.scale),
-            arrears: padded(&view.arrears, view.scale),
-            runs_dry_at: view.runs_dry_at,
-            as_of: view.as_of,
-        }
+fn notes(stream: &View) -> Vec<String> {
+    if stream.state == "closed" && !(is_zero(&stream.due.0) && is_zero(&stream.remaining.0)) {
+        return vec!["An account could not receive its share, which stays in escrow. Run `farthing stream settle` once it can.".to_owned()];
     }
-}
-
-impl Stream {
-    fn pairs(&self) -> Vec<(&'static str, String)> {
-        vec![
-            ("id", self.id.clone()),
-            ("state", self.state.clone()),
-            ("payer", self.payer_id.clone()),
-            ("payee", self.payee_id.clone()),
-            ("ledger", self.ledger.to_string()),
-            ("currency", self.currency.clone()),
-            ("rate per second", self.rate.clone()),
-            ("funded", self.funded.clone()),
-            ("paid", self.paid.clone()),
-            ("due", self.due.clone()),
-            ("remaining", self.remaining.clone()),
-            ("refunded", self.refunded.clone()),
-            ("arrears", self.arrears.clone()),
-            (
-                "runs dry at",
-                self.runs_dry_at.map(moment_text).unwrap_or_default(),
-            ),
-            ("as of", moment_text(self.as_of)),
-        ]
-    }
+    Vec::new()
 }
 
 impl Report for Stream {
     fn table(&self) -> Table {
-        Table::pairs(self.pairs())
+        Table::pairs(pairs(&self.0))
     }
 
     fn notes(&self) -> Vec<String> {
-        let is_positive = |amount: &str| !amount.trim_matches(['0', '.']).is_empty();
-        if self.state == "closed" && (is_positive(&self.due) || is_positive(&self.remaining)) {
-            return vec!["An account could not receive its share, which stays in escrow. Run `farthing stream settle` once it can.".to_owned()];
-        }
-        Vec::new()
+        notes(&self.0)
     }
 }
 
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-pub(super) struct Streams(pub(super) Vec<Stream>);
+pub(super) struct Streams(pub(super) Vec<View>);
 
 impl Report for Streams {
     fn table(&self) -> Table {
@@ -108,18 +70,17 @@ impl Report for Streams {
             ("due", Align::Right),
             ("remaining", Align::Right),
         ]);
-        let party = |name: &str, id: &str| if name.is_empty() { id } else { name }.to_owned();
         for stream in &self.0 {
             table.row(vec![
                 stream.id.clone(),
                 stream.state.clone(),
-                party(&stream.payer_name, &stream.payer_id),
-                party(&stream.payee_name, &stream.payee_id),
+                or(&stream.payer_name, &stream.payer_id),
+                or(&stream.payee_name, &stream.payee_id),
                 stream.currency.clone(),
-                stream.rate.clone(),
-                stream.paid.clone(),
-                stream.due.clone(),
-                stream.remaining.clone(),
+                stream.rate.to_string(),
+                stream.paid.to_string(),
+                stream.due.to_string(),
+                stream.remaining.to_string(),
             ]);
         }
         table
@@ -128,43 +89,21 @@ impl Report for Streams {
 
 /// What one change moved.
 #[derive(Debug, Serialize)]
-pub(super) struct Receipt {
-    id: String,
-    replayed: bool,
-    paid: String,
-    refunded: String,
-    transfer_ids: Vec<String>,
-    /// Absent without the `read` permission.
-    stream: Option<Stream>,
-}
-
-impl From<StreamResult> for Receipt {
-    fn from(result: StreamResult) -> Self {
-        Self {
-            id: result.stream_id,
-            replayed: result.replayed,
-            paid: padded(&result.paid, result.scale),
-            refunded: padded(&result.refunded, result.scale),
-            transfer_ids: result.transfer_ids,
-            stream: result.stream.map(Stream::from),
-        }
-    }
-}
+#[serde(transparent)]
+pub(super) struct Receipt(pub(super) StreamReceipt<Plain>);
 
 impl Report for Receipt {
     fn table(&self) -> Table {
-        let mut pairs = self
-            .stream
-            .as_ref()
-            .map_or_else(|| vec![("id", self.id.clone())], Stream::pairs);
+        let stream = self.0.stream.as_ref();
+        let mut pairs = stream.map_or_else(|| vec![("id", self.0.id.clone())], pairs);
         pairs.extend([
-            ("paid by this change", self.paid.clone()),
-            ("refunded by this change", self.refunded.clone()),
+            ("paid by this change", self.0.paid.to_string()),
+            ("refunded by this change", self.0.refunded.to_string()),
         ]);
         Table::pairs(pairs)
     }
 
     fn notes(&self) -> Vec<String> {
-        self.stream.iter().flat_map(Report::notes).collect()
+        self.0.stream.iter().flat_map(notes).collect()
     }
 }

@@ -7,6 +7,7 @@ use farthing_client::billing::{
     DeclineView, ListDeclinesRequest, PageRequest, PayoutView, TransactionView,
 };
 use farthing_client::{Client, Reason};
+use farthing_views::payout_amount;
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde::Serialize;
 
@@ -17,7 +18,7 @@ use super::report::Dates;
 use super::rows::{Column, Row, Rows};
 use super::transfer_rows::Transfers;
 use super::values::moment_text;
-use super::views::{metadata_text, padded};
+use super::views::{metadata_text, or};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::Align::{Left, Right};
@@ -183,19 +184,15 @@ impl Declines {
     }
 }
 
-fn name_or_id(name: &str, id: &str) -> String {
-    if name.is_empty() { id } else { name }.to_owned()
-}
-
 impl Row for DeclineView {
     const COLUMNS: &[Column<Self>] = &[
         ("time", Left, |row| moment_text(row.timestamp)),
         ("transaction", Left, |row| row.transaction_id.clone()),
         ("debit account", Left, |row| {
-            name_or_id(&row.debit_account_name, &row.debit_account_id)
+            or(&row.debit_account_name, &row.debit_account_id)
         }),
         ("credit account", Left, |row| {
-            name_or_id(&row.credit_account_name, &row.credit_account_id)
+            or(&row.credit_account_name, &row.credit_account_id)
         }),
         ("amount", Right, |row| row.amount.clone()),
         ("balance", Right, |row| {
@@ -220,14 +217,9 @@ impl Row for PayoutView {
         ("time", Left, |row| moment_text(row.timestamp)),
         ("status", Left, |row| row.status.clone()),
         ("account", Left, |row| {
-            name_or_id(&row.debit_account_name, &row.debit_account_id)
+            or(&row.debit_account_name, &row.debit_account_id)
         }),
-        ("amount", Right, |row| {
-            padded(
-                &row.amount,
-                farthing_client::services::currency_digits(row.currency.as_bytes()).into(),
-            )
-        }),
+        ("amount", Right, |row| payout_amount(row).0),
         ("currency", Left, |row| row.currency.clone()),
         ("payee", Left, |row| row.payee_name.clone()),
         ("payee account", Left, |row| row.payee_account.clone()),

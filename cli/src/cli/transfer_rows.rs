@@ -5,15 +5,16 @@ use std::collections::BTreeMap;
 use farthing_client::billing::{TransferView, wire};
 use farthing_client::{Client, convert};
 use farthing_ledger::{Transfer, TransferFlags};
-use serde::Serialize;
+use farthing_views::{Decimal, Plain};
+use serde::{Serialize, Serializer};
 
 use super::items::{Freshness, scales_at};
-use super::transfer_details::{COLUMNS, Details};
 use super::values::moment_text;
-use super::views::{LOOKUP_MAX, unreadable};
+use super::views::{LOOKUP_MAX, cell, fields_except, metadata_text, or, unless_zero, unreadable};
+use super::wallet::draw_text;
 use crate::connect::failure;
 use crate::failure::Failure;
-use crate::output::{self, Align, Report, Table, uuid};
+use crate::output::{Align, Report, Table, uuid};
 
 /// A transfer, its amount in the ledger's unit.
 #[derive(Debug, Serialize)]
@@ -21,7 +22,7 @@ pub(super) struct TransferRow {
     id: String,
     debit_account_id: String,
     credit_account_id: String,
-    amount: String,
+    amount: Decimal,
     ledger: u32,
     code: u16,
     flags: Vec<&'static str>,
@@ -31,8 +32,76 @@ pub(super) struct TransferRow {
     user_data_64: u64,
     user_data_32: u32,
     timestamp: u64,
-    #[serde(flatten)]
+    /// Events have none, and neither has a client that may not read the transfer.
+    #[serde(flatten, serialize_with = "view_fields")]
     details: Option<Details>,
+}
+
+#[derive(Debug, Serialize)]
+struct Details {
+    #[serde(flatten)]
+    view: View,
+    refund_of: Option<String>,
+}
+
+type View = farthing_views::Transfer<Plain>;
+
+fn view_fields<S: Serializer>(view: &impl Serialize, serializer: S) -> Result<S::Ok, S::Error> {
+    let names = [
+        "id",
+        "debit_account_id",
+        "credit_account_id",
+        "amount",
+        "ledger",
+        "code",
+    ];
+    fields_except(view, &names, serializer)
+}
+
+/// The columns of [`Details::cells`].
+const COLUMNS: [(&str, Align); 9] = [
+    ("hold", Align::Left),
+    ("posted", Align::Right),
+    ("resolved by", Align::Left),
+    ("expires", Align::Left),
+    ("refunded", Align::Right),
+    ("refund of", Align::Left),
+    ("key", Align::Left),
+    ("description", Align::Left),
+    ("metadata", Align::Left),
+];
+
+impl Details {
+    fn new(view: TransferView) -> Self {
+        let view = View::from(view);
+        let refund_of = (view.kind == "refund").then(|| cell(view.original_id.as_ref()));
+        Self { view, refund_of }
+    }
+
+    /// `captured` is the word for a hold in that state.
+    fn cells(&self, captured: &str) -> [String; 9] {
+        let (view, hold) = (&self.view, self.view.hold.as_ref());
+        let state = match hold.map_or("", |hold| hold.state) {
+            "posted" => captured,
+            state => state,
+        };
+        [
+            match hold.is_some_and(|hold| hold.payee_controls) {
+                true => format!("{state} (payee controls)"),
+                false => state.to_owned(),
+            },
+            cell(hold.and_then(|hold| hold.posted_amount.as_ref())),
+            cell(hold.and_then(|hold| hold.resolved_by.as_ref())),
+            hold.and_then(|hold| hold.expires_at)
+                .map(moment_text)
+                .unwrap_or_default(),
+            unless_zero(view.refunded.as_ref()),
+            cell(self.refund_of.as_ref()),
+            view.key.clone(),
+            view.description.clone(),
+            metadata_text(&view.metadata),
+        ]
+    }
 }
 
 const FLAG_NAMES: [(TransferFlags, &str); 9] = [
@@ -66,8 +135,9 @@ impl TransferRow {
         Ok(Self::of(&transfer, scale))
     }
 
-    fn from_view(mut view: TransferView) -> Result<Self, Failure> {
-        let mut row = Self::from_wire(&view.transfer.take().unwrap_or_default(), view.scale as u8)?;
+    fn from_view(view: TransferView) -> Result<Self, Failure> {
+        let mut row =
+            Self::from_wire(&view.transfer.clone().unwrap_or_default(), view.scale as u8)?;
         row.details = Some(Details::new(view));
         Ok(row)
     }
@@ -82,7 +152,7 @@ impl TransferRow {
             id: uuid(transfer.id.0),
             debit_account_id: uuid(transfer.debit_account_id.0),
             credit_account_id: uuid(transfer.credit_account_id.0),
-            amount: output::scaled(&transfer.amount.to_string(), scale),
+            amount: Decimal::of_units(transfer.amount, scale),
             ledger: transfer.ledger,
             code: transfer.code,
             flags: FLAG_NAMES
@@ -175,25 +245,26 @@ impl Transfers {
         ];
         columns.extend(added.map(|name| (name, Align::Left)));
         let mut table = Table::new(&columns);
-        let none = Details::default();
+        let none = Details::new(TransferView::default());
         for row in &self.0 {
             let details = row.details.as_ref().unwrap_or(&none);
+            let view = &details.view;
             let mut cells = vec![
                 row.id.clone(),
                 row.debit_account_id.clone(),
                 row.credit_account_id.clone(),
-                row.amount.clone(),
+                row.amount.to_string(),
                 row.ledger.to_string(),
                 row.code.to_string(),
                 row.flags.join(" "),
             ];
             cells.extend(details.cells("posted"));
             cells.extend([
-                details.debit_account_name.clone(),
-                details.credit_account_name.clone(),
-                details.currency.clone(),
-                details.transaction_id.clone(),
-                details.label.clone(),
+                view.debit_account_name.clone(),
+                view.credit_account_name.clone(),
+                view.currency.clone(),
+                view.transaction_id.clone(),
+                cell(view.label.as_ref()),
             ]);
             table.row(cells);
         }
@@ -218,29 +289,20 @@ impl Transfers {
             ("ledger", Align::Left),
         ];
         let mut table = Table::new(&[&always[..], &optional].concat());
-        let first = |texts: &[&str]| {
-            texts
-                .iter()
-                .find(|text| !text.is_empty())
-                .map(ToString::to_string)
-                .unwrap_or_default()
-        };
         let has_codes = self.0.iter().any(|row| row.code != 1);
-        let none = Details::default();
+        let none = Details::new(TransferView::default());
         for row in &self.0 {
             let details = row.details.as_ref().unwrap_or(&none);
+            let view = &details.view;
             let kind = KINDS.iter().find(|(flag, _)| row.flags.contains(flag));
-            let kind = kind.map_or(
-                if details.is_refund() {
-                    "refund"
-                } else {
-                    "transfer"
-                },
-                |(_, kind)| kind,
-            );
+            let kind = match kind {
+                Some((_, kind)) => kind,
+                None if details.refund_of.is_some() => "refund",
+                None => "transfer",
+            };
             let is_implied = |flag: &str| {
                 KINDS.iter().any(|(implied, _)| *implied == flag)
-                    || (flag == "linked" && details.has_key())
+                    || (flag == "linked" && !view.key.is_empty())
             };
             let flags: Vec<_> = row
                 .flags
@@ -255,24 +317,26 @@ impl Transfers {
             };
             let mut cells = vec![
                 row.id.clone(),
-                kind.to_owned(),
-                first(&[
-                    &details.debit_account_name,
-                    &details.debit_account_label,
-                    &row.debit_account_id,
-                ]),
-                first(&[
-                    &details.credit_account_name,
-                    &details.credit_account_label,
-                    &row.credit_account_id,
-                ]),
-                row.amount.clone(),
-                first(&[&details.currency, &row.ledger.to_string()]),
-                first(&[&details.label, &code]),
+                kind.to_string(),
+                or(
+                    &view.debit_account_name,
+                    view.debit_account_label
+                        .as_ref()
+                        .unwrap_or(&row.debit_account_id),
+                ),
+                or(
+                    &view.credit_account_name,
+                    view.credit_account_label
+                        .as_ref()
+                        .unwrap_or(&row.credit_account_id),
+                ),
+                row.amount.to_string(),
+                or(&view.currency, &row.ledger.to_string()),
+                view.label.clone().unwrap_or(code),
                 flags.join(" "),
             ];
             cells.extend(details.cells("captured"));
-            cells.push(details.wallet_text());
+            cells.push(draw_text(&view.draw, view.spender.as_deref()));
             table.row(cells);
         }
         let optional: Vec<_> = optional.iter().map(|(name, _)| *name).collect();

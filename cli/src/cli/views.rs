@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use farthing_client::FieldError;
+use farthing_views::{Decimal, is_zero};
+use serde::{Serialize, Serializer};
 
 use crate::failure::{Code, Failure};
 
@@ -14,14 +16,30 @@ pub(super) fn unreadable(errors: Vec<FieldError>) -> Failure {
     Failure::new(Code::RequestRefused, "the node's response is invalid").because(errors.join("; "))
 }
 
-/// Decimal text with all decimals of its ledger: `-1.5` becomes `-1.50`.
-pub(super) fn padded(amount: &str, scale: u32) -> String {
-    let amount = if amount.is_empty() { "0" } else { amount };
-    let (whole, decimals) = amount.split_once('.').unwrap_or((amount, ""));
-    match scale as usize {
-        0 => amount.to_owned(),
-        width => format!("{whole}.{decimals:0<width$}"),
-    }
+/// The text, or the other if it is empty: a name or else an id.
+pub(super) fn or(text: &str, other: &str) -> String {
+    if text.is_empty() { other } else { text }.to_owned()
+}
+
+/// A cell that is empty for an absent value.
+pub(super) fn cell(value: Option<&impl ToString>) -> String {
+    value.map(ToString::to_string).unwrap_or_default()
+}
+
+/// A cell that is empty for an amount of zero.
+pub(super) fn unless_zero(amount: Option<&Decimal>) -> String {
+    cell(amount.filter(|amount| !is_zero(&amount.0)))
+}
+
+/// Writes the fields of a view, except those that the row around it writes itself.
+pub(super) fn fields_except<S: Serializer>(
+    view: &impl Serialize,
+    names: &[&str],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    let view = serde_json::to_value(view).map_err(serde::ser::Error::custom)?;
+    let fields = view.as_object().into_iter().flatten();
+    serializer.collect_map(fields.filter(|(name, _)| !names.contains(&name.as_str())))
 }
 
 /// Metadata in one table cell. JSON keeps the pairs unambiguous whatever they contain.

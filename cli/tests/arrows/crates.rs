@@ -187,6 +187,12 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
+        folder: "services/views",
+        ours: &["farthing-client", "farthing-ledger", "farthing-rails"],
+        never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
+        others: true,
+    },
+    Row {
         folder: "services/gateway",
         ours: &[
             "farthing-support",
@@ -195,6 +201,7 @@ const ROWS: &[Row] = &[
             "farthing-listener",
             "farthing-proto",
             "farthing-rails",
+            "farthing-views",
         ],
         never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
         others: true,
@@ -209,6 +216,7 @@ const ROWS: &[Row] = &[
             "farthing-ledger",
             "farthing-rails",
             "farthing-treasury",
+            "farthing-views",
         ],
         never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
         others: true,
@@ -318,6 +326,7 @@ const ROWS: &[Row] = &[
             "farthing-table",
             "farthing-tls",
             "farthing-treasury",
+            "farthing-views",
         ],
         never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
         others: true,

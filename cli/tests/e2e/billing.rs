@@ -171,7 +171,7 @@ fn holds_statements_and_reports_agree() {
     let post = ask(it, "hold capture 2 --amount 25 --metadata order=8");
     assert_eq!(
         ask(it, "transfer get 2")[0]["hold"],
-        json!({"state": "posted", "posted_amount": "25.00", "resolved_by": post[0]["id"], "expires_at": null, "payee_controls": false})
+        json!({"state": "posted", "posted_amount": "25.00", "resolved_by": post[0]["id"], "expires_at": null, "payee_controls": false, "closes_account": false})
     );
     assert_eq!(ask(it, "hold list users:1"), json!([]));
     assert_eq!(

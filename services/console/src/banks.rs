@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use farthing_client::Client;
+use farthing_rails::cash::bank_accounts;
 use farthing_rails::registry::Registry;
-use farthing_rails::cash::{bank_accounts};
 
 /// The name of each rail's bank account.
 #[derive(Debug, Clone)]

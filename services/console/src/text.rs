@@ -6,6 +6,7 @@ use chrono::SecondsFormat;
 use farthing_client::{Ledger, format_id};
 use farthing_ledger::AccountId;
 use farthing_support::time::Zone;
+use farthing_views::Decimal;
 
 /// Ids as text, of accounts and transfers alike.
 pub(super) fn id(id: u128) -> String {
@@ -56,21 +57,11 @@ pub(super) fn count(number: u64) -> String {
     text
 }
 
-/// With all decimals of the scale, as money is read: `146.00`.
-fn decimal(units: u128, scale: u8) -> String {
-    let scale = usize::from(scale);
-    let mut digits = format!("{units:0>width$}", width = scale + 1);
-    if scale > 0 {
-        digits.insert(digits.len() - scale, '.');
-    }
-    digits
-}
-
 /// An amount in the unit of its ledger, with its currency.
 pub(super) fn money(units: u128, ledger: u32, ledgers: &BTreeMap<u32, Ledger>) -> String {
     let known = ledgers.get(&ledger);
     let scale = known.map_or(0, |ledger| ledger.scale);
-    let text = decimal(units, scale);
+    let text = Decimal::of_units(units, scale).0;
     let currency = known.and_then(Ledger::currency);
     match currency {
         Some(currency) if !currency.is_empty() => format!("{text} {currency}"),
@@ -81,7 +72,7 @@ pub(super) fn money(units: u128, ledger: u32, ledgers: &BTreeMap<u32, Ledger>) -
 /// An amount in minor units of a currency that is paid with so many digits.
 pub(super) fn minor(minor: i64, digits: u8, currency: &str) -> String {
     let sign = if minor < 0 { "-" } else { "" };
-    let text = decimal(minor.unsigned_abs().into(), digits);
+    let text = Decimal::of_units(minor.unsigned_abs().into(), digits);
     format!("{sign}{text} {currency}")
 }
 
@@ -117,7 +108,7 @@ mod tests {
             ("999 B".into(), "1.5 KiB".into())
         );
         let amounts = [(5, 2), (1_250, 2), (7, 0), (1, 6)];
-        let amounts = amounts.map(|(units, scale)| decimal(units, scale));
+        let amounts = amounts.map(|(units, scale)| Decimal::of_units(units, scale).0);
         assert_eq!(amounts, ["0.05", "12.50", "7", "0.000001"]);
         assert_eq!(minor(-1_250, 2, "EUR"), "-12.50 EUR");
         let spans = [59, 61, 7_500, 100_000].map(|s| span(s * 1_000_000_000));

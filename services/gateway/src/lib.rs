@@ -20,8 +20,6 @@ mod scoring;
 mod server;
 mod sessions;
 mod tls;
-mod views;
-mod wallet_views;
 
 pub use farthing_proto::api_key;
 

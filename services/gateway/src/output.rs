@@ -3,12 +3,12 @@
 use axum::body::Body;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
+use farthing_views::non_empty;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::api::Operation;
 use crate::input::Json;
-use crate::views::non_empty;
 
 pub(crate) trait Output: Send + 'static {
     fn respond(self) -> Response;

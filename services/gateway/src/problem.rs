@@ -4,11 +4,11 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use farthing_client::billing::{Billing, DeclineCause, TransactionResult};
 use farthing_client::{Error, Reason};
+use farthing_views::{AccountBalance, SpendingLimit};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::output::respond;
-use crate::wallet_views::{AccountBalance, SpendingLimit};
 
 pub(crate) const MEDIA_TYPE: &str = "application/problem+json";
 /// Parser errors quote their input.

@@ -8,8 +8,8 @@ use farthing_client::Client;
 use farthing_client::billing::{LegKind, wire};
 use farthing_client::services::PAYOUT_ACCOUNT_CODES;
 use farthing_rails::cash::balances::{self, Balance, CashAccount};
+use farthing_rails::cash::bank_accounts;
 use farthing_rails::workflow::{Clock, Payment};
-use farthing_rails::cash::{bank_accounts};
 use farthing_treasury::operate::MOVES_CODE;
 use serde::Serialize;
 

@@ -6,8 +6,8 @@ mod proof;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use farthing_rails::files::{Error, collection, corrections, quarantine};
 use farthing_rails::cash::{deposits, reference, suspense};
+use farthing_rails::files::{Error, collection, corrections, quarantine};
 use serde::Serialize;
 
 pub(super) use self::accounts::cash_account;

@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use clap::{ArgGroup, Subcommand};
 use farthing_client::Client;
-use farthing_rails::workflow::Clock;
 use farthing_rails::cash::proof::{self, Amount, Difference, Proof, Resolution};
+use farthing_rails::workflow::Clock;
 use serde::Serialize;
 
 use super::refused;
@@ -65,9 +65,7 @@ impl ProofCommand {
                         .map_err(refused)?;
                 }
                 let proof = proof::of(client, &rail, now).await.map_err(refused)?;
-                let passes = proof.bank_balance.is_some()
-                    && proof.alert.is_none()
-                    && proof.exceptions.is_empty();
+                let passes = proof.passes();
                 printer.print(&Explained(proof))?;
                 return Ok(ExitCode::from(u8::from(!passes)));
             }

@@ -4,10 +4,11 @@ use std::fmt::Write as _;
 
 use farthing_client::StoredRecord;
 use farthing_client::events::{Event, EventBody, RecordEvent, TransferEvent};
-use farthing_ledger::{Balances, LedgerFlags};
+use farthing_views::Totals;
 use serde::Serialize;
 
 use super::super::account_rows::AccountRow;
+use super::super::ledger::LedgerRow;
 use super::super::transfer_rows::TransferRow;
 use super::super::values::moment_text;
 use super::billing::BillingLine;
@@ -24,13 +25,13 @@ pub(super) struct Line {
     transfer: Option<TransferRow>,
     /// After the event.
     #[serde(skip_serializing_if = "Option::is_none")]
-    debit_account: Option<Sides>,
+    debit_account: Option<Totals>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    credit_account: Option<Sides>,
+    credit_account: Option<Totals>,
     #[serde(skip_serializing_if = "Option::is_none")]
     account: Option<AccountRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    ledger: Option<LedgerLine>,
+    ledger: Option<LedgerRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<RecordLine>,
     /// The decoded `record`, if billing wrote it.
@@ -38,23 +39,6 @@ pub(super) struct Line {
     billing: Option<BillingLine>,
     #[serde(skip_serializing_if = "Option::is_none")]
     setting: Option<SettingLine>,
-}
-
-/// Balances in the ledger's unit.
-#[derive(Debug, Serialize)]
-struct Sides {
-    debits_posted: String,
-    credits_posted: String,
-    debits_pending: String,
-    credits_pending: String,
-}
-
-#[derive(Debug, Serialize)]
-struct LedgerLine {
-    number: u32,
-    currency: String,
-    scale: u8,
-    registered: bool,
 }
 
 /// Keys and values are hexadecimal.
@@ -86,20 +70,13 @@ impl Line {
             EventBody::TransferCreated(moved) | EventBody::TransferExpired(moved) => {
                 line.transfer = Some(TransferRow::of(&moved.transfer, moved.scale));
                 if let Some((debit, credit)) = &moved.balances {
-                    line.debit_account = Some(Sides::new(debit, moved.scale));
-                    line.credit_account = Some(Sides::new(credit, moved.scale));
+                    line.debit_account = Some(Totals::of_units(debit, moved.scale));
+                    line.credit_account = Some(Totals::of_units(credit, moved.scale));
                 }
             }
             // Nothing has moved yet: all balances are zero, with or without decimals.
             EventBody::AccountCreated(account) => line.account = Some(AccountRow::of(account, 0)),
-            EventBody::LedgerRegistered(ledger) => {
-                line.ledger = Some(LedgerLine {
-                    number: ledger.ledger,
-                    currency: ledger.currency().unwrap_or_default().to_owned(),
-                    scale: ledger.scale,
-                    registered: ledger.flags.contains(LedgerFlags::REGISTERED),
-                });
-            }
+            EventBody::LedgerRegistered(ledger) => line.ledger = Some((*ledger).into()),
             EventBody::RecordWritten(written) => {
                 line.record = Some(RecordLine::new(written));
                 line.billing = BillingLine::read(written);
@@ -121,18 +98,6 @@ impl Line {
         serde_json::to_string(self)
             .map(output::printable_json)
             .map_err(|error| Failure::new(Code::Internal, "cannot encode an event").because(error))
-    }
-}
-
-impl Sides {
-    fn new(balances: &Balances, scale: u8) -> Self {
-        let text = |units: u128| output::scaled(&units.to_string(), scale);
-        Self {
-            debits_posted: text(balances.debits_posted),
-            credits_posted: text(balances.credits_posted),
-            debits_pending: text(balances.debits_pending),
-            credits_pending: text(balances.credits_pending),
-        }
     }
 }
 

@@ -1,9 +1,11 @@
 //! Totals of groups of accounts.
 
 use farthing_client::billing::TotalsPage;
-use serde::Serialize;
+use farthing_views::{Plain, ReportRow};
+use serde::{Serialize, Serializer};
 
-use crate::cli::views::padded;
+use crate::cli::account_rows::{TOTALS, totals_cells};
+use crate::cli::views::fields_except;
 use crate::output::{Align, Report, Table};
 
 #[derive(Debug, Serialize)]
@@ -13,37 +15,24 @@ pub(super) struct Totals {
     rows: Vec<Row>,
 }
 
+/// Its totals stand beside its other fields.
 #[derive(Debug, Serialize)]
 struct Row {
-    ledger: u32,
-    currency: String,
-    group: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    label: String,
-    account_count: u64,
-    debits_posted: String,
-    credits_posted: String,
-    debits_pending: String,
-    credits_pending: String,
-    balance: String,
+    #[serde(flatten, serialize_with = "view_fields")]
+    view: ReportRow<Plain>,
+    #[serde(flatten)]
+    totals: farthing_views::Totals,
+}
+
+fn view_fields<S: Serializer>(view: &impl Serialize, serializer: S) -> Result<S::Ok, S::Error> {
+    fields_except(view, &["totals"], serializer)
 }
 
 impl Totals {
     pub(super) fn new(page: TotalsPage) -> Self {
-        let rows = page.rows.into_iter().map(|row| {
-            let totals = row.totals.unwrap_or_default();
-            Row {
-                ledger: row.ledger,
-                currency: row.currency,
-                group: row.group,
-                label: row.label,
-                account_count: row.account_count,
-                debits_posted: padded(&totals.debits_posted, row.scale),
-                credits_posted: padded(&totals.credits_posted, row.scale),
-                debits_pending: padded(&totals.debits_pending, row.scale),
-                credits_pending: padded(&totals.credits_pending, row.scale),
-                balance: padded(&row.balance, row.scale),
-            }
+        let rows = page.rows.into_iter().map(ReportRow::from).map(|view| Row {
+            totals: view.totals.clone(),
+            view,
         });
         Self {
             sequence: page.sequence,
@@ -63,21 +52,16 @@ impl Totals {
             ("credits pending", Align::Right),
             ("balance", Align::Right),
         ]);
-        for row in &self.rows {
-            table.row(vec![
-                row.ledger.to_string(),
-                row.currency.clone(),
-                match with_labels && !row.label.is_empty() {
-                    true => format!("{} {}", row.group, row.label),
-                    false => row.group.clone(),
-                },
-                row.account_count.to_string(),
-                row.debits_posted.clone(),
-                row.credits_posted.clone(),
-                row.debits_pending.clone(),
-                row.credits_pending.clone(),
-                row.balance.clone(),
-            ]);
+        for Row { view, totals } in &self.rows {
+            let group = match &view.label {
+                Some(label) if with_labels => format!("{} {label}", view.group),
+                _ => view.group.clone(),
+            };
+            let mut cells = vec![view.ledger.to_string(), view.currency.clone(), group];
+            cells.push(view.account_count.to_string());
+            cells.extend(totals_cells(totals));
+            cells.push(view.balance.to_string());
+            table.row(cells);
         }
         table
     }
@@ -91,6 +75,6 @@ impl Report for Totals {
     fn display_table(&self) -> Table {
         self.tabulate(true)
             .without_empty(&["group"])
-            .reworded(&crate::cli::account_rows::TOTALS)
+            .reworded(&TOTALS)
     }
 }

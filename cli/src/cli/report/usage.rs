@@ -3,6 +3,7 @@
 use clap::Args;
 use farthing_client::Client;
 use farthing_client::billing::{ListUsageRequest, ReportAccounts, ReportRange, UsageRow};
+use farthing_views::is_zero;
 use serde::Serialize;
 
 use super::balances::append;
@@ -159,7 +160,6 @@ impl Report for Usage {
     }
 
     fn display_table(&self) -> Table {
-        let is_zero = |amount: &String| amount.trim_matches(['0', '.']).is_empty();
         let unused = [
             self.rows
                 .iter()

@@ -64,8 +64,8 @@ impl Alert {
             }
         };
         let shown = view.alert.map(|alert| Shown {
-            below: Some(alert.below),
-            rearm_at: Some(alert.rearm_at),
+            below: Some(alert.below.0),
+            rearm_at: Some(alert.rearm_at.0),
             is_low: alert.is_low,
             ignore_holds: alert.ignore_holds,
         });

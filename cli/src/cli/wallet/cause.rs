@@ -4,8 +4,9 @@ use farthing_client::Client;
 use farthing_client::billing::{DeclineCause, TransactionResult};
 use farthing_client::edge::Terms;
 use farthing_ledger::{CreateTransferStatus, Transfer, amount};
+use farthing_views::{Format as _, Plain};
 
-use super::{time_text, unless_never};
+use super::time_text;
 use crate::cli::items::scales;
 use crate::failure::Failure;
 use crate::output::{scaled, uuid};
@@ -23,7 +24,7 @@ pub(in crate::cli) fn text(cause: &DeclineCause) -> String {
         limit.remaining,
         limit.amount,
         limit.period,
-        time_text(unless_never(limit.resets_at))
+        time_text(Plain::unless_never(limit.resets_at))
     )
 }
 

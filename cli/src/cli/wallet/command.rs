@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use farthing_client::Client;
 use farthing_client::billing::wire;
+use farthing_views::{Account, Plain};
 use serde::Serialize;
 
 use super::{AccountRef, Alert, get};
@@ -12,7 +13,6 @@ use crate::cli::account::open;
 use crate::cli::globals::Globals;
 use crate::cli::ledger_ref::LedgerRef;
 use crate::cli::notes::Notes;
-use crate::cli::views::padded;
 use crate::connect::failure;
 use crate::failure::Failure;
 use crate::output::{Printer, Report, Table};
@@ -96,16 +96,15 @@ impl Shown {
         let wallet = get(client, account, "").await?;
         let found = client.billing().account(&wallet.account_id).await;
         let view = found.map_err(failure)?.ok_or_else(|| account.not_found())?;
-        let amount = |text: &str| padded(text, view.scale);
-        let totals = view.account.clone().unwrap_or_default();
+        let view = Account::<Plain>::from(view);
         Ok(Self {
-            balance: amount(&view.balance),
-            cash: amount(&wallet.cash),
-            credit: amount(&wallet.credit),
-            held: amount(&totals.debits_pending),
-            available: amount(&view.available),
-            overdraft_limit: view.overdraft_limit.as_deref().map(amount),
-            state: view.state.clone(),
+            balance: view.balance.0,
+            cash: wallet.cash.0,
+            credit: wallet.credit.0,
+            held: view.totals.debits_pending.0,
+            available: view.available.0,
+            overdraft_limit: view.details.overdraft_limit.map(|limit| limit.0),
+            state: view.state,
             id: wallet.account_id,
             name: wallet.name,
             currency: wallet.currency,

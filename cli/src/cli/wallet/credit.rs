@@ -3,11 +3,11 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use farthing_client::billing::WalletView;
 use farthing_client::billing::wire::{NewCreditGrant, WalletChange, wallet_change::Action};
+use farthing_views::{CreditGrant, Decimal, Plain, Wallet};
 use serde::Serialize;
 
-use super::{AccountRef, get, time_text, unless_never};
+use super::{AccountRef, get, time_text};
 use crate::cli::globals::Globals;
 use crate::cli::keyed::{Keyed, report};
 use crate::cli::values::{duration, id, moment};
@@ -84,7 +84,17 @@ impl CreditCommand {
         let client = globals.connect_for(Default::default()).await?;
         let (account, action, keyed) = match self {
             Self::List { account } => {
-                printer.print(&Grants::from(get(&client, &account, "").await?))?;
+                let Wallet {
+                    cash,
+                    credit,
+                    grants,
+                    ..
+                } = get(&client, &account, "").await?;
+                printer.print(&Grants {
+                    cash,
+                    credit,
+                    grants,
+                })?;
                 return Ok(ExitCode::SUCCESS);
             }
             Self::Revoke { grant, keyed } => (String::new(), Action::Revoke(uuid(grant)), keyed),
@@ -126,41 +136,9 @@ impl CreditCommand {
 
 #[derive(Serialize)]
 struct Grants {
-    cash: String,
-    credit: String,
-    grants: Vec<Grant>,
-}
-
-#[derive(Serialize)]
-struct Grant {
-    id: String,
-    amount: String,
-    remaining: String,
-    held: String,
-    expires_at: Option<u64>,
-    priority: u32,
-    payee_id: Option<String>,
-    remainder_to_id: Option<String>,
-}
-
-impl From<WalletView> for Grants {
-    fn from(view: WalletView) -> Self {
-        let grants = view.grants.into_iter().map(|grant| Grant {
-            id: grant.id,
-            amount: grant.amount,
-            remaining: grant.remaining,
-            held: grant.held,
-            expires_at: unless_never(grant.expires_at),
-            priority: grant.priority,
-            payee_id: Some(grant.payee_id).filter(|id| !id.is_empty()),
-            remainder_to_id: Some(grant.remainder_to_id).filter(|id| !id.is_empty()),
-        });
-        Self {
-            cash: view.cash,
-            credit: view.credit,
-            grants: grants.collect(),
-        }
-    }
+    cash: Decimal,
+    credit: Decimal,
+    grants: Vec<CreditGrant<Plain>>,
 }
 
 impl Report for Grants {
@@ -178,9 +156,9 @@ impl Report for Grants {
         for grant in &self.grants {
             table.row(vec![
                 grant.id.clone(),
-                grant.amount.clone(),
-                grant.remaining.clone(),
-                grant.held.clone(),
+                grant.amount.to_string(),
+                grant.remaining.to_string(),
+                grant.held.to_string(),
                 time_text(grant.expires_at),
                 grant.priority.to_string(),
                 grant.payee_id.clone().unwrap_or_default(),

@@ -4,10 +4,11 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use farthing_client::billing::Period;
-use farthing_client::billing::wire::{SpendingLimit, SpendingLimitChange, wallet_change::Action};
+use farthing_client::billing::wire::{SpendingLimitChange, wallet_change::Action};
+use farthing_views::{Plain, SpendingLimit};
 use serde::Serialize;
 
-use super::{AccountRef, get, set, time_text, unless_never};
+use super::{AccountRef, get, set, time_text};
 use crate::cli::globals::Globals;
 use crate::cli::values::{moment, utc_offset};
 use crate::failure::Failure;
@@ -87,7 +88,7 @@ impl LimitCommand {
                 loop {
                     let page = get(&client, &account, &from).await?;
                     limits.extend(page.limits);
-                    from = page.next_spender;
+                    from = page.next_spender.unwrap_or_default();
                     if from.is_empty() {
                         return print(printer, limits);
                     }
@@ -111,47 +112,26 @@ impl LimitCommand {
                 },
             ),
         };
-        let spender = target.spender.unwrap_or_default();
         let action = Action::Limit(SpendingLimitChange {
             period: target.per,
-            spender: spender.clone(),
+            spender: target.spender.clone().unwrap_or_default(),
             ..change
         });
         let mut limits = set(&client, printer, &target.account, target.key, action)
             .await?
             .limits;
-        limits.retain(|limit| limit.spender == spender);
+        limits.retain(|limit| limit.spender == target.spender);
         print(printer, limits)
     }
 }
 
 #[derive(Serialize)]
 struct Limits {
-    limits: Vec<Limit>,
+    limits: Vec<SpendingLimit<Plain>>,
 }
 
-#[derive(Serialize)]
-struct Limit {
-    spender: Option<String>,
-    period: String,
-    amount: String,
-    spent: String,
-    remaining: String,
-    resets_at: Option<u64>,
-}
-
-fn print(printer: Printer, limits: Vec<SpendingLimit>) -> Result<ExitCode, Failure> {
-    let limits = limits.into_iter().map(|limit| Limit {
-        spender: Some(limit.spender).filter(|label| !label.is_empty()),
-        period: limit.period,
-        amount: limit.amount,
-        spent: limit.spent,
-        remaining: limit.remaining,
-        resets_at: unless_never(limit.resets_at),
-    });
-    printer.print(&Limits {
-        limits: limits.collect(),
-    })?;
+fn print(printer: Printer, limits: Vec<SpendingLimit<Plain>>) -> Result<ExitCode, Failure> {
+    printer.print(&Limits { limits })?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -169,9 +149,9 @@ impl Report for Limits {
             table.row(vec![
                 limit.spender.clone().unwrap_or_default(),
                 limit.period.clone(),
-                limit.amount.clone(),
-                limit.spent.clone(),
-                limit.remaining.clone(),
+                limit.amount.to_string(),
+                limit.spent.to_string(),
+                limit.remaining.to_string(),
                 time_text(limit.resets_at),
             ]);
         }

@@ -10,13 +10,14 @@ mod terms;
 use farthing_client::Client;
 use farthing_client::billing::WalletView;
 use farthing_client::billing::wire::{WalletChange, wallet_change::Action};
+use farthing_views::{Plain, Wallet};
 
 use self::alert::Alert;
 pub(super) use self::command::WalletCommand;
 pub(super) use self::credit::CreditCommand;
 pub(super) use self::limit::LimitCommand;
 pub(super) use self::terms::{
-    Draw, Policy, Settle, SettleTerms, Shortfall, Sources, print_balances,
+    Policy, Settle, SettleTerms, Shortfall, Sources, draw_text, print_balances,
 };
 use super::account_ref::AccountRef;
 use super::keyed::{key_or_new, keyed_failure};
@@ -29,12 +30,13 @@ async fn get(
     client: &Client,
     account: &AccountRef,
     from_spender: &str,
-) -> Result<WalletView, Failure> {
+) -> Result<Wallet<Plain>, Failure> {
     let found = client
         .billing()
         .wallet_page(&account.to_string(), from_spender)
         .await;
-    found.map_err(failure)?.ok_or_else(|| account.not_found())
+    let view = found.map_err(failure)?.ok_or_else(|| account.not_found())?;
+    Ok(view.into())
 }
 
 /// Changes a limit or the alert, and reads the wallet back.
@@ -44,7 +46,7 @@ async fn set(
     account: &AccountRef,
     key: Option<String>,
     action: Action,
-) -> Result<WalletView, Failure> {
+) -> Result<Wallet<Plain>, Failure> {
     let spender = match &action {
         Action::Limit(limit) => limit.spender.clone(),
         _ => String::new(),
@@ -64,18 +66,12 @@ async fn set(
         printer.say("The change was already applied, so nothing was done.")?;
     }
     // The change is made, so a failed or forbidden lookup must not fail the command.
-    let view = get(client, account, &spender).await;
-    Ok(view
-        .inspect_err(|_| {
-            tell(format!(
-                "Account {account} was changed, but could not be read."
-            ))
-        })
-        .unwrap_or_default())
-}
-
-fn unless_never(time: u64) -> Option<u64> {
-    (time != 0).then_some(time)
+    Ok(get(client, account, &spender).await.unwrap_or_else(|_| {
+        tell(format!(
+            "Account {account} was changed, but could not be read."
+        ));
+        WalletView::default().into()
+    }))
 }
 
 fn time_text(time: Option<u64>) -> String {

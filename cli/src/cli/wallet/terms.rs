@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::{Args, ValueEnum};
 use farthing_client::Client;
 use farthing_client::billing::{LegKind, OnShortfall, TransactionResult, wire};
+use farthing_views::{AccountBalance, Draw, Plain, all};
 use serde::Serialize;
 
 use super::AccountRef;
@@ -124,72 +125,24 @@ impl Settle {
     }
 }
 
-/// What a transfer did beyond moving cash.
-#[derive(Debug, Serialize)]
-pub(in crate::cli) struct Draw {
-    credit_amount: String,
-    shortfall: String,
-    debt: String,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    grants: Vec<wire::GrantPart>,
-}
-
-impl From<wire::Draw> for Draw {
-    fn from(draw: wire::Draw) -> Self {
-        Self {
-            credit_amount: draw.credit_amount,
-            shortfall: draw.shortfall,
-            debt: draw.debt,
-            grants: draw.grants,
-        }
+/// What a transfer did beyond moving cash, and under which spender.
+pub(in crate::cli) fn draw_text(draw: &Draw, spender: Option<&str>) -> String {
+    let mut texts: Vec<_> = draw
+        .parts(["granted credit", "shortfall", "debt"])
+        .map(|(name, amount)| format!("{name} {amount}"))
+        .collect();
+    for part in &draw.grants {
+        texts.push(format!("{} of grant {}", part.amount, part.grant_id));
     }
-}
-
-impl Draw {
-    /// The wallet column of a table.
-    pub(in crate::cli) fn cell(draw: Option<&Self>, spender: &str) -> String {
-        let spender = (!spender.is_empty()).then(|| format!("spender {spender}"));
-        let draw = draw.map(Self::text).filter(|text| !text.is_empty());
-        draw.into_iter()
-            .chain(spender)
-            .collect::<Vec<_>>()
-            .join(", ")
-    }
-
-    pub(in crate::cli) fn text(&self) -> String {
-        let parts = [
-            ("granted credit", &self.credit_amount),
-            ("shortfall", &self.shortfall),
-            ("debt", &self.debt),
-        ];
-        let parts = parts
-            .into_iter()
-            .filter(|(_, amount)| !amount.trim_matches(['0', '.']).is_empty());
-        parts
-            .map(|(name, amount)| format!("{name} {amount}"))
-            .chain(
-                self.grants
-                    .iter()
-                    .map(|part| format!("{} of grant {}", part.amount, part.grant_id)),
-            )
-            .collect::<Vec<_>>()
-            .join(", ")
-    }
+    texts.extend(spender.map(|spender| format!("spender {spender}")));
+    texts.join(", ")
 }
 
 #[derive(Serialize)]
 struct Balances<'a> {
     transfer_ids: &'a [String],
     replayed: bool,
-    balances: Vec<Balance<'a>>,
-}
-
-#[derive(Serialize)]
-struct Balance<'a> {
-    account_id: &'a str,
-    name: &'a str,
-    balance: &'a str,
-    held: &'a str,
+    balances: Vec<AccountBalance<Plain>>,
 }
 
 impl Report for Balances<'_> {
@@ -201,11 +154,12 @@ impl Report for Balances<'_> {
             ("held", Align::Right),
         ]);
         for row in &self.balances {
-            table.row(
-                [row.account_id, row.name, row.balance, row.held]
-                    .map(str::to_owned)
-                    .to_vec(),
-            );
+            table.row(vec![
+                row.account_id.clone(),
+                row.name.clone(),
+                row.balance.to_string(),
+                row.held.to_string(),
+            ]);
         }
         table
     }
@@ -216,16 +170,10 @@ pub(in crate::cli) fn print_balances(
     printer: Printer,
     result: &TransactionResult,
 ) -> Result<ExitCode, Failure> {
-    let balances = result.balances.iter().map(|row| Balance {
-        account_id: &row.account_id,
-        name: &row.name,
-        balance: &row.balance,
-        held: &row.held,
-    });
     printer.print(&Balances {
         transfer_ids: &result.transfer_ids,
         replayed: result.replayed,
-        balances: balances.collect(),
+        balances: all(result.balances.clone()),
     })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -3,6 +3,7 @@
 use farthing_client::{Client, format_id};
 use farthing_rails::payee::Details;
 use farthing_rails::workflow::{Desk, Found, Phase, Workflow};
+use farthing_views::PayoutProgress;
 use serde::Serialize;
 
 use super::super::values::moment_text;
@@ -27,17 +28,6 @@ pub(super) struct Row {
 #[serde(transparent)]
 pub(super) struct Listed(Vec<Row>);
 
-fn amount(workflow: &Workflow, minor: u64) -> String {
-    scaled(&minor.to_string(), workflow.payment.currency.digits())
-}
-
-fn rail(workflow: &Workflow) -> String {
-    match &workflow.phase {
-        Phase::Sent(attempt) | Phase::Paid { attempt, .. } => attempt.rail.clone(),
-        _ => String::new(),
-    }
-}
-
 fn due(workflow: &Workflow, now: u64) -> String {
     match workflow.due() {
         None => String::new(),
@@ -54,13 +44,14 @@ impl Listed {
         let rows = found.into_iter().map(|found| {
             let workflow = found.workflow;
             let last = workflow.history.last();
+            let progress = PayoutProgress::from(&workflow);
             Row {
                 id: format_id(workflow.id),
-                phase: workflow.phase.name(),
-                amount: amount(&workflow, workflow.payment.amount),
+                phase: progress.status,
+                amount: progress.amount.0,
                 currency: workflow.payment.currency.to_string(),
                 creditor: workflow.payment.creditor.name.clone(),
-                rail: rail(&workflow),
+                rail: progress.rail.unwrap_or_default(),
                 attempts: workflow.attempts,
                 due: due(&workflow, now),
                 last: last.map_or(String::new(), |note| {
@@ -152,13 +143,11 @@ impl Report for Shown {
         let workflow = &self.workflow;
         let payment = &workflow.payment;
         let currency = payment.currency;
+        let progress = PayoutProgress::from(workflow);
         let mut rows = vec![
             ("id", format_id(workflow.id)),
-            ("stands", workflow.phase.name().to_owned()),
-            (
-                "amount",
-                format!("{} {currency}", amount(workflow, payment.amount)),
-            ),
+            ("stands", progress.status.to_owned()),
+            ("amount", format!("{} {currency}", progress.amount)),
             ("out of account", format_id(payment.account.0)),
             ("account name", self.account_name.clone()),
             (
@@ -184,7 +173,7 @@ impl Report for Shown {
             ),
             ("last attempt until", moment_text(workflow.deadline())),
             ("orders", workflow.attempts.to_string()),
-            ("rail", rail(workflow)),
+            ("rail", progress.rail.unwrap_or_default()),
             ("due", due(workflow, self.now)),
         ];
         if let Phase::Sent(attempt) | Phase::Paid { attempt, .. } = &workflow.phase
@@ -200,7 +189,10 @@ impl Report for Shown {
             rows.push(("paid", moment_text(*at)));
             rows.push((
                 "fee",
-                format!("{} {currency}", amount(workflow, attempt.fee)),
+                format!(
+                    "{} {currency}",
+                    scaled(&attempt.fee.to_string(), currency.digits())
+                ),
             ));
         }
         if let Phase::Divided { parts } = &workflow.phase {

@@ -8,6 +8,7 @@ use farthing_client::billing::{
     PageRequest, PeriodRow, ReportAccounts,
 };
 use farthing_client::{AccountId, Error};
+use farthing_views::is_zero;
 use maud::{Markup, html};
 use serde::Deserialize;
 
@@ -98,7 +99,7 @@ impl<'a> Customer<'a> {
             (entry("Cash", &row.cash))
             (entry("Credit", &row.credit))
             @for (name, figure) in [("Expired credit", &row.expired_credit), ("Debt", &row.debt)] {
-                @if !details::is_zero(figure) { (entry(name, figure)) }
+                @if !is_zero(figure) { (entry(name, figure)) }
             }
         }
     }

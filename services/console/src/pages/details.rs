@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use farthing_client::billing::{AccountView, TransferView};
 use farthing_client::{Account, AccountId, Client, Error, Transfer, convert};
 use farthing_ledger::billing::is_name;
+use farthing_views::Decimal;
 use maud::{Markup, html};
 
 use super::super::text::{account_path, id};
@@ -104,17 +105,10 @@ impl Names {
 
 /// Decimal text with all decimals of its ledger, and the currency. Empty text stays empty.
 pub(super) fn amount(text: &str, scale: u32, currency: &str) -> String {
-    let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
-    match scale as usize {
-        _ if text.is_empty() => String::new(),
-        0 => format!("{text} {currency}"),
-        width => format!("{whole}.{decimals:0<width$} {currency}"),
+    match text {
+        "" => String::new(),
+        _ => format!("{} {currency}", Decimal::new(text, scale)),
     }
-}
-
-/// Whether decimal text is zero or empty.
-pub(super) fn is_zero(amount: &str) -> bool {
-    amount.trim_matches(['0', '.']).is_empty()
 }
 
 /// A link that shows the account's name, or else its id.

@@ -7,10 +7,11 @@ use axum::extract::Query;
 use farthing_client::billing::{ListTransfersRequest, PageRequest, TransferFilter, TransferView};
 use farthing_client::{Error, Transfer, TransferFlags, convert};
 use farthing_ledger::billing::LEGS_MAX;
+use farthing_views::Decimal;
 use maud::{Markup, html};
 use serde::Deserialize;
 
-use super::details::{self, account_link, amount};
+use super::details::{self, account_link};
 use super::{
     Console, Failed, ROWS, document, head, more, next_page, no_results, older_rows_archived,
     transfers,
@@ -170,8 +171,8 @@ fn rows(legs: &[Leg]) -> Markup {
 }
 
 pub(super) fn leg_amount(transfer: &Transfer, view: &TransferView) -> String {
-    let text = convert::amount::format_amount(transfer.amount, view.scale as u8);
-    amount(&text, view.scale, &view.currency)
+    let amount = Decimal::of_units(transfer.amount, view.scale as u8);
+    format!("{amount} {}", view.currency)
 }
 
 pub(crate) async fn list(

@@ -10,6 +10,7 @@ use farthing_client::{
     AccountId, Error, Ledger, Order, Transfer, TransferFilter, TransferFlags, TransferId, convert,
 };
 use farthing_support::time::Zone;
+use farthing_views::is_zero;
 use maud::{Markup, html};
 
 use super::super::text::{id, moment, moment_in, money};
@@ -185,7 +186,7 @@ pub(in super::super) async fn one(
     let (transfer, view) = found.ok_or(Failed::NotFound("Transfer not found."))?;
     let ledgers = shared.ledgers([transfer.ledger]).await?;
     let state = state(&transfer, &view);
-    let is_refunded = !details::is_zero(&view.refunded);
+    let is_refunded = !is_zero(&view.refunded);
     let link = |id: &str| html! { a href=(format!("/transfers/{id}")) { (id) } };
     let pending = transfer.pending_id.0;
     Ok(document(

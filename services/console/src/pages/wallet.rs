@@ -3,10 +3,11 @@
 use farthing_client::billing::TransferView;
 use farthing_client::{AccountId, Client, Error, format_id, parse_id};
 use farthing_ledger::billing::wallet::SUSPENSE_CODE;
+use farthing_views::{Decimal, Draw, Plain, Wallet};
 use maud::{Markup, html};
 
 use super::super::text::moment;
-use super::details::{account_link, amount, is_zero};
+use super::details::account_link;
 
 /// Empty for an account that has none of them.
 pub(super) async fn section(client: &Client, account: AccountId) -> Result<Markup, Error> {
@@ -15,12 +16,9 @@ pub(super) async fn section(client: &Client, account: AccountId) -> Result<Marku
         .wallet(&format_id(account.0))
         .await?
         .unwrap_or_default();
-    let scale = wallet
-        .cash
-        .split_once('.')
-        .map_or(0, |(_, decimals)| decimals.len() as u32);
-    let money = |text: &str| amount(text, scale, &wallet.currency);
-    let time = |ns: u64| html! { @if ns == 0 { "never" } @else { (moment(ns)) } };
+    let wallet = Wallet::<Plain>::from(wallet);
+    let money = |amount: &Decimal| format!("{amount} {}", wallet.currency);
+    let time = |ns: Option<u64>| ns.map_or_else(|| "never".to_owned(), moment);
     Ok(html! {
         @if let Some(alert) = &wallet.alert {
             p {
@@ -38,7 +36,7 @@ pub(super) async fn section(client: &Client, account: AccountId) -> Result<Marku
                     @for figure in [&grant.amount, &grant.remaining, &grant.held] { td.number { (money(figure)) } }
                     td.number { (grant.priority) }
                     td { (time(grant.expires_at)) }
-                    td { @if let Ok(id) = parse_id(&grant.remainder_to_id) { (account_link(AccountId(id), "")) } @else { "funding account" } }
+                    td { @if let Some(Ok(id)) = grant.remainder_to_id.as_deref().map(parse_id) { (account_link(AccountId(id), "")) } @else { "funding account" } }
                 } } }
             } }
         }
@@ -47,13 +45,13 @@ pub(super) async fn section(client: &Client, account: AccountId) -> Result<Marku
             div.wide { table {
                 thead { tr { th { "Spender" } th { "Period" } @for name in ["Limit", "Spent", "Remaining"] { th.number { (name) } } th { "Resets" } } }
                 tbody { @for limit in &wallet.limits { tr {
-                    td { @if limit.spender.is_empty() { "whole account" } @else { (limit.spender) } }
+                    td { (limit.spender.as_deref().unwrap_or("whole account")) }
                     td { (limit.period) }
                     @for figure in [&limit.amount, &limit.spent, &limit.remaining] { td.number { (money(figure)) } }
                     td { (time(limit.resets_at)) }
                 } } }
             } }
-            @if !wallet.next_spender.is_empty() { p { code { "farthing limit list" } " shows the other spenders." } }
+            @if wallet.next_spender.is_some() { p { code { "farthing limit list" } " shows the other spenders." } }
         }
     })
 }
@@ -65,14 +63,13 @@ pub(super) fn draw(view: &TransferView) -> Markup {
             .transfer
             .as_ref()
             .is_some_and(|transfer| transfer.code == u32::from(SUSPENSE_CODE));
+    let draw = Draw::new::<Plain>(view.draw.clone());
     html! {
-        @if let Some(draw) = &view.draw {
-            @for (name, figure) in [("Granted credit", &draw.credit_amount), ("Shortfall", &draw.shortfall), ("Debt", &draw.debt)] {
-                @if !is_zero(figure) { div { dt { (name) } dd { (amount(figure, view.scale, &view.currency)) } } }
-            }
-            @for part in &draw.grants {
-                div { dt { "Grant" } dd { (amount(&part.amount, view.scale, &view.currency)) " of " a href={ "/transfers/" (part.grant_id) } { (part.grant_id) } } }
-            }
+        @for (name, amount) in draw.parts(["Granted credit", "Shortfall", "Debt"]) {
+            div { dt { (name) } dd { (amount) " " (view.currency) } }
+        }
+        @for part in &draw.grants {
+            div { dt { "Grant" } dd { (part.amount) " " (view.currency) " of " a href={ "/transfers/" (part.grant_id) } { (part.grant_id) } } }
         }
         @if !view.spender.is_empty() { div { dt { "Spender" } dd { (view.spender) } } }
         @if is_suspended { div { dt { "Suspense" } dd { "The wallet could not take this top-up." } } }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use farthing_client::billing::{
     AccountFilter, AccountFlag, AccountResult, ListAccountsRequest, wire,
 };
+use farthing_views::Account;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +19,6 @@ use crate::scalars::{
     AccountRef, Amount, Code, Description, Id, Key, Metadata, MetadataKey, Name, Number,
 };
 use crate::sessions::Session;
-use crate::views::Account;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::http::StatusCode;
-use farthing_rails::files::{Error};
-use farthing_rails::cash::{proof};
-use farthing_rails::workflow::{Clock};
+use farthing_rails::cash::proof;
 use farthing_rails::cash::{balances, bank_accounts};
+use farthing_rails::files::Error;
+use farthing_rails::workflow::Clock;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -154,9 +154,7 @@ pub(super) async fn get_proof_of_cash(
         .await
         .map_err(problem)?;
     Ok(Json(ProofOfCash {
-        passed: proof.bank_balance.is_some()
-            && proof.alert.is_none()
-            && proof.exceptions.is_empty(),
+        passed: proof.passes(),
         bank_account: proof.rail,
         currency: proof.currency.to_string(),
         statement_date: proof.statement_date,

@@ -8,6 +8,7 @@ use farthing_client::billing::{
     self, Grouping, ListJournalRequest, ListLiabilitiesRequest, ListPeriodsRequest,
     ListUsageRequest, PageRequest, ReportAccounts, ReportProgress, ReportRange,
 };
+use farthing_views::{Decimal, Timestamp, non_empty};
 use futures::TryStreamExt as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,7 +21,6 @@ use crate::output::Download;
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Code, MetadataKey, Name, Number, Text};
 use crate::sessions::Session;
-use crate::views::{Decimal, Timestamp, non_empty};
 
 const CURSOR_BYTES_MAX: usize = 8_192;
 /// After this long, a response ends at the next token that fits a cursor.

@@ -6,6 +6,7 @@ mod feed;
 use std::sync::Arc;
 
 use farthing_client::billing::{Billing, BillingEvent, EventBody, PollEventsRequest};
+use farthing_views::{AccountDetails, Timestamp, Transfer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +16,6 @@ use crate::ledger_ref::LedgerFilter;
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Sequence};
 use crate::sessions::Session;
-use crate::views::{AccountDetails, Timestamp, Transfer};
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

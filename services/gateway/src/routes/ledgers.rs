@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use farthing_views::Ledger;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::input::{Json, Paging, Path};
 use crate::output::{Created, Page, page};
@@ -19,24 +20,6 @@ pub(super) struct NewLedger {
     currency: Currency,
     /// Decimals of its amounts: 2 for cents. It cannot be changed.
     scale: Number<0, 38>,
-}
-
-#[derive(Serialize, JsonSchema)]
-pub(super) struct Ledger {
-    number: u32,
-    /// Null if the ledger was used without being registered.
-    currency: Option<String>,
-    scale: u8,
-}
-
-impl From<farthing_client::Ledger> for Ledger {
-    fn from(ledger: farthing_client::Ledger) -> Self {
-        Self {
-            number: ledger.ledger,
-            currency: ledger.currency().map(str::to_owned),
-            scale: ledger.scale,
-        }
-    }
 }
 
 pub(super) async fn create_ledger(

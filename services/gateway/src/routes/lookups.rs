@@ -4,18 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use farthing_client::billing::{DeclineView, ListDeclinesRequest, ReportRange, TransactionView};
+use farthing_views::{Decimal, PayoutSummary, SpendingLimit, Timestamp, Transfer, non_empty};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::books::{LocalTime, TimeZone};
-use super::payouts::{PayoutSearch, PayoutSummary};
+use super::payouts::PayoutSearch;
 use crate::input::{Json, Paging, Path, Query};
 use crate::output::{Page, page};
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Id, Text};
 use crate::sessions::Session;
-use crate::views::{Decimal, Timestamp, Transfer, non_empty};
-use crate::wallet_views::SpendingLimit;
 
 /// The amount and accounts are those of the declined leg.
 #[derive(Serialize, JsonSchema)]

@@ -4,13 +4,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use axum::http::StatusCode;
-use farthing_client::billing::{ListPayoutsRequest, PayoutView};
+use farthing_client::billing::ListPayoutsRequest;
 use farthing_client::services::payout_id;
 use farthing_client::{AccountId, CreateTransferStatus, format_id, parse_id};
-use farthing_ledger::amount;
 use farthing_rails::order;
 use farthing_rails::payee::{Address, Details};
-use farthing_rails::workflow::{Clock, DeskError, Payment, Phase, Workflow};
+use farthing_rails::workflow::{Clock, DeskError, Payment, Phase};
+use farthing_views::{PayoutProgress, PayoutSummary, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +24,6 @@ use crate::quoted_keys::{self, KeyScope};
 use crate::scalars::{AccountRef, Amount, Code, Currency, Id, Key, Number, Text};
 use crate::scoring::Debit;
 use crate::sessions::Session;
-use crate::views::{Decimal, Timestamp, non_empty};
 
 /// Beyond this, parts that were divided again are shown as such.
 const PARTS_MAX: usize = 256;
@@ -106,31 +105,6 @@ pub(super) struct Payout {
     created_at: Timestamp,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct PayoutProgress {
-    #[schemars(extend("enum" = ["ready", "sent", "review", "paid", "divided", "failed", "cancelled", "returned"]))]
-    status: &'static str,
-    amount: Decimal,
-    /// The rail that has or paid the order.
-    rail: Option<String>,
-    /// The most recent failure, which a later attempt may have overcome.
-    last_failure: Option<&'static str>,
-}
-
-fn progress(workflow: &Workflow) -> PayoutProgress {
-    let digits = workflow.payment.currency.digits();
-    let text = amount::format(workflow.payment.amount.into(), digits).unwrap_or_default();
-    PayoutProgress {
-        status: workflow.phase.name(),
-        amount: Decimal::new(&text, digits.into()),
-        rail: match &workflow.phase {
-            Phase::Sent(attempt) | Phase::Paid { attempt, .. } => Some(attempt.rail.clone()),
-            _ => None,
-        },
-        last_failure: workflow.history.last().map(|note| note.class.name()),
-    }
-}
-
 async fn show(session: &Session, id: u128) -> Result<Payout, Problem> {
     let workflow = session.desk.show(id).await?.workflow;
     let details = session.desk.details(id).await?;
@@ -147,12 +121,12 @@ async fn show(session: &Session, id: u128) -> Result<Payout, Problem> {
             {
                 waiting.extend(parts)
             }
-            _ => shown.push(progress(&part)),
+            _ => shown.push(PayoutProgress::from(&part)),
         }
     }
     Ok(Payout {
         id: format_id(id),
-        progress: progress(&workflow),
+        progress: PayoutProgress::from(&workflow),
         currency: workflow.payment.currency.to_string(),
         debit_account_id: format_id(workflow.payment.account.0),
         payee_name: workflow.payment.creditor.name,
@@ -302,47 +276,6 @@ impl PayoutSearch {
             page: Some(paging.request(self.order)),
             ..Default::default()
         })
-    }
-}
-
-#[derive(Serialize, JsonSchema)]
-pub(super) struct PayoutSummary {
-    id: String,
-    status: String,
-    amount: Decimal,
-    currency: String,
-    debit_account_id: String,
-    payee_name: String,
-    payee_account: String,
-    remittance: String,
-    reserved_at: Timestamp,
-    debit_account_name: Option<String>,
-    /// The rail that has or paid the order.
-    rail: Option<String>,
-    /// The most recent failure, such as `our_bank_account_lacks_funds`. Null once it is paid.
-    last_failure: Option<String>,
-    /// The payouts that a divided one became.
-    part_ids: Vec<String>,
-}
-
-impl From<PayoutView> for PayoutSummary {
-    fn from(view: PayoutView) -> Self {
-        let digits = farthing_client::services::currency_digits(view.currency.as_bytes());
-        Self {
-            id: view.id,
-            status: view.status,
-            amount: Decimal::new(&view.amount, digits.into()),
-            currency: view.currency,
-            debit_account_id: view.debit_account_id,
-            payee_name: view.payee_name,
-            payee_account: view.payee_account,
-            remittance: view.remittance,
-            reserved_at: view.timestamp.into(),
-            debit_account_name: non_empty(view.debit_account_name),
-            rail: non_empty(view.rail),
-            last_failure: non_empty(view.last_failure),
-            part_ids: view.part_ids,
-        }
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use farthing_client::billing::{Grouping, ListTotalsRequest, TotalsRow};
+use farthing_client::billing::{Grouping, ListTotalsRequest};
+use farthing_views::ReportRow;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +14,6 @@ use crate::output::{Page, page};
 use crate::problem::Problem;
 use crate::scalars::{Code, Name, Number};
 use crate::sessions::Session;
-use crate::views::{Decimal, Totals, non_empty};
 
 /// Groups are merged in memory and returned in one response.
 const GROUPS_MAX: usize = 10_000;
@@ -47,35 +47,6 @@ pub(super) struct TrialBalanceQuery {
     ledger: Option<LedgerFilter>,
     code: Option<Code>,
     name_prefix: Option<Name>,
-}
-
-#[derive(Serialize, JsonSchema)]
-pub(super) struct ReportRow {
-    ledger: u32,
-    currency: Option<String>,
-    /// A code or name prefix. In a trial balance, the account's name or else its id.
-    group: String,
-    /// For a service account or its code: the group in words.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    label: Option<String>,
-    /// Posted credits minus posted debits.
-    balance: Decimal,
-    account_count: u64,
-    totals: Totals,
-}
-
-impl From<TotalsRow> for ReportRow {
-    fn from(row: TotalsRow) -> Self {
-        Self {
-            ledger: row.ledger,
-            currency: non_empty(row.currency),
-            group: row.group,
-            label: non_empty(row.label),
-            balance: Decimal::new(&row.balance, row.scale),
-            account_count: row.account_count,
-            totals: Totals::new(row.totals, row.scale),
-        }
-    }
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use farthing_client::billing::wire::{StreamAction, StreamChange};
-use farthing_client::billing::{Decision, ListStreamsRequest, StreamView};
+use farthing_client::billing::{Decision, ListStreamsRequest};
+use farthing_views::{Stream, StreamReceipt};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::risk::{self, RiskContext};
 use crate::input::{Json, Paging, Path, Query};
@@ -17,7 +18,6 @@ use crate::quoted_keys::{self, KeyScope};
 use crate::scalars::{AccountRef, Amount, Id, Key, Text};
 use crate::scoring::Debit;
 use crate::sessions::Session;
-use crate::views::{Decimal, Timestamp, non_empty};
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -47,74 +47,6 @@ pub(super) struct StreamRate {
     rate: Amount,
 }
 
-/// Always: funded = paid + due + remaining + refunded.
-#[derive(Serialize, JsonSchema)]
-pub(super) struct Stream {
-    /// Also the id of its escrow account.
-    id: String,
-    /// `running`, `dry`, `paused` or `closed`.
-    state: String,
-    payer_id: String,
-    payee_id: String,
-    payer_name: Option<String>,
-    payee_name: Option<String>,
-    ledger: u32,
-    currency: Option<String>,
-    /// Per second.
-    rate: Decimal,
-    funded: Decimal,
-    paid: Decimal,
-    /// Accrued to the payee and not yet transferred.
-    due: Decimal,
-    /// The payer's share of the escrow account.
-    remaining: Decimal,
-    refunded: Decimal,
-    /// Earned beyond the funding.
-    arrears: Decimal,
-    /// Null unless it is running and runs dry before the year 2262.
-    runs_dry_at: Option<Timestamp>,
-    as_of: Timestamp,
-}
-
-impl From<StreamView> for Stream {
-    fn from(view: StreamView) -> Self {
-        Self {
-            id: view.id,
-            state: view.state,
-            payer_id: view.payer_id,
-            payee_id: view.payee_id,
-            payer_name: non_empty(view.payer_name),
-            payee_name: non_empty(view.payee_name),
-            ledger: view.ledger,
-            currency: non_empty(view.currency),
-            rate: Decimal::new(&view.rate, view.scale),
-            funded: Decimal::new(&view.funded, view.scale),
-            paid: Decimal::new(&view.paid, view.scale),
-            due: Decimal::new(&view.due, view.scale),
-            remaining: Decimal::new(&view.remaining, view.scale),
-            refunded: Decimal::new(&view.refunded, view.scale),
-            arrears: Decimal::new(&view.arrears, view.scale),
-            runs_dry_at: view.runs_dry_at.map(Timestamp::from),
-            as_of: view.as_of.into(),
-        }
-    }
-}
-
-#[derive(Serialize, JsonSchema)]
-pub(super) struct StreamReceipt {
-    /// The stream's id.
-    id: String,
-    /// Whether an earlier request made this change.
-    replayed: bool,
-    /// What this change paid to the payee.
-    paid: Decimal,
-    /// What this change returned to the payer.
-    refunded: Decimal,
-    transfer_ids: Vec<String>,
-    /// The stream as it is now; null without the `read` permission.
-    stream: Option<Stream>,
-}
-
 type Target = (Path<Id>, Key);
 type Outcome = Result<Json<StreamReceipt>, Problem>;
 
@@ -138,14 +70,7 @@ async fn apply(session: &Session, mut change: StreamChange) -> Outcome {
             );
         }
     };
-    Ok(Json(StreamReceipt {
-        id: result.stream_id,
-        replayed: result.replayed,
-        paid: Decimal::new(&result.paid, result.scale),
-        refunded: Decimal::new(&result.refunded, result.scale),
-        transfer_ids: result.transfer_ids,
-        stream: result.stream.map(Stream::from),
-    }))
+    Ok(Json(result.into()))
 }
 
 /// Applies a change that takes money from the payer.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use farthing_client::billing::{Decision, TransactionResult, wire};
 use farthing_ledger::billing::LEGS_MAX;
+use farthing_views::{AccountBalance, Movement, Timestamp, all};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -20,8 +21,6 @@ use crate::scalars::{
 };
 use crate::scoring::{self, Booked, Order, RiskAdvice};
 use crate::sessions::Session;
-use crate::views::Timestamp;
-use crate::wallet_views::{AccountBalance, Movement, all};
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

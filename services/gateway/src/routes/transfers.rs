@@ -6,6 +6,7 @@ use farthing_client::billing::{
     AccountSide, BalanceChange, LegKind, ListHoldsRequest, ListStatementRequest,
     ListTransfersRequest, TransferFilter,
 };
+use farthing_views::{Decimal, StatementSummary, Timestamp, Totals, Transfer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +17,6 @@ use crate::output::{Page, page};
 use crate::problem::Problem;
 use crate::scalars::{AccountRef, Code, Id};
 use crate::sessions::Session;
-use crate::views::{Decimal, Timestamp, Totals, Transfer};
 
 #[derive(Clone, Copy, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -61,15 +61,6 @@ pub(super) struct StatementLine {
     /// The account's balance afterwards.
     balance: Decimal,
     totals: Totals,
-}
-
-/// Posted amounts from `since` to `until`, whatever the other filters: closing_balance = opening_balance + credits - debits.
-#[derive(Serialize, JsonSchema)]
-struct StatementSummary {
-    opening_balance: Decimal,
-    debits: Decimal,
-    credits: Decimal,
-    closing_balance: Decimal,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -196,11 +187,6 @@ pub(super) async fn get_statement(
     let summary = found.summary.ok_or_else(|| Problem::not_found("account"))?;
     Ok(Json(Statement {
         page: page(found.rows, found.next_page_token).0,
-        summary: StatementSummary {
-            opening_balance: Decimal::new(&summary.opening_balance, summary.scale),
-            debits: Decimal::new(&summary.debits, summary.scale),
-            credits: Decimal::new(&summary.credits, summary.scale),
-            closing_balance: Decimal::new(&summary.closing_balance, summary.scale),
-        },
+        summary: summary.into(),
     }))
 }

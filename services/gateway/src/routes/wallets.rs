@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use farthing_client::billing::wire::{self, wallet_change::Action};
+use farthing_views::{Timestamp, Wallet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -20,8 +21,6 @@ use crate::scalars::{
 };
 use crate::scoring::Debit;
 use crate::sessions::Session;
-use crate::views::Timestamp;
-use crate::wallet_views::Wallet;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
