@@ -122,7 +122,7 @@ test-python: test-tools test-services ## test the Python SDK, deployment, packag
 
 test-tools: test-deps dev $(PYTHON_ENV)/installed
 	PATH="$(PYTHON_ENV)/bin:$$PATH" client/python/generate.sh --check
-	$(PYTEST) --ignore deploy/otlp --ignore cluster/compat/test_upgrade.py \
+	$(PYTEST) --numprocesses 2 --dist loadfile --ignore deploy/otlp --ignore cluster/compat/test_upgrade.py \
 	  .ci/test_deps.py client/python/tests services/risk/training cli/bench cluster/compat cluster/pgo deploy docs/example
 
 test-services: test-deps dev $(PYTHON_ENV)/installed
