@@ -39,17 +39,23 @@ def packages(tmp_path_factory):
     if "librocksdb" in run("ldd", BINARIES / "farthing-node"):
         pytest.skip("packages need a static RocksDB: unset ROCKSDB_LIB_DIR")
     directory = tmp_path_factory.mktemp("packages")
-    run(HERE / "archives", BINARIES, directory)
+    run(HERE / "archives", BINARIES, directory, "1")
     run("sha256sum", "--check", "SHA256SUMS", cwd=directory)
     return directory
 
 
-def test_tarball_runs_a_cluster(packages, tmp_path):
-    run("tar", "-xf", next(packages.glob("*.tar.gz")), "--strip-components=1", cwd=tmp_path)
-    assert_complete(tmp_path, "/usr/local")
+@pytest.fixture(scope="module")
+def tarball(packages: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    directory = tmp_path_factory.mktemp("tarball")
+    run("tar", "-xf", next(packages.glob("*.tar.gz")), "--strip-components=1", cwd=directory)
+    return directory
+
+
+def test_tarball_runs_a_cluster(tarball, tmp_path):
+    assert_complete(tarball, "/usr/local")
 
     def farthing(*arguments):
-        return run(tmp_path / "bin/farthing", *arguments, cwd=tmp_path, env={})
+        return run(tarball / "bin/farthing", *arguments, cwd=tmp_path, env={})
 
     try:
         farthing("cluster", "up", "--nodes", "1")
@@ -59,17 +65,17 @@ def test_tarball_runs_a_cluster(packages, tmp_path):
         farthing("cluster", "down")
 
 
-def test_tarball_runs_the_example(packages, tmp_path):
-    run("tar", "-xf", next(packages.glob("*.tar.gz")), "--strip-components=1", cwd=tmp_path)
-    example = shutil.copytree(tmp_path / "share/farthing/example", tmp_path / "my example")
-    python, sdk = tmp_path / "venv/bin/python", tmp_path / "share/farthing/python-sdk.tar.gz"
-    run(sys.executable, "-m", "venv", tmp_path / "venv")
-    run(python, "-I", "-m", "pip", "install", "--quiet", "--no-compile", sdk, "-r", "requirements.txt", cwd=example)
+def test_tarball_runs_the_example_with_the_fewest_calls(tarball, tmp_path):
+    example = shutil.copytree(tarball / "share/farthing/example", tmp_path / "my example")
+    python, sdk = tmp_path / "venv/bin/python", tarball / "share/farthing/python-sdk.tar.gz"
+    run(sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv")
+    pip = [sys.executable, "-I", "-m", "pip", "--python", python]
+    run(*pip, "install", "--quiet", "--no-compile", sdk, "-r", "requirements.txt", cwd=example)
     # No timeout here: the simulation has its own, and must get to stop its processes.
     output = subprocess.check_output(
-        [python, "-m", "simulation", "month"], cwd=example, env={"PATH": str(tmp_path / "bin")}, text=True
+        [python, "-m", "simulation", "month", "--calls=20"], cwd=example, env={"PATH": str(tarball / "bin")}, text=True
     )
-    assert "and the bank agree" in output
+    assert "20 calls in" in output and "and the bank agree" in output
 
 
 @pytest.mark.skipif(not shutil.which("dpkg-shlibdeps"), reason="needs dpkg-dev")

@@ -18,7 +18,7 @@ from farthing import Client, Leg, NewAccount, Refused
 from metered.calls import Calls
 from metered.settings import LEDGER, PROMOTIONS, PROVIDER, REVENUE, STRIPE
 from simulation import audit
-from simulation.__main__ import CALLS_MIN, VICTIMS, now
+from simulation.__main__ import VICTIMS, now
 from simulation.bank import Bank
 from simulation.customers import Customers
 from simulation.stack import ENVIRONMENT, EXAMPLE, Stack, endpoints, farthing
@@ -63,12 +63,6 @@ def test_a_month_with_crashes(request: pytest.FixtureRequest, tmp_path: Path) ->
     finally:
         if CALLS != SHORT:
             farthing(directory, "cluster", "down")
-
-
-def test_a_month_with_the_fewest_calls(tmp_path: Path) -> None:
-    command = [sys.executable, "-m", "simulation", tmp_path / "month", f"--calls={CALLS_MIN}"]
-    done = subprocess.run(command, cwd=EXAMPLE, env=ENVIRONMENT, stdout=subprocess.PIPE, text=True)
-    assert done.returncode == 0 and f"{CALLS_MIN} calls in" in done.stdout
 
 
 @pytest.mark.parametrize(
@@ -198,7 +192,7 @@ def test_repeats_and_bad_requests_charge_nothing(tmp_path: Path, monkeypatch: py
 def test_late_month_ends_pay_each_period_once(tmp_path: Path) -> None:
     Bank(tmp_path / "bank")
     with closing(Stack(tmp_path)) as stack:
-        stack.up()
+        stack.up("gateway")
         with Client(endpoints(tmp_path), identity=tmp_path / "cluster/certs/client-admin", deadline_s=60) as client:
             assert all(client.open_accounts([NewAccount("source", LEDGER)]))
             times = []
