@@ -14,6 +14,7 @@ import boto3
 import pytest
 from farthing import Client, Ledger, Leg, NewAccount, Transaction
 from moto.server import ThreadedMotoServer
+from waiting import wait_for
 
 REQUEST = re.compile(rb"[A-Z]+ /\S* HTTP/1.1")
 
@@ -106,13 +107,6 @@ class Site:
         self.run(f"archive serve {re.search(r's3://[^ ,]+', error())[0]}", "old")
         with self.client("old") as old:
             assert old.get_transfers([transfer_id])[0].amount == 1
-
-
-def wait_for(condition):
-    until = time.monotonic() + 90
-    while not condition():
-        assert time.monotonic() < until
-        time.sleep(0.1)
 
 
 @pytest.fixture

@@ -14,22 +14,17 @@ import grpc
 import pytest
 from farthing import ByKey, Client, Ledger, Leg, NewAccount, RecordWrite, Transaction
 from farthing._proto import archives_pb2
+from waiting import wait_for
 
 DAY = 86_400
-SEEDS = [int(seed) for seed in os.environ.get("FARTHING_TEST_SEED", "1 2").split()]
+SEED = int(os.environ.get("FARTHING_TEST_SEED", "1"))
+SEEDS = [SEED, SEED + 1] if os.environ.get("FARTHING_TEST_FULL") else [SEED]
 
 
 def clock(days):
     """The environment of a process whose system clock is that far ahead."""
     library = subprocess.check_output(["faketime", "-m", "now", "printenv", "LD_PRELOAD"], text=True).strip()
     return {"LD_PRELOAD": library, "FAKETIME": f"{days:+}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1"} if days else {}
-
-
-def wait_for(condition):
-    until = time.monotonic() + 90
-    while not condition():
-        assert time.monotonic() < until
-        time.sleep(0.1)
 
 
 class Site:
@@ -350,7 +345,7 @@ def test_pruned_metadata_leaves_the_nodes_files(site):
         assert client.transact("personal", Leg.transfer("a", "b", "1"), metadata={"email": secret})
     assert copies()
     site.archive()
-    wait_for(lambda: not copies())
+    wait_for(lambda: not copies(), every_s=1)
     site.run("cluster kill all")
     site.run("cluster up")
     site.pay()

@@ -29,6 +29,7 @@ from farthing import (
     Transfer,
     TransferFilter,
 )
+from waiting import wait_for
 
 SEED = int(os.environ.get("FARTHING_TEST_SEED", "1"))
 ENVIRONMENT = os.environ | {"FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608", "FARTHING_NODE_DISK_BALLAST_BYTES": "0"}
@@ -79,13 +80,6 @@ def sites(tmp_path):
             return site
 
         yield make
-
-
-def wait_for(condition, what):
-    until = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < until, what
-        time.sleep(0.05)
 
 
 def plain(value):

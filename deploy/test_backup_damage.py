@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import time
@@ -12,6 +13,7 @@ import boto3
 import pytest
 
 S3 = os.environ.get("FARTHING_TEST_S3")
+IS_FULL = bool(S3 or os.environ.get("FARTHING_TEST_FULL"))
 SEED = int(os.environ.get("FARTHING_TEST_SEED", "1"))
 ENVIRONMENT = os.environ | {"FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608", "FARTHING_NODE_DISK_BALLAST_BYTES": "0"}
 ENVIRONMENT |= {"AWS_ENDPOINT": S3, "AWS_ALLOW_HTTP": "true"} if S3 else {}
@@ -113,7 +115,8 @@ def flip(content, rng):
 
 
 def test_verify_names_the_object_or_every_offered_point_restores(backup):
-    rng, objects = random.Random(SEED), backup.objects()
+    """One object of each kind gets every damage, and the others get one. With FARTHING_TEST_FULL=1, all get all."""
+    rng, objects, kinds = random.Random(SEED), backup.objects(), set()
     assert {point: backup.digest(point) for point in backup.offered()} == backup.digests
     for name, content in sorted(objects.items()):
         damages = [b"", content[: rng.randrange(len(content))], flip(content, rng)] if content else [b"x"]
@@ -121,7 +124,12 @@ def test_verify_names_the_object_or_every_offered_point_restores(backup):
             damages.append(objects[rng.choice([other for other in backup.names("log/") if other != name])])
         if name.startswith("bases/"):
             damages.append(content.replace(b'"sequence": ', b'"sequence": 1'))
-        for damaged in [None, *damages]:
+        damages.append(None)
+        kind = re.search(r"[a-zA-Z]+(?=[-\d]*$)", name)[0]
+        if kind in kinds and not IS_FULL:
+            damages = [rng.choice(damages)]
+        kinds.add(kind)
+        for damaged in damages:
             backup.write(name, damaged)
             verified = backup.attempt(f"backup verify {backup.url}")
             if verified.returncode != 1 or name not in verified.stdout:

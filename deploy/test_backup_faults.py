@@ -14,7 +14,8 @@ from types import SimpleNamespace
 
 import boto3
 import pytest
-from moto.server import DomainDispatcherApplication, create_backend_app
+from moto.server import create_backend_app
+from waiting import wait_for
 from werkzeug import Request, Response
 from werkzeug.serving import make_server
 
@@ -23,7 +24,7 @@ class Site:
     def __init__(self, directory):
         self.refuse = lambda request: None
         self.puts, self.account_count = [], 0
-        self.s3 = DomainDispatcherApplication(create_backend_app)
+        self.s3 = create_backend_app("s3")
         self.server = make_server("127.0.0.1", 0, self.serve, threaded=True)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         endpoint = f"http://127.0.0.1:{self.server.port}"
@@ -118,13 +119,6 @@ def site(tmp_path, request):
     yield site
     site.run("cluster kill all")
     site.server.shutdown()
-
-
-def wait_for(condition):
-    until = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < until
-        time.sleep(0.1)
 
 
 def test_a_failed_upload_is_aborted_and_the_first_base_resumes(site):

@@ -10,6 +10,7 @@ from decimal import Decimal
 
 import pytest
 from farthing import Client, GrantCredit, Ledger, Leg, NewAccount, Transaction
+from waiting import wait_for
 
 SMALL = {"FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608", "FARTHING_NODE_DISK_BALLAST_BYTES": "0"}
 
@@ -42,13 +43,6 @@ def site(tmp_path):
     site = Site(tmp_path / "cluster")
     yield site
     site.attempt("cluster kill all")
-
-
-def wait_for(condition, what):
-    until = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < until, what
-        time.sleep(0.05)
 
 
 def test_verify_continues_across_holds_credit_and_refunds(site):
@@ -97,8 +91,7 @@ def test_old_files_are_not_rewritten(site):
     assert set(re.findall(r"\n  (?:ttl|periodic_compaction_seconds)=(\d+)", options)) == {"0"}
 
 
-@pytest.mark.parametrize("killed", ["2", "1"], ids=["receiver", "sender"])
-def test_a_snapshot_copy_resumes(site, killed):
+def test_a_snapshot_copy_resumes_after_a_crash_of_either_side(site):
     site.environment |= {"FARTHING_NODE_LOG_KEEP_BYTES": "65536"}
     site.run("cluster up --nodes 1")
     site.run("bench --warmup 0 --transfer-count 120000 --id-order random")
@@ -115,16 +108,22 @@ def test_a_snapshot_copy_resumes(site, killed):
         except FileNotFoundError:
             return 0
 
+    def copies():
+        return [(int(total), int(held)) for total, held in re.findall(r" bytes=(\d+) held_bytes=(\d+)", site.log(2))]
+
     with subprocess.Popen(site.command("cluster add"), env=site.environment) as adding:
         try:
             wait_for(lambda: received() > 2 << 20, "the copy did not start")
         finally:
             adding.kill()
-    site.run(f"cluster kill {killed}")
-    before = received()
-    site.run(f"cluster restart {killed}")
+    assert copies()[0][1] == 0
+    # First the receiver, then the sender.
+    for killed in (2, 1):
+        site.run(f"cluster kill {killed}")
+        before, count = received(), len(copies())
+        site.run(f"cluster restart {killed}")
+        wait_for(lambda count=count: len(copies()) > count, "the copy did not resume")
+        total, held = copies()[-1]
+        assert 2 << 20 < before <= held < total, copies()
     site.run("verify --wait 1m")
-    copies = [(int(total), int(held)) for total, held in re.findall(r" bytes=(\d+) held_bytes=(\d+)", site.log(2))]
-    assert copies[0][1] == 0
-    assert 2 << 20 < before <= copies[-1][1] < copies[-1][0], copies
     assert not list(site.directory.glob("node-2/data/incoming/*"))

@@ -47,7 +47,7 @@ class Kafka:
             auto.create.topics.enable=true
             log.cleaner.enable=false
             log.dirs={self.logs}""")
-        self.java = ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-cp", jars()]
+        self.java = ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars()]
         self.java.append("-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
         subprocess.run([*self.java, "kafka.tools.StorageTool", "format", "-t", "tests", "-c", self.file], check=True)
 
