@@ -32,7 +32,9 @@ BENCH_DIR ?= $(TARGET)/bench
 # Python in an environment of its own beside the build products; the packages come from PyPI the first time.
 PYTHON ?= python3
 PYTHON_ENV := $(abspath $(TARGET))/python
-PYTEST := FARTHING_BIN="$(FARTHING)" "$(PYTHON_ENV)/bin/python" -m pytest -v -rsfE -c .ci/pytest.ini --rootdir .
+# The tests start Python hundreds of times, so its bytecode is cached, outside the checkout.
+PYTEST := FARTHING_BIN="$(FARTHING)" PYTHONDONTWRITEBYTECODE= PYTHONPYCACHEPREFIX="$(PYTHON_ENV)/bytecode" \
+  "$(PYTHON_ENV)/bin/python" -m pytest -v -rsfE -c .ci/pytest.ini --rootdir .
 SDKS ?= rust python go typescript java
 # Those whose toolchains work. Evaluated once, at first use.
 USABLE_SDKS = $(eval USABLE_SDKS := $$(shell .ci/sdk-tools $(SDKS) 2>/dev/null))$(USABLE_SDKS)
@@ -77,6 +79,7 @@ test: $(if $(ONLY),test-rust,test-deps) ## run the tests, or the Rust tests whos
 	$(if $(ONLY),,@.ci/sdk-tools $(SDKS) >/dev/null)
 
 test-full: export NEXTEST_PROFILE := full
+test-full: export FARTHING_TEST_FULL := 1
 test-full: export FARTHING_SDK_PAYMENTS := 100000
 test-full: export FARTHING_SDK_INSTALL_RUST := 1
 test-full: export FARTHING_SDK_OLDEST := 1
@@ -122,13 +125,14 @@ test-python: test-tools test-services ## test the Python SDK, deployment, packag
 
 test-tools: test-deps dev $(PYTHON_ENV)/installed
 	PATH="$(PYTHON_ENV)/bin:$$PATH" client/python/generate.sh --check
-	$(PYTEST) --numprocesses 2 --dist loadfile --ignore deploy/otlp --ignore cluster/compat/test_upgrade.py \
-	  .ci/test_deps.py client/python/tests services/risk/training cli/bench cluster/compat cluster/pgo deploy docs/example
+	$(PYTEST) --numprocesses 2 --dist loadfile --ignore deploy/otlp \
+	  .ci/test_deps.py client/python/tests services/risk/training cli/bench cluster/pgo deploy docs/example
 
 test-services: test-deps dev $(PYTHON_ENV)/installed
 	$(PYTEST) services/console/browser
 	$(PYTEST) services/gateway/tests
 	$(PYTEST) services/sinks/tests/python
+	$(PYTEST) --ignore cluster/compat/test_upgrade.py cluster/compat
 
 sdk-tools:
 	@.ci/sdk-tools $(SDKS) >/dev/null
