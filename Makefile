@@ -127,12 +127,12 @@ test-tools: test-deps dev $(PYTHON_ENV)/installed
 	PATH="$(PYTHON_ENV)/bin:$$PATH" client/python/generate.sh --check
 	$(PYTEST) --numprocesses 2 --dist loadfile --ignore deploy/otlp \
 	  .ci/test_deps.py client/python/tests services/risk/training cli/bench cluster/pgo deploy docs/example
+	$(PYTEST) --ignore cluster/compat/test_upgrade.py cluster/compat
 
 test-services: test-deps dev $(PYTHON_ENV)/installed
 	$(PYTEST) services/console/browser
 	$(PYTEST) services/gateway/tests
 	$(PYTEST) services/sinks/tests/python
-	$(PYTEST) --ignore cluster/compat/test_upgrade.py cluster/compat
 
 sdk-tools:
 	@.ci/sdk-tools $(SDKS) >/dev/null
