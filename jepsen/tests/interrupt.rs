@@ -99,7 +99,7 @@ fn a_matrix_that_is_interrupted_between_two_cells_ends() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_jepsen"));
     command
         .args(
-            "matrix -w bank,append -n none -t 2 -s 7 -d . --results results --node-bin".split(' '),
+            "matrix -w bank,append -n none -t 5 -s 7 -d . --results results --node-bin".split(' '),
         )
         .arg(program.canonicalize().unwrap())
         // Between namespaces the signal would be passed on to another process, at some later time.
