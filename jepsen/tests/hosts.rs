@@ -63,7 +63,7 @@ fn without_namespaces_the_proxy_is_used_unless_they_were_asked_for() {
     let dir = tempfile::tempdir().unwrap();
     let run = |flags: &[&str]| {
         let mut run = Command::new(env!("CARGO_BIN_EXE_jepsen"));
-        run.args(["run", "--time", "2", "--node-bin"]);
+        run.args(["run", "--time", "5", "--node-bin"]);
         run.arg(common::node_program().canonicalize().unwrap());
         // No `ip` is found there.
         run.args(flags).env("PATH", dir.path()).current_dir(&dir);
@@ -89,7 +89,7 @@ fn a_cluster_across_regions_works_with_default_settings() {
         "200",
         "--secure",
         "--time",
-        sized("4", "8"),
+        sized("5", "8"),
         "--seed",
         "1",
     ]);
