@@ -2,7 +2,7 @@
 
 use farthing_client::billing::NewAccount;
 use farthing_client::format_id;
-use farthing_rails::cash::{suspense};
+use farthing_rails::cash::suspense;
 
 use super::formats::{camt053, camt054, credit, entry, remitted};
 use super::*;

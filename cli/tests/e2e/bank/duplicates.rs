@@ -1,6 +1,6 @@
 //! One deposit under several bank references.
 
-use farthing_rails::cash::{suspense};
+use farthing_rails::cash::suspense;
 
 use super::formats::{camt053, camt054, credit, entry, remitted};
 use super::*;

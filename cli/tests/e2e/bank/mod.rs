@@ -21,10 +21,10 @@ use std::time::{Duration, Instant};
 
 use farthing_client::{Account, AccountId, Client, Ledger, Transfer, ids};
 use farthing_cluster::settle;
+use farthing_rails::files::{FileRail, quarantine};
 use farthing_rails::order::Party;
 use farthing_rails::registry::Registry;
 use farthing_rails::workflow::books::rail_account;
-use farthing_rails::files::{FileRail, quarantine};
 use farthing_rails::workflow::{Clock, Config, Desk, Payment, Phase, Progress, Worker, Worth};
 use farthing_test_bank::files::formats::{self as reports, ACCOUNT as IBAN};
 

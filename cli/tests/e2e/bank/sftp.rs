@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-use farthing_rails::cash::{suspense};
+use farthing_rails::cash::suspense;
 use farthing_testkit::bank_files::{Sshd, achcli};
 use farthing_testkit::{Process, Random};
 use futures::future::join_all;
