@@ -22,6 +22,7 @@ pub mod nemesis;
 pub mod payers;
 mod payouts;
 pub mod planted;
+pub mod report;
 pub mod run;
 pub mod settlements;
 pub mod synthetic;

@@ -85,13 +85,13 @@ fn an_interrupted_run_stops_its_nodes_and_knows_nothing() {
 fn a_matrix_that_is_interrupted_between_two_cells_ends() {
     let program = common::node_program();
     let dir = tempfile::tempdir().unwrap();
-    // A pipe in the place of the first cell's timeline holds the harness there, behind that cell's run.
+    // A pipe in the place of the first cell's report holds the harness there, behind that cell's run.
     let first = dir.path().join("bank-none-7");
     fs::create_dir(&first).unwrap();
-    let timeline = first.join("timeline.txt");
+    let report = first.join("report.html");
     assert!(
         Command::new("mkfifo")
-            .arg(&timeline)
+            .arg(&report)
             .status()
             .unwrap()
             .success()
@@ -111,7 +111,7 @@ fn a_matrix_that_is_interrupted_between_two_cells_ends() {
         first.join("verdict.json").exists()
     });
     kill_process(Pid::from_child(&jepsen.0), Signal::TERM).unwrap();
-    fs::read(timeline).unwrap();
+    fs::read(report).unwrap();
     assert_eq!(jepsen.0.wait().unwrap().code(), Some(3));
     let results = fs::read_to_string(dir.path().join("results")).unwrap();
     assert_eq!(results.lines().count(), 1, "the cell that was whole counts");

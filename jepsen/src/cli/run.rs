@@ -300,7 +300,7 @@ impl Run {
         writeln!(out, "{}", options.command())?;
         let summary = carry_out(&options)?;
         say(&summary, &mut out)?;
-        writeln!(out, "{}", options.dir.display())?;
+        writeln!(out, "{}", options.dir.join("report.html").display())?;
         Ok(ExitCode::from(code(summary.report.verdict)))
     }
 }

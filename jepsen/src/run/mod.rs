@@ -11,7 +11,6 @@ mod last;
 mod load;
 mod options;
 mod settle;
-mod timeline;
 mod watch;
 
 use std::collections::BTreeMap;
@@ -36,6 +35,7 @@ use crate::history::{Facts, Function, Recorder, RunFacts, Value};
 use crate::hosts::{Cluster, Layout, Output};
 use crate::nemesis::{self, Field};
 use crate::payers::Payers;
+use crate::report;
 use crate::settlements::Settlements;
 use crate::workload::Gate;
 
@@ -88,7 +88,7 @@ pub async fn run(options: &Options) -> anyhow::Result<Summary> {
     let mut summary = summary_of(options, judged, began.elapsed());
     summary.was_interrupted = !is_whole;
     folder::save(options, &summary)?;
-    timeline::write(&options.dir).context("timeline.txt")?;
+    report::write(&options.dir, &summary)?;
     Ok(summary)
 }
 
