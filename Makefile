@@ -258,7 +258,7 @@ porcupine: deps ## check an append history for linearizability with Porcupine (n
 	$(TARGET)/release/jepsen run --workload append --nemesis kill,partition --rate 4000 --time 420 \
 	  --seed 7 --dir "$(PORCUPINE_DIR)"
 	$(TARGET)/release/jepsen mutate --mutation stale-read "$(PORCUPINE_DIR)/history.jsonl" "$(PORCUPINE_DIR)/stale.jsonl"
-	@for history in history stale; do $(TARGET)/release/jepsen export \
+	@for history in history stale; do $(TARGET)/release/jepsen export --porcupine \
 	  "$(PORCUPINE_DIR)/$$history.jsonl" --out "$(PORCUPINE_DIR)/$$history.porcupine.jsonl"; done
 	cd jepsen/porcupine && go build -o "$(abspath $(PORCUPINE_DIR))/porcupine" . && go test ./...
 	"$(PORCUPINE_DIR)/porcupine" -least 100000 "$(PORCUPINE_DIR)/history.porcupine.jsonl"

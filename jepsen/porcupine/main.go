@@ -1,6 +1,6 @@
 // Checks the append view of a history with Porcupine, a checker that knows nothing of Farthing:
 //
-//	jepsen export history.jsonl --out porcupine.jsonl
+//	jepsen export --porcupine history.jsonl --out porcupine.jsonl
 //	go run . porcupine.jsonl
 //
 // Every account is a list checked alone, because linearizability is local. The format of a line, and the hash that

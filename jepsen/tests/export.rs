@@ -1,10 +1,10 @@
-//! The export for Porcupine says what the history says.
+//! Exports for other people's checkers say what the history says.
 #![allow(clippy::unwrap_used)]
 
 use std::collections::BTreeMap;
 
-use farthing_jepsen::export::export;
-use farthing_jepsen::history::{Consistency, Event, Kind, Process, Value};
+use farthing_jepsen::export::{View, export};
+use farthing_jepsen::history::{Consistency, Event, Function, Kind, Process, Value};
 use farthing_jepsen::synthetic::{Config, Synthetic};
 
 /// A history of nothing but single transfers and reads.
@@ -20,9 +20,9 @@ fn history() -> Vec<Event> {
     Synthetic::new(config).collect()
 }
 
-fn exported(events: &[Event]) -> String {
+fn exported(events: &[Event], view: View) -> String {
     let mut out = Vec::new();
-    export(events, &mut out).unwrap();
+    export(events.iter().cloned().map(Ok), view, &mut out).unwrap();
     String::from_utf8(out).unwrap()
 }
 
@@ -60,7 +60,7 @@ fn refused_reads(lines: &str) -> usize {
 #[test]
 fn porcupine_accepts_what_is_right_and_refuses_a_stale_read() {
     let mut events = history();
-    let right = exported(&events);
+    let right = exported(&events, View::PorcupineAppend);
     assert!(
         right
             .lines()
@@ -84,13 +84,13 @@ fn porcupine_accepts_what_is_right_and_refuses_a_stale_read() {
         });
     let stale = stale.unwrap();
     (stale.credits_posted, stale.debits_posted) = (0, 0);
-    let wrong = exported(&events);
+    let wrong = exported(&events, View::PorcupineAppend);
     assert_eq!(refused_reads(&wrong), 1);
 }
 
 /// Lines of Porcupine's view that have a word in them.
 fn lines_with(events: &[Event], word: &str) -> usize {
-    let lines = exported(events);
+    let lines = exported(events, View::PorcupineAppend);
     lines.lines().filter(|line| line.contains(word)).count()
 }
 
@@ -126,4 +126,50 @@ fn a_transfer_asked_for_twice_without_an_answer_was_appended_once() {
     events.remove(answered);
     events.insert(answered, again);
     assert_eq!(lines_with(&events, "\"append\""), before);
+}
+
+#[test]
+fn elle_gets_both_ends_of_every_call() {
+    let events = history();
+    let edn = exported(&events, View::EdnAppend);
+    let count = |what: &str| edn.lines().filter(|line| line.contains(what)).count();
+    let ends = count(":type :ok") + count(":type :fail") + count(":type :info");
+    assert_eq!(count(":type :invoke"), ends);
+    assert!(count("[:append ") > 1000 && count("[:r ") > 500);
+    // A transfer stands in the lists of both its accounts.
+    let transfer = edn.lines().find(|line| line.contains(":append")).unwrap();
+    assert_eq!(transfer.matches(":append").count(), 2, "{transfer}");
+}
+
+#[test]
+fn edn_of_every_event_is_balanced() {
+    let events = history();
+    let edn = exported(&events, View::EdnFull);
+    assert_eq!(edn.lines().count(), events.len());
+    for line in edn.lines() {
+        assert!(line.starts_with("{:"), "{line}");
+        assert_eq!(
+            line.matches('{').count(),
+            line.matches('}').count(),
+            "{line}"
+        );
+        assert_eq!(
+            line.matches('[').count(),
+            line.matches(']').count(),
+            "{line}"
+        );
+    }
+    assert!(edn.contains(":f :pause") && edn.contains(":process :nemesis"));
+}
+
+#[test]
+fn the_bank_has_transfers_and_balances() {
+    let events = history();
+    let edn = exported(&events, View::EdnBank);
+    let calls = events.iter().filter(|event| {
+        let ours = matches!(event.function, Function::Transfers | Function::ReadAccounts);
+        ours && matches!(event.process, Process::Worker(_))
+    });
+    assert_eq!(edn.lines().count(), calls.count());
+    assert!(edn.contains(":f :transfer") && edn.contains(":f :read"));
 }

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use clap::Args;
 
-use crate::history::{Writer, read_all};
+use crate::history::{Event, Reader, Writer};
 use crate::synthetic::Mutation;
 
 /// Inject one anomaly into a history to test the checkers.
@@ -38,8 +38,11 @@ impl Mutate {
                 names.join(", ")
             );
         };
-        let mut events =
-            read_all(&self.history).with_context(|| self.history.display().to_string())?;
+        let reader =
+            Reader::open(&self.history).with_context(|| self.history.display().to_string())?;
+        let mut events = reader
+            .collect::<Result<Vec<Event>, _>>()
+            .with_context(|| self.history.display().to_string())?;
         if !mutation.apply(&mut events, self.seed) {
             bail!("mutation {} does not apply to this history", mutation.name);
         }

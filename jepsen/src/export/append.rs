@@ -1,6 +1,7 @@
 //! The append view: accounts as lists of transfers.
 
 use std::collections::{HashMap, HashSet};
+use std::io::{self, Write};
 
 use farthing_client::{Account, Transfer};
 
@@ -122,4 +123,71 @@ fn prefix(list: Option<&Vec<Effect>>, account: Option<&Account>) -> Prefix {
         elements.push(IMPOSSIBLE);
     }
     Prefix { elements }
+}
+
+/// Writes the calls as EDN transactions for Elle. Two maps for each call, in the order of time.
+pub(super) fn edn(calls: &[Call], out: &mut impl Write) -> io::Result<()> {
+    let mut ends: Vec<(u64, bool, usize)> = Vec::new();
+    let last = calls
+        .iter()
+        .filter_map(|call| call.complete_ns)
+        .max()
+        .unwrap_or(0);
+    for (number, call) in calls.iter().enumerate() {
+        ends.push((call.invoke_ns, false, number));
+        ends.push((
+            call.complete_ns.unwrap_or(last.max(call.invoke_ns) + 1),
+            true,
+            number,
+        ));
+    }
+    ends.sort_unstable();
+    for (index, (time, is_end, number)) in ends.into_iter().enumerate() {
+        let call = &calls[number];
+        let kind = match (is_end, call.kind) {
+            (false, _) => "invoke",
+            (true, Kind::Ok) => "ok",
+            (true, Kind::Fail) => "fail",
+            (true, _) => "info",
+        };
+        let process = call.process;
+        write!(
+            out,
+            "{{:index {index}, :type :{kind}, :process {process}, :f :txn, :value ["
+        )?;
+        operations(&call.does, is_end && call.kind == Kind::Ok, out)?;
+        writeln!(out, "], :time {time}}}")?;
+    }
+    Ok(())
+}
+
+fn operations(does: &Does, answered: bool, out: &mut impl Write) -> io::Result<()> {
+    let mut between = "";
+    match does {
+        Does::Append(appends) => {
+            for append in appends {
+                let (debit, credit, element) = (append.debit, append.credit, append.element);
+                write!(
+                    out,
+                    "{between}[:append {debit} {element}] [:append {credit} {element}]"
+                )?;
+                between = " ";
+            }
+        }
+        Does::Read(rows) => {
+            for (account, prefix) in rows {
+                write!(out, "{between}[:r {account} ")?;
+                match prefix.as_ref().filter(|_| answered) {
+                    Some(prefix) => {
+                        let elements: Vec<String> =
+                            prefix.elements.iter().map(u64::to_string).collect();
+                        write!(out, "[{}]]", elements.join(" "))?;
+                    }
+                    None => write!(out, "nil]")?,
+                }
+                between = " ";
+            }
+        }
+    }
+    Ok(())
 }
