@@ -331,12 +331,7 @@ pub fn command() -> Command {
 }
 
 /// Runs the program: parses the command line, does what it says, prints what came of it.
-#[must_use]
-pub fn main() -> ExitCode {
-    main_with_version(env!("CARGO_PKG_VERSION"))
-}
-
-/// [`main`], with the text that `--version` prints.
+/// `version` is the text of `--version`.
 #[must_use]
 pub fn main_with_version(version: &'static str) -> ExitCode {
     let matches = match command().version(version).try_get_matches() {
