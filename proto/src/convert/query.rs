@@ -108,6 +108,19 @@ fn timestamp_max(min: u64, max: u64, violations: &mut Violations) -> Option<u64>
     Some(max).filter(|max| *max != 0)
 }
 
+impl v1::TransferFilter {
+    /// Limits the filter to a time range in ns, which includes its start and excludes its end.
+    #[must_use]
+    pub fn during(self, range: std::ops::Range<u64>) -> Self {
+        Self {
+            timestamp_min: range.start,
+            // On the wire, 0 means "no end".
+            timestamp_max: range.end.saturating_sub(1).max(1),
+            ..self
+        }
+    }
+}
+
 /// The time range of a filter on the wire. Nothing has ledger or code 0, but there 0 means "any", so such a filter gets a range
 /// after every timestamp.
 fn range_to_wire(ledger: Option<u32>, code: Option<u16>, min: u64, max: Option<u64>) -> (u64, u64) {
