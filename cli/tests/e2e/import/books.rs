@@ -290,7 +290,10 @@ fn the_sample_of_make_up_has_names() {
     let flags = makefile
         .find_map(|line| line.strip_prefix("SAMPLE_ARGS := "))
         .unwrap();
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/sample/payments.csv");
+    let sample = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../cluster/sample/payments.csv"
+    );
     let it = &one_node();
     let report = it.json(
         ["import", sample, "--top", "1"]
