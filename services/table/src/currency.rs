@@ -1,5 +1,15 @@
 //! Currency signs and the ISO 4217 codes they can stand for.
 
+use crate::{Column, Row};
+
+/// ISO 4217 codes. Any three capitals would also match values such as `POS` and `USA`.
+const CODES: &str = "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BRL BSD BTN BWP BYN BZD CAD \
+    CDF CHF CLP CNY COP CRC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GNF GTQ GYD HKD HNL HTG \
+    HUF IDR ILS INR IQD IRR ISK JMD JOD JPY KES KGS KHR KMF KPW KRW KWD KYD KZT LAK LBP LKR LRD LSL LYD MAD MDL MGA MKD MMK \
+    MNT MOP MRU MUR MVR MWK MXN MYR MZN NAD NGN NIO NOK NPR NZD OMR PAB PEN PGK PHP PKR PLN PYG QAR RON RSD RUB RWF SAR SBD \
+    SCR SDG SEK SGD SHP SLE SOS SRD SSP STN SYP SZL THB TJS TMT TND TOP TRY TTD TWD TZS UAH UGX USD UYU UZS VES VND VUV WST \
+    XAF XCD XCG XOF XPF YER ZAR ZMW ZWG";
+
 const SIGNS: &[(&str, &str)] = &[
     ("€", "EUR"),
     ("$", "USD CAD AUD NZD SGD HKD TWD MXN ARS CLP COP UYU"),
@@ -50,6 +60,22 @@ pub fn currency_matches(sign_or_code: &str, iso_code: &str) -> bool {
 pub fn is_currency(text: &str) -> bool {
     (text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_uppercase()))
         || SIGNS.iter().any(|(sign, _)| *sign == text)
+}
+
+/// The currencies in a column if most of `rows` name one, whatever its header. `own` counts even if it is no ISO code.
+#[must_use]
+pub fn currencies_in<'a>(column: &Column, rows: &[Row<'a>], own: &str) -> Option<Vec<&'a str>> {
+    let names_currency = |text: &&str| {
+        text.eq_ignore_ascii_case(own)
+            || if text.len() == 3 && text.is_ascii() {
+                CODES.split(' ').any(|code| code.eq_ignore_ascii_case(text))
+            } else {
+                is_currency(text)
+            }
+    };
+    let cells = rows.iter().filter_map(|row| row.text(column).ok());
+    let currencies: Vec<&str> = cells.filter(names_currency).collect();
+    (currencies.len() * 2 > rows.len()).then_some(currencies)
 }
 
 /// Splits a currency off either end of `text`, and returns it with the rest.

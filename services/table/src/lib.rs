@@ -30,7 +30,7 @@ mod time;
 mod workbook;
 mod zone;
 
-pub use currency::{currency_matches, is_currency};
+pub use currency::{currencies_in, currency_matches, is_currency};
 pub use encoding::{Decoded, Encoding, misreadings};
 pub use error::{Error, Problem, list, short, shorten};
 pub use evidence::{NumberEvidence, TimeEvidence};

@@ -1,6 +1,6 @@
 //! Finds a statement's columns: by the given names, else by the usual ones.
 
-use farthing_table::{Column, Error, Header, Marks, Row, short};
+use farthing_table::{Column, Error, Header, Marks, Row, currencies_in, currency_matches, short};
 
 use super::TableOptions;
 use super::amounts::Amounts;
@@ -102,7 +102,7 @@ impl Finder<'_> {
         found.map_or_else(|| self.header.column("time"), Ok)
     }
 
-    fn currency(&self, amount: &Column) -> Result<Option<Column>, Error> {
+    fn currency(&self, amount: &Column, own: Option<&str>) -> Result<Option<Column>, Error> {
         if self.detected && amount.unit().is_some() {
             // Beside `Amount (EUR)`, a currency column describes the original amount.
             return Ok(None);
@@ -129,7 +129,24 @@ impl Finder<'_> {
                 .next()
                 .is_some_and(farthing_table::is_currency)
         };
-        Ok(usual.or_else(|| self.header.find("valuta").ok()?.filter(holds_codes)))
+        Ok(usual
+            .or_else(|| self.header.find("valuta").ok()?.filter(holds_codes))
+            .or_else(|| self.other_currency(own?)))
+    }
+
+    /// A column of currencies under any header, if no such column has `own`. Beside one that has, it describes original amounts.
+    fn other_currency(&self, own: &str) -> Option<Column> {
+        let mut found = None;
+        for column in self.header.columns() {
+            match currencies_in(&column, self.rows, own) {
+                Some(currencies) if currencies.iter().any(|text| currency_matches(text, own)) => {
+                    return None;
+                }
+                Some(_) => found = found.or(Some(column)),
+                None => {}
+            }
+        }
+        found
     }
 }
 
@@ -138,6 +155,7 @@ impl Places {
         options: &TableOptions,
         header: &Header,
         rows: &[Row<'_>],
+        own_currency: Option<&str>,
     ) -> Result<Self, Error> {
         let standard = [
             ("id", options.references.is_some()),
@@ -161,7 +179,7 @@ impl Places {
         let amounts = Amounts::find(options, &finder)?;
         let currency = match &options.currency {
             Some(name) => finder.given(name)?,
-            None => finder.currency(amounts.columns().0)?,
+            None => finder.currency(amounts.columns().0, own_currency)?,
         };
         let time = match &options.time {
             Some(name) => finder.given(name)?,

@@ -52,7 +52,7 @@ pub(super) const DIRECTION: Words = Words(
 /// Names that mean the direction in some exports and a category in others.
 pub(super) const CATEGORY: Words = Words("indicator, transaction type, type, kind");
 pub(super) const CURRENCY: Words = Words(
-    "currency, currency code, ccy, währung, waehrung, devise, monnaie, monn, moneda, divisa, munt, muntsoort, valutacode, waluta, měna",
+    "currency, currency code, ccy, währung, waehrung, whg, devise, monnaie, monn, moneda, divisa, munt, muntsoort, valutacode, waluta, měna",
 );
 pub(super) const TIME: Words = Words(
     "time, booking date, posting date, posted date, post date, completed date, date completed, date, transaction date, \

@@ -30,7 +30,13 @@ pub(super) fn read(
     let whole = |error| convert(error, 0);
     let mut table = Table::open(input, &overrides, &names::expected(options)).map_err(whole)?;
     let preview: Vec<_> = table.preview().collect();
-    let places = Places::find(options, table.header(), &preview).map_err(whole)?;
+    let places = Places::find(
+        options,
+        table.header(),
+        &preview,
+        reading.currency.as_deref(),
+    )
+    .map_err(whole)?;
     let mut entries = Entries::new(&places, options, reading)?;
     let mut numbers = NumberEvidence::new(&overrides, reading.scale);
     let mut times = TimeEvidence::new(&overrides);

@@ -146,3 +146,15 @@ fn doubtful_values_are_refused() {
         assert!(message.contains(expected), "{message}");
     }
 }
+
+#[test]
+fn another_currency_is_noticed_under_any_header() {
+    let currency = |columns: &str, cells: &str| {
+        let (statement, _) =
+            read(&format!("Date,Amount,{columns}\n2026-04-03,7,{cells}\n")).unwrap();
+        statement.entry(0).currency().map(str::to_owned)
+    };
+    assert_eq!(currency("Unit", "USD").as_deref(), Some("USD"));
+    assert_eq!(currency("Original,Unit", "USD,EUR"), None);
+    assert_eq!(currency("Channel", "POS"), None);
+}
