@@ -15,7 +15,7 @@ use crate::delimited::Peeked;
 use crate::short;
 
 /// Bytes that are examined after the first one that is not ASCII.
-const SAMPLE_BYTES: u64 = 64 * 1024;
+const SAMPLE_BYTES: u64 = 4 << 20;
 
 /// A text encoding, parsed from its WHATWG label.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +45,8 @@ pub struct Decoded<R> {
     decoder: Option<DecodeReaderBytes<Peeked<Peeked<R>>, Vec<u8>>>,
     declared: Option<Encoding>,
     pub(crate) source: Source,
-    note: Option<String>,
+    /// The characters that depend on a guess.
+    guessed: BTreeSet<char>,
 }
 
 impl<R: Read> Decoded<R> {
@@ -72,7 +73,7 @@ impl<R: Read> Decoded<R> {
             decoder: None,
             declared,
             source: Source::default(),
-            note: None,
+            guessed: BTreeSet::new(),
         };
         if let Some(Encoding(encoding)) = known {
             text.start_decoder(encoding, Vec::new());
@@ -82,7 +83,14 @@ impl<R: Read> Decoded<R> {
 
     /// What to tell the user if the encoding was guessed. It is final at the end of the input.
     pub fn note(&self) -> Option<String> {
-        self.note.clone()
+        self.source.is_guess.then(|| {
+            let (name, text) = (
+                self.source.encoding.name(),
+                String::from_iter(&self.guessed),
+            );
+            let characters = format!("the characters {:?}", short(&text));
+            format!("the encoding is guessed to be {name}, which gives {characters} (--encoding)")
+        })
     }
 
     fn start_decoder(&mut self, encoding: &'static encoding_rs::Encoding, sample: Vec<u8>) {
@@ -105,7 +113,7 @@ impl<R: Read> Decoded<R> {
         }
         // No multi-byte character contains these separators.
         let (utf8, mut words): (BTreeSet<&[u8]>, BTreeSet<&[u8]>) = sample
-            .split(|byte| *byte < b'0' || *byte == b';')
+            .split(|byte| *byte < b'0' || matches!(byte, b':' | b';'))
             .filter(|word| !word.is_ascii())
             .partition(|word| str::from_utf8(word).is_ok());
         // A memo that a database cut inside a character must not change how the names are read.
@@ -123,16 +131,11 @@ impl<R: Read> Decoded<R> {
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
         detector.feed(&words, false);
         detector.feed(b" ", true);
-        let mut guess = detector.guess(None, Utf8Detection::Deny);
-        let text = guess.decode_without_bom_handling(&words).0;
-        if text == western(&words) {
-            guess = WINDOWS_1252;
-        }
+        let guess = detector.guess(None, Utf8Detection::Deny);
         self.source.is_guess = true;
-        self.note = (!text.is_empty()).then(|| {
-            let (name, text) = (guess.name(), short(&text));
-            format!("the encoding is guessed to be {name}, which gives {text:?} (--encoding)")
-        });
+        if guess.decode_without_bom_handling(&words).0 == western(&words) {
+            return WINDOWS_1252;
+        }
         guess
     }
 }
@@ -149,9 +152,16 @@ impl<R: Read> Read for Decoded<R> {
             let encoding = self.choose(&sample);
             self.start_decoder(encoding, sample);
         }
-        self.decoder
-            .as_mut()
-            .map_or(Ok(0), |decoder| decoder.read(out))
+        let decoder = self.decoder.as_mut();
+        let length = decoder.map_or(Ok(0), |decoder| decoder.read(out))?;
+        if self.source.is_guess {
+            let text = out[..length]
+                .utf8_chunks()
+                .flat_map(|chunk| chunk.valid().chars());
+            self.guessed
+                .extend(text.filter(|character| !character.is_ascii()));
+        }
+        Ok(length)
     }
 }
 

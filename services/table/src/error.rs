@@ -113,6 +113,8 @@ pub enum Problem {
         text: String,
         encoding: &'static str,
     },
+    #[error("{text:?} starts with a byte order mark, as if two files were joined")]
+    ByteOrderMark { text: String },
     #[error("the cell holds the spreadsheet error {text:?}")]
     ErrorCell { text: String },
     #[error("{text:?} is stored as a spreadsheet number or date and may have lost digits")]
@@ -184,6 +186,7 @@ impl Problem {
             Self::GuessedEncoding { .. } => {
                 "set --encoding to that name if the text is right, or to another such as windows-1252"
             }
+            Self::ByteOrderMark { .. } => "read each file by itself",
             Self::ErrorCell { .. } => "correct the cell's formula",
             Self::Inexact { .. } => "export the data again with this column as text",
             Self::Rounded { .. } => {

@@ -147,10 +147,13 @@ impl<'a> Row<'a> {
     /// The trimmed text of a cell.
     ///
     /// # Errors
-    /// [`Problem::Encoding`], [`Problem::GuessedEncoding`] or [`Problem::ErrorCell`].
+    /// [`Problem::Encoding`], [`Problem::GuessedEncoding`], [`Problem::ByteOrderMark`] or [`Problem::ErrorCell`].
     pub fn text(&self, column: &Column) -> Result<&'a str, Error> {
         match (str::from_utf8(self.cell(column.index)), self.kind(column)) {
             (_, Kind::Error) => Err(self.error(column, |text| Problem::ErrorCell { text })),
+            (Ok(text), _) if text.starts_with('\u{feff}') => {
+                Err(self.error(column, |text| Problem::ByteOrderMark { text }))
+            }
             (Ok(text), _) if !self.0.source.is_sure(text) => {
                 let encoding = self.0.source.encoding.name();
                 Err(self.error(column, |text| Problem::GuessedEncoding { text, encoding }))

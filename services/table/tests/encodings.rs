@@ -94,3 +94,24 @@ fn an_encoding_may_show_late() {
     assert_eq!(read(file(b"Ren\xe9"))[5_000].0, "René");
     refused(file(b"\xc8\xe2\xe0\xed"), "line 5002, `payment_id`");
 }
+
+#[test]
+fn a_late_name_can_change_the_guess() {
+    let late = "Michał Wałęsa opłata,2026-03-04,1";
+    let text = format!("{HEADER}Müller,2026-03-04,1\n{}{late}", ROW.repeat(10_000));
+    refused(WINDOWS_1250.encode(&text).0, "line 10003");
+}
+
+#[test]
+fn the_note_has_every_guessed_character() {
+    let (_, note) = words(WINDOWS_1252, "Müller2|Fee £5|Nº 5", &Options::default());
+    assert!(note.unwrap().contains("\"£ºü\""));
+}
+
+#[test]
+fn the_mark_of_a_joined_file_does_not_become_part_of_an_id() {
+    refused(
+        format!("\u{feff}{HEADER}{ROW}\u{feff}b,2026-03-04,1"),
+        "line 3",
+    );
+}
