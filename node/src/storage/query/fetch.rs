@@ -145,11 +145,13 @@ impl Reader {
                 return Ok(item.change(sequence));
             }
             if let Some(value) = chunk.event(sequence) {
-                let event = events::read_value(sequence, value);
-                let event = event.ok_or_else(|| {
-                    Error::Broken(format!("event {sequence} cannot be read back"))
-                })?;
-                return Ok(Some(Change::Event(event)));
+                // Not `ok_or_else(..)?`: Rust 1.95 can compile that into a misaligned store here, which crashes the node.
+                return match events::read_value(sequence, value) {
+                    Some(event) => Ok(Some(Change::Event(event))),
+                    None => Err(Error::Broken(format!(
+                        "event {sequence} cannot be read back"
+                    ))),
+                };
             }
         }
         Ok(None)
