@@ -45,6 +45,26 @@ pub(crate) fn value(page: &str, sample: &str) -> f64 {
     found.unwrap_or_else(|| panic!("no {sample} in\n{page}"))
 }
 
+/// Waits until the leader's gauges of peers have samples. The reference takes its labels from them.
+fn await_probes(addresses: &BTreeMap<u64, SocketAddr>) {
+    let is_complete = |address: &SocketAddr| {
+        let (_, page) = get(*address, "/metrics");
+        let gauges = [
+            "behind_entries",
+            "clock_offset_seconds",
+            "round_trip_seconds",
+        ];
+        gauges
+            .iter()
+            .all(|gauge| page.matches(&format!("\nfarthing_peer_{gauge}{{")).count() == 2)
+    };
+    let begun = Instant::now();
+    while !addresses.values().any(is_complete) {
+        assert!(begun.elapsed() < Duration::from_secs(30));
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
 #[test]
 fn a_scraper_sees_what_happens_and_a_probe_whether_clients_are_served() {
     let cluster = Cluster::start();
@@ -61,6 +81,7 @@ fn a_scraper_sees_what_happens_and_a_probe_whether_clients_are_served() {
         let mut cursor = Cursor::open(&client, "receipts").await.unwrap();
         cursor.claim(1).await.unwrap();
     });
+    await_probes(&addresses);
     let pages = addresses.values().map(|address| {
         let (status, page) = get(*address, "/metrics");
         assert!(status.contains("200"), "{status}");
