@@ -27,7 +27,7 @@ impl Transaction {
     pub fn transfers_max(&self) -> usize {
         self.legs
             .iter()
-            .map(|leg| 1 + leg.fallback_accounts.len() + usize::from(leg.settle))
+            .map(|leg| 1 + leg.fallback_accounts.len() + leg.shares.len() + usize::from(leg.settle))
             .sum()
     }
 }
