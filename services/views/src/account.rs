@@ -98,7 +98,7 @@ pub struct Account<F: Format = Http> {
     pub totals: Totals,
     /// What a payer quotes in a bank transfer to top it up (ISO 11649), if it is a wallet of a rail with deposits.
     pub deposit_reference: String,
-    /// `open`, `frozen` or `closed`. `closed` is true for the last two.
+    /// `open`, `frozen` or `closed`.
     pub state: String,
 }
 

@@ -20,7 +20,7 @@ pub struct Hold<F: Format = Http> {
     pub expires_at: Option<F::Time>,
     /// Whether only the credit account can capture or void it.
     pub payee_controls: bool,
-    /// Whether it keeps an account frozen or closed while it is open.
+    /// Whether it keeps an account closed while it is open.
     pub closes_account: bool,
 }
 
@@ -37,7 +37,7 @@ pub struct Transfer<F: Format = Http> {
     pub credit_account_name: F::Text,
     pub ledger: u32,
     pub code: u32,
-    /// The idempotency key, shown only to the principal that sent it.
+    /// The idempotency key, shown only within its key space.
     pub key: F::Text,
     pub description: String,
     pub metadata: BTreeMap<String, String>,
@@ -45,6 +45,9 @@ pub struct Transfer<F: Format = Http> {
     pub hold: Option<Hold<F>>,
     /// What a capture, settlement, void or refund refers to.
     pub original_id: Option<String>,
+    /// For a share: the transfer that collected it. Otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub share_of: Option<String>,
     /// The total of its refunds so far. Null in events.
     pub refunded: Option<Decimal>,
     #[serde(flatten)]
@@ -135,6 +138,7 @@ impl<F: Format> From<TransferView> for Transfer<F> {
             metadata: view.metadata,
             hold,
             original_id: non_empty(view.original_id),
+            share_of: non_empty(view.share_of),
             draw: Draw::new::<F>(view.draw),
             spender: non_empty(view.spender),
             transaction_id: F::text(view.transaction_id),
@@ -216,6 +220,9 @@ pub struct Movement {
     /// True if it went to the suspense account; otherwise absent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub suspended: bool,
+    /// True if it pays a share or takes one back; otherwise absent.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_share: bool,
 }
 
 impl From<wire::Movement> for Movement {
@@ -225,6 +232,7 @@ impl From<wire::Movement> for Movement {
             draw: Draw::new::<Http>(movement.draw),
             spender: non_empty(movement.spender),
             suspended: movement.suspended,
+            is_share: movement.is_share,
         }
     }
 }

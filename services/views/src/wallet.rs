@@ -41,8 +41,10 @@ pub struct CreditGrant<F: Format = Http> {
     pub held: Decimal,
     pub expires_at: Option<F::Time>,
     pub priority: u32,
-    /// The only account that it may pay.
+    /// The account, if it may pay exactly one.
     pub payee_id: Option<String>,
+    /// All that it may pay: account ids and name prefixes. Empty if it may pay any account.
+    pub payees: Vec<String>,
     /// Receives what expires or is revoked; null if that returns to the funding account.
     pub remainder_to_id: Option<String>,
 }
@@ -57,6 +59,7 @@ impl<F: Format> From<wire::CreditGrant> for CreditGrant<F> {
             expires_at: F::unless_never(grant.expires_at),
             priority: grant.priority,
             payee_id: non_empty(grant.payee_id),
+            payees: grant.payees,
             remainder_to_id: non_empty(grant.remainder_to_id),
         }
     }
@@ -68,8 +71,6 @@ pub struct LowBalanceAlert {
     pub rearm_at: Decimal,
     /// Whether it waits to be re-armed.
     pub is_low: bool,
-    /// Whether it follows the posted balance.
-    pub ignore_holds: bool,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -105,7 +106,6 @@ impl<F: Format> From<wire::WalletView> for Wallet<F> {
                 below: Decimal(alert.below),
                 rearm_at: Decimal(alert.rearm_at),
                 is_low: alert.is_low,
-                ignore_holds: alert.ignore_holds,
             }),
         }
     }
