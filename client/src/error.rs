@@ -141,7 +141,7 @@ pub enum Error {
 
     /// The ledger declined a billing write; nothing of it was applied. A repeat with the same key is declined too.
     /// Check [`Error::is_key_conflict`] before you try again under a new key.
-    #[error("declined: {status}{}{}", at_leg(*failed_leg), conflict_note(status))]
+    #[error("declined: {status}{}{}{}", at_leg(*failed_leg), cause_note(cause), conflict_note(status))]
     Declined {
         /// The broken rule, such as `exceeds_credits`, `key_conflict` or `name_taken`.
         status: String,
@@ -151,6 +151,8 @@ pub enum Error {
         replayed: bool,
         /// When a transaction was declined, in ns; 0 for accounts.
         timestamp: u64,
+        /// `funds`, `unusable_credit`, `limit`, `freeze` or `closure`; empty if the decline has no stored cause.
+        cause: String,
     },
 }
 
@@ -166,6 +168,15 @@ impl Error {
     pub fn declined(&self) -> Option<&str> {
         match self {
             Error::Declined { status, .. } => Some(status),
+            _ => None,
+        }
+    }
+
+    /// The stored cause of a decline: `funds`, `unusable_credit`, `limit`, `freeze` or `closure`.
+    #[must_use]
+    pub fn decline_cause(&self) -> Option<&str> {
+        match self {
+            Error::Declined { cause, .. } if !cause.is_empty() => Some(cause),
             _ => None,
         }
     }
@@ -261,6 +272,13 @@ fn conflict_note(status: &str) -> &'static str {
     match status {
         KEY_CONFLICT => "; the key was first used with other content, which may have been applied",
         _ => "",
+    }
+}
+
+fn cause_note(cause: &str) -> String {
+    match cause {
+        "" => String::new(),
+        cause => format!("; cause: {cause}"),
     }
 }
 

@@ -3,13 +3,13 @@
 use farthing_client::billing::{
     AccountView, Billing, BillingEvent, EventBody, Leg, LegKind, ListAccountsRequest,
     ListHoldsRequest, ListTotalsRequest, ListTransfersRequest, OnShortfall, PageRequest,
-    PollDecodedEventsRequest, PollEventsRequest, TransferFilter, TransferView, wire,
+    PollDecodedEventsRequest, PollEventsRequest, Share, TransferFilter, TransferView, wire,
 };
 use farthing_client::{Client, Decimal, Error};
 use serde::Serialize;
 use serde_json::{Value, json, to_string};
 
-use crate::request::{Fallible, Item, Request, each};
+use crate::request::{Fallible, Item, Request, each, money, text};
 
 pub(crate) async fn write(billing: &Billing, request: &Request) -> Fallible<Value> {
     match request.op.as_str() {
@@ -147,7 +147,11 @@ fn transaction(item: &Item) -> Fallible<wire::Transaction> {
 }
 
 fn leg(item: &Item) -> Fallible<wire::Leg> {
-    let kind = LegKind::from_str_name(&format!("LEG_KIND_{}", item.kind.to_uppercase()));
+    let settle = item.settle || item.kind == "settle";
+    let kind = match item.kind.as_str() {
+        "settle" => Some(LegKind::Capture),
+        other => LegKind::from_str_name(&format!("LEG_KIND_{}", other.to_uppercase())),
+    };
     let on_shortfall = match item.on_shortfall.as_str() {
         "" | "decline" => OnShortfall::Decline,
         "collect" => OnShortfall::Collect,
@@ -158,12 +162,16 @@ fn leg(item: &Item) -> Fallible<wire::Leg> {
     let mut built = match kind.ok_or("unknown kind of leg")? {
         LegKind::Transfer => Leg::transfer("", "", Decimal::ZERO),
         LegKind::Hold => Leg::hold("", "", Decimal::ZERO),
-        LegKind::Capture if item.settle => Leg::settle_by_key(key, Decimal::ZERO),
+        LegKind::Capture if settle => Leg::settle_by_key(key, Decimal::ZERO),
         LegKind::Capture => Leg::capture_by_key(key),
         LegKind::Void => Leg::void_by_key(key),
         LegKind::Refund => Leg::refund_by_key(key),
     }
-    .suspense_account(&item.suspense_account);
+    .suspense_account(&item.suspense_account)
+    .shares(each(&item.shares, share)?);
+    if item.payee_bears {
+        built = built.payee_bears();
+    }
     if let Some(index) = item.original_index {
         built = built.original_index(index);
     }
@@ -182,9 +190,17 @@ fn leg(item: &Item) -> Fallible<wire::Leg> {
         fallback_accounts: item.fallback_accounts.clone(),
         on_shortfall: on_shortfall.into(),
         cash_only: item.cash_only,
-        settle: item.settle,
+        settle,
         include_balances: item.include_balances,
         ..built.into()
+    })
+}
+
+fn share(terms: &Value) -> Fallible<Share> {
+    let account = text(terms, "account");
+    Ok(match terms["percent"].as_str() {
+        Some(percent) => Share::percent(account, percent),
+        None => Share::amount(account, money(terms, "amount")?),
     })
 }
 
@@ -205,8 +221,11 @@ pub(crate) fn result(item: Result<impl Serialize, Error>) -> Fallible<Value> {
             status,
             failed_leg,
             replayed,
+            cause,
             ..
-        }) => json!({"status": status, "failed_leg": failed_leg, "replayed": replayed}),
+        }) => {
+            json!({"status": status, "failed_leg": failed_leg, "replayed": replayed, "cause": cause})
+        }
         // This concerns the call, not its item.
         Err(error) if error.reason() == Some(farthing_client::Reason::HistoryMismatch) => {
             return Err(error.into());

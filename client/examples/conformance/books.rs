@@ -86,11 +86,19 @@ pub(crate) async fn report(billing: &Billing, request: &Request) -> Fallible<Val
 
 pub(crate) async fn find(billing: &Billing, request: &Request) -> Fallible<Value> {
     let id = request.field("id");
+    let client = request.more["client"].as_str();
     Ok(match request.op.as_str() {
         "find_transaction" => json!(billing.find_transaction(&id).await?.as_ref().map(view)),
         "find_payout" => json!(billing.find_payout(&id).await?),
+        "get_payment" => match request.more["key"].as_str() {
+            None => json!(billing.payment(&id).await?),
+            Some(key) => match &billing.payments_by_key(key, client).await?.payments[..] {
+                [] => Value::Null,
+                [payment] => json!(payment),
+                _ => return Err("the key has several payments".into()),
+            },
+        },
         _ => {
-            let client = request.more["client"].as_str();
             let found = billing.find_by_key(&request.field("key"), client).await?;
             let transactions: Value = found.transactions.iter().map(view).collect();
             json!({"transactions": transactions, "searched": found.searched})

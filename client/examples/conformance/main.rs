@@ -84,7 +84,7 @@ impl Driver {
             }
             "list_periods" | "list_liabilities" | "list_usage" | "list_journal"
             | "export_journal" | "list_declines" => books::report(&client.billing(), request).await,
-            "find_transaction" | "find_by_key" | "find_payout" => {
+            "find_transaction" | "find_by_key" | "find_payout" | "get_payment" => {
                 books::find(&client.billing(), request).await
             }
             "load" => load::run(&client, request).await,
@@ -177,5 +177,6 @@ fn response(result: Fallible<Value>) -> Value {
         .map(Reason::as_str)
         .or_else(|| of_sdk?.declined());
     let is_conflict = of_sdk.is_some_and(Error::is_key_conflict);
-    json!({"error": kind, "reason": reason, "key_conflict": is_conflict, "message": error.to_string()})
+    let cause = of_sdk.and_then(Error::decline_cause);
+    json!({"error": kind, "reason": reason, "cause": cause, "key_conflict": is_conflict, "message": error.to_string()})
 }

@@ -109,6 +109,8 @@ pub(crate) struct Item {
     pub(crate) suspense_account: String,
     pub(crate) original_key: String,
     pub(crate) original_index: Option<u32>,
+    pub(crate) shares: Vec<Value>,
+    pub(crate) payee_bears: bool,
 }
 
 /// An omitted id is zero.

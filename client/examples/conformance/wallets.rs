@@ -25,10 +25,13 @@ pub(crate) async fn write(billing: &Billing, request: &Request) -> Fallible<Valu
                 .await,
         ),
         "refund_transaction" => {
-            let refund = match request.more["original_key"].as_str() {
+            let mut refund = match request.more["original_key"].as_str() {
                 Some(original) => TransactionRefund::by_key(key, original),
                 None => TransactionRefund::new(key, request.field("original_id")),
             };
+            if request.more["incurred"] == true {
+                refund = refund.incurred();
+            }
             result(billing.refund_transaction(refund).await)
         }
         _ => {
@@ -118,8 +121,10 @@ pub(crate) async fn read(billing: &Billing, request: &Request) -> Fallible<Value
 
 fn wallet_change(key: String, account: String, change: &Value) -> Fallible<WalletChange> {
     if let Some(terms) = change.get("grant") {
+        let payees: Option<Vec<String>> = serde_json::from_value(terms["payees"].clone())?;
         let mut grant = CreditGrant::new(text(terms, "from_account"), money(terms, "amount")?)
             .payee(text(terms, "payee"))
+            .payees(payees.unwrap_or_default())
             .remainder_to(text(terms, "remainder_to"))
             .suspense_account(text(terms, "suspense_account"));
         if let Some(seconds) = terms["expires_in_s"].as_i64() {
@@ -160,12 +165,12 @@ fn wallet_change(key: String, account: String, change: &Value) -> Fallible<Walle
     }
     if let Some(terms) = change.get("alert") {
         let rearm_at = terms["rearm_at"].as_str().map(str::parse).transpose()?;
-        let alert = WalletChange::alert(key, account, money(terms, "below")?, rearm_at);
-        return Ok(if terms["ignore_holds"] == true {
-            alert.ignore_holds()
-        } else {
-            alert
-        });
+        return Ok(WalletChange::alert(
+            key,
+            account,
+            money(terms, "below")?,
+            rearm_at,
+        ));
     }
     Ok(WalletChange::revoke(key, text(change, "revoke")))
 }

@@ -3,7 +3,10 @@
 use farthing_proto::v1::books_client::BooksClient;
 use tonic::transport::Channel;
 
-use super::{Billing, FoundTransactions, PayoutView, RESPONSE_BYTES_MAX, TransactionView, wire};
+use super::{
+    Billing, FoundPayments, FoundTransactions, PaymentView, PayoutView, RESPONSE_BYTES_MAX,
+    TransactionView, wire,
+};
 use crate::Error;
 
 pub(super) fn service(channel: Channel) -> BooksClient<Channel> {
@@ -24,7 +27,7 @@ impl Billing {
     }
 
     /// The transactions, edge payments and payouts with a key. Without a `client`, it searches the caller's keys and, with the
-    /// `support` permission, everyone's. Only the client that sent a key can safely send it again.
+    /// `support` permission, everyone's. Only a client of the same key space can safely send a key again.
     ///
     /// # Errors
     /// [`Reason::PermissionDenied`](crate::Reason::PermissionDenied) for another client without `support`.
@@ -48,6 +51,47 @@ impl Billing {
         request.consistency = self.consistency.into();
         self.read(self.consistency, request, |channel, request| async move {
             service(channel).find_transactions(request).await
+        })
+        .await
+    }
+
+    /// A payment by the id of any of its transfers; `None` if it does not exist or the caller may not read it.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn payment(&self, id: &str) -> Result<Option<PaymentView>, Error> {
+        let request = wire::FindTransactionsRequest {
+            id: id.to_owned(),
+            ..Default::default()
+        };
+        Ok(self.find_payments(request).await?.payments.pop())
+    }
+
+    /// The payments that a key belongs to, searched as in [`Billing::find_by_key`]. There are several if the key's transaction
+    /// has several, or if several key spaces use the key.
+    ///
+    /// # Errors
+    /// [`Reason::PermissionDenied`](crate::Reason::PermissionDenied) for another client without `support`.
+    pub async fn payments_by_key(
+        &self,
+        key: &str,
+        client: Option<&str>,
+    ) -> Result<FoundPayments, Error> {
+        self.find_payments(wire::FindTransactionsRequest {
+            key: key.to_owned(),
+            client: client.unwrap_or_default().to_owned(),
+            ..Default::default()
+        })
+        .await
+    }
+
+    async fn find_payments(
+        &self,
+        mut request: wire::FindTransactionsRequest,
+    ) -> Result<FoundPayments, Error> {
+        request.consistency = self.consistency.into();
+        self.read(self.consistency, request, |channel, request| async move {
+            service(channel).find_payments(request).await
         })
         .await
     }

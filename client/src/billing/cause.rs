@@ -1,4 +1,4 @@
-//! Tells apart the causes that share the status `exceeds_credits`.
+//! Tells apart the causes that share a status, such as `exceeds_credits`.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use crate::Decimal;
 
 const STATUS: &str = "exceeds_credits";
 
-/// Why a debit was declined with `exceeds_credits`. It displays as a message for users.
+/// Why a debit was declined. It displays as a message for users.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub enum DeclineCause {
@@ -21,13 +21,49 @@ pub enum DeclineCause {
     InsufficientFunds,
     /// The caller may not read the account, or it has changed since.
     Unknown,
+    /// A spending limit that the caller may not read does not cover the amount.
+    UnreadableLimit,
+    /// The debit account is frozen.
+    Freeze,
+    /// An account is closed.
+    Closure,
 }
 
 impl DeclineCause {
-    /// The cause in a result that includes balances; `None` for any other status. `first_amount` is the amount of the
-    /// transaction's first leg, if known.
+    /// The cause with this name in a result, decline or error, which may also have an exceeded limit; `None` if the name is
+    /// empty or unknown.
+    #[must_use]
+    pub fn stored(name: &str, limit: Option<&wire::SpendingLimit>) -> Option<Self> {
+        Some(match name {
+            "funds" => Self::InsufficientFunds,
+            "unusable_credit" => Self::UnusableCredit,
+            "limit" => limit.cloned().map_or(Self::UnreadableLimit, Self::Limit),
+            "freeze" => Self::Freeze,
+            "closure" => Self::Closure,
+            _ => return None,
+        })
+    }
+
+    /// The name of the cause, such as `funds`; `None` if it is unknown.
+    #[must_use]
+    pub fn name(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::InsufficientFunds => "funds",
+            Self::UnusableCredit => "unusable_credit",
+            Self::Limit(_) | Self::UnreadableLimit => "limit",
+            Self::Freeze => "freeze",
+            Self::Closure => "closure",
+            Self::Unknown => return None,
+        })
+    }
+
+    /// A result's stored cause. For `exceeds_credits` without one, it is inferred from the result's balances and from
+    /// `first_amount`, the amount of the transaction's first leg, if known. Otherwise `None`.
     #[must_use]
     pub fn of(result: &TransactionResult, first_amount: Option<&str>) -> Option<Self> {
+        if let Some(stored) = Self::stored(&result.cause, result.exceeded_limit.as_ref()) {
+            return Some(stored);
+        }
         if result.status != STATUS {
             return None;
         }
@@ -70,12 +106,15 @@ impl fmt::Display for DeclineCause {
             Self::Unknown => {
                 "the amount exceeds the debit account's usable funds or one of its spending limits"
             }
+            Self::UnreadableLimit => "the amount exceeds a spending limit of the debit account",
+            Self::Freeze => "the debit account is frozen",
+            Self::Closure => "the account is closed",
         })
     }
 }
 
 impl Billing {
-    /// Why a plain transfer, payout or other debit of cash has just got `exceeds_credits`. Such a status has no details, so this
+    /// Why a plain transfer, payout or other debit without a stored cause has just got `exceeds_credits`. Such a status has no details, so this
     /// reads the account as it is now. `amount` is decimal text. A failed read gives [`DeclineCause::Unknown`].
     pub async fn explain_debit(&self, account: &str, amount: &str) -> DeclineCause {
         let cause = Box::pin(self.read_cause(account, amount)).await;
@@ -110,16 +149,23 @@ impl Billing {
     async fn read_cause(&self, account: &str, amount: &str) -> Option<DeclineCause> {
         let amount = number(amount)?;
         let view = self.account(account).await.ok()??;
+        let mut needs_credit = false;
         if view.overdraft_limit.is_some() {
             let available = number(&view.available)?;
             if amount > available {
                 return Some(DeclineCause::InsufficientFunds);
             }
-            if number(&view.credit).is_some_and(|credit| credit > available.saturating_sub(amount))
-            {
-                return Some(DeclineCause::UnusableCredit);
-            }
+            needs_credit = number(&view.credit)
+                .is_some_and(|credit| credit > available.saturating_sub(amount));
         }
+        // The debit may have been able to use the credit, but an exceeded limit is certain.
+        let limit = self.exceeded_limit(account, amount).await;
+        limit
+            .map(DeclineCause::Limit)
+            .or(needs_credit.then_some(DeclineCause::UnusableCredit))
+    }
+
+    async fn exceeded_limit(&self, account: &str, amount: Decimal) -> Option<wire::SpendingLimit> {
         let mut wallet = self.wallet(account).await.ok()??;
         let principal = self.identify().await.ok()?;
         let spender = spender_of(&principal).unwrap_or_default();
@@ -135,7 +181,6 @@ impl Billing {
             .filter(|limit| limit.spender.is_empty() || limit.spender == spender)
             .filter(|limit| number(&limit.remaining).is_some_and(|remaining| amount > remaining))
             .max_by_key(|limit| (limit.resets_at == 0, limit.resets_at))
-            .map(DeclineCause::Limit)
     }
 }
 

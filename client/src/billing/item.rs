@@ -53,7 +53,9 @@ impl Item for wire::Transaction {
 
     fn only_ends(&self) -> bool {
         self.legs.iter().all(|leg| {
-            !leg.settle && matches!(leg.kind(), wire::LegKind::Capture | wire::LegKind::Void)
+            !leg.settle
+                && leg.shares.is_empty()
+                && matches!(leg.kind(), wire::LegKind::Capture | wire::LegKind::Void)
         })
     }
 
@@ -124,6 +126,7 @@ impl Verdict for TransactionResult {
             failed_leg: self.failed_leg,
             replayed: self.replayed,
             timestamp: self.timestamp,
+            cause: self.cause,
         }
     }
 }
@@ -143,6 +146,7 @@ impl Verdict for AccountResult {
             failed_leg: None,
             replayed: self.replayed,
             timestamp: 0,
+            cause: String::new(),
         }
     }
 }

@@ -23,7 +23,7 @@ impl AccountStateChange {
         })
     }
 
-    /// Stops new debits and credits, except incurred ones, and keeps the balance.
+    /// Stops money from leaving, and pauses streams and unsent payouts. Money still arrives, and earlier holds still settle.
     pub fn freeze(key: impl Into<String>, account: impl Into<String>) -> Self {
         Self::new(AccountAction::Freeze, key.into(), account.into())
     }
@@ -83,13 +83,19 @@ impl TransactionRefund {
         })
     }
 
-    /// Refunds the transaction that this client sent with `original_key`. An unknown key is an invalid request.
+    /// Refunds the transaction with `original_key`. An unknown key is an invalid request.
     pub fn by_key(key: impl Into<String>, original_key: impl Into<String>) -> Self {
         Self(wire::TransactionRefund {
             key: key.into(),
             original_key: original_key.into(),
             ..Default::default()
         })
+    }
+
+    /// Makes every refund [incurred](super::Leg::incurred), so an account that cannot cover its part goes into debt.
+    pub fn incurred(mut self) -> Self {
+        self.0.incurred = true;
+        self
     }
 
     /// Sets the description of its transaction, of up to 256 bytes.

@@ -149,7 +149,21 @@ impl Billing {
     /// # Errors
     /// See [`Error`].
     pub async fn identify(&self) -> Result<String, Error> {
-        self.principal(None).await
+        Ok(self.identity(None).await?.principal)
+    }
+
+    /// The text that the ids of the caller's payouts derive from. Clients that share idempotency keys have the same. For a client
+    /// with keys of its own, it is the principal.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn key_space(&self) -> Result<String, Error> {
+        let identity = self.identity(None).await?;
+        Ok(if identity.key_space.is_empty() {
+            identity.principal
+        } else {
+            identity.key_space
+        })
     }
 
     /// The principal of an API key. It uses this client's connection, so checking a bad key opens none.
@@ -159,20 +173,18 @@ impl Billing {
     pub async fn identify_key(&self, key: &str) -> Result<String, Error> {
         let key = ApiKey::new(key);
         key.check()?;
-        self.principal(Some(key)).await
+        Ok(self.identity(Some(key)).await?.principal)
     }
 
-    async fn principal(&self, key: Option<ApiKey>) -> Result<String, Error> {
+    async fn identity(&self, key: Option<ApiKey>) -> Result<wire::IdentifyReply, Error> {
         let call = move |channel: Channel, mut request: Request<wire::IdentifyRequest>| {
             if let Some(key) = &key {
                 key.stamp(request.metadata_mut());
             }
             async move { service(channel).identify(request).await }
         };
-        let reply = self
-            .read(Consistency::Linearizable, wire::IdentifyRequest {}, call)
-            .await?;
-        Ok(reply.principal)
+        self.read(Consistency::Linearizable, wire::IdentifyRequest {}, call)
+            .await
     }
 
     pub(super) fn get_request(

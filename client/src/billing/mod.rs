@@ -31,6 +31,7 @@ mod lookup;
 mod money;
 mod query;
 mod relay;
+mod share;
 mod stream;
 mod totals;
 mod transaction;
@@ -66,6 +67,7 @@ pub use farthing_proto::v1::{
     ListPeriodsRequest, ListUsageRequest, PeriodPage, PeriodRow, ReportAccounts, ReportProgress,
     ReportRange, TransactionView, UsagePage, UsageRow,
 };
+pub use farthing_proto::v1::{FoundPayments, PaymentShare, PaymentStep, PaymentView};
 pub use farthing_proto::v1::{
     ListPayoutsRequest, ListStatementRequest, ListStreamsRequest, OnShortfall, PayoutPage,
     PayoutView, StatementPage, StatementSummary, StreamPage, WalletView,
@@ -75,6 +77,7 @@ pub use lifecycle::{AccountStateChange, TransactionRefund};
 pub use money::Money;
 pub use query::Query;
 pub(crate) use relay::Relay;
+pub use share::Share;
 pub use stream::StreamChange;
 pub use transaction::{Leg, Transaction};
 pub use wallet::{CreditGrant, Period, SpendingLimit, WalletChange};

@@ -207,6 +207,7 @@ impl Verdict for StreamResult {
             failed_leg: None,
             replayed: self.replayed,
             timestamp: self.timestamp,
+            cause: String::new(),
         }
     }
 }

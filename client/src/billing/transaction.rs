@@ -1,6 +1,6 @@
 //! Builders of transactions and their legs.
 
-use super::{LegKind, Money, OnShortfall, wire};
+use super::{LegKind, Money, OnShortfall, Share, wire};
 use crate::format_id;
 
 /// Up to 64 legs, applied in order, atomically and at most once.
@@ -13,7 +13,7 @@ pub struct Transaction {
 }
 
 impl Transaction {
-    /// `key` is the idempotency key: 1 to 255 bytes, private to the caller's principal. Derive it from the business event, such as an
+    /// `key` is the idempotency key: 1 to 255 bytes, private to the caller's key space. Derive it from the business event, such as an
     /// invoice number, so that it survives a restart.
     pub fn new(key: impl Into<String>) -> Self {
         Self {
@@ -122,7 +122,8 @@ impl Leg {
         Self::of_original(LegKind::Capture, hold_id.into())
     }
 
-    /// Ends a hold at its actual cost, which may exceed it. It also works once after the hold has expired.
+    /// Ends a hold at its actual cost, which may exceed it. It also works once after the hold has expired. It takes the hold,
+    /// then free funds, and reports the rest as a shortfall.
     pub fn settle(hold_id: impl Into<String>, cost: impl Into<Money>) -> Self {
         let mut leg = Self::capture(hold_id).amount(cost);
         leg.0.settle = true;
@@ -134,27 +135,27 @@ impl Leg {
         Self::of_original(LegKind::Void, hold_id.into())
     }
 
-    /// Returns all that remains of a transfer or capture, or with [`Leg::amount`] a part.
+    /// Returns all that remains of a payment, or with [`Leg::amount`] a part. The id is that of its charge, hold or settlement.
     pub fn refund(transfer_id: impl Into<String>) -> Self {
         Self::of_original(LegKind::Refund, transfer_id.into())
     }
 
-    /// Like [`Leg::capture`], for the hold that this client placed with `key`. An unknown key is an invalid request.
+    /// Like [`Leg::capture`], for the hold with `key`. An unknown key is an invalid request.
     pub fn capture_by_key(key: impl Into<String>) -> Self {
         Self::capture("").original_key(key.into())
     }
 
-    /// Like [`Leg::settle`], for the hold that this client placed with `key`.
+    /// Like [`Leg::settle`], for the hold with `key`.
     pub fn settle_by_key(key: impl Into<String>, cost: impl Into<Money>) -> Self {
         Self::settle("", cost).original_key(key.into())
     }
 
-    /// Like [`Leg::void`], for the hold that this client placed with `key`.
+    /// Like [`Leg::void`], for the hold with `key`.
     pub fn void_by_key(key: impl Into<String>) -> Self {
         Self::void("").original_key(key.into())
     }
 
-    /// Like [`Leg::refund`], for the payment that this client made with `key`. A hold's key stands for its capture.
+    /// Like [`Leg::refund`], for the payment whose charge, hold or settlement has `key`.
     pub fn refund_by_key(key: impl Into<String>) -> Self {
         Self::refund("").original_key(key.into())
     }
@@ -184,13 +185,29 @@ impl Leg {
         self
     }
 
+    /// Appends shares to a transfer, capture or settlement: up to 16, and not with a fallback or suspense account. Each adds a
+    /// transfer and counts as a leg.
+    pub fn shares(mut self, shares: impl IntoIterator<Item = Share>) -> Self {
+        self.0
+            .shares
+            .extend(shares.into_iter().map(wire::Share::from));
+        self
+    }
+
+    /// Makes the payee pay all of a refund. Default: the payment's shares come back in proportion.
+    pub fn payee_bears(mut self) -> Self {
+        self.0.payee_bears = true;
+        self
+    }
+
     /// Appends an account that pays what the earlier accounts of a transfer cannot.
     pub fn fallback(mut self, account: impl Into<String>) -> Self {
         self.0.fallback_accounts.push(account.into());
         self
     }
 
-    /// Sets what happens if funds or limits do not cover it. Default: the transaction is declined.
+    /// Sets what happens if funds or limits do not cover it. Default: a settlement collects what it can, and any other leg is
+    /// declined.
     pub fn on_shortfall(mut self, policy: OnShortfall) -> Self {
         self.0.set_on_shortfall(policy);
         self

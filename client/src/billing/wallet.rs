@@ -15,7 +15,7 @@ use crate::Error;
 pub struct CreditGrant(wire::NewCreditGrant);
 
 impl CreditGrant {
-    /// Credit that never expires. The account `from` pays for it, and gets back what is not used.
+    /// Credit that never expires. The account `from` pays for it, and gets back what is not used. It needs a [`Self::payee`].
     pub fn new(from: impl Into<String>, amount: impl Into<Money>) -> Self {
         Self(wire::NewCreditGrant {
             from_account: from.into(),
@@ -42,10 +42,20 @@ impl CreditGrant {
         self
     }
 
-    /// Lets it pay only this account.
+    /// Lets it pay an account, or all accounts with a name prefix that ends with punctuation, such as `revenue:`. A grant needs
+    /// 1 to 8 of these.
     pub fn payee(mut self, account: impl Into<String>) -> Self {
-        self.0.payee = account.into();
+        if self.0.payee.is_empty() {
+            self.0.payee = account.into();
+        } else {
+            self.0.payees.push(account.into());
+        }
         self
+    }
+
+    /// Appends several accounts or prefixes, as [`Self::payee`] does.
+    pub fn payees(self, accounts: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        accounts.into_iter().fold(self, Self::payee)
     }
 
     /// Marks credit that was sold: this account receives what expires or is revoked, and the grant can be refunded.
@@ -140,7 +150,8 @@ impl WalletChange {
         Self::new(key.into(), account.into(), Action::Limit(limit.0))
     }
 
-    /// Asks for an event when the funds fall below an amount; zero removes the alert. By default it re-arms a fifth higher.
+    /// Asks for an event when the posted funds and the overdraft limit together fall below an amount; zero removes the alert. By
+    /// default it re-arms at that amount.
     pub fn alert(
         key: impl Into<String>,
         account: impl Into<String>,
@@ -153,15 +164,6 @@ impl WalletChange {
             ..Default::default()
         };
         Self::new(key.into(), account.into(), Action::Alert(alert))
-    }
-
-    /// Makes an alert follow the posted balance, and re-arm at its threshold by default. It has no
-    /// effect on other changes.
-    pub fn ignore_holds(mut self) -> Self {
-        if let Some(Action::Alert(alert)) = &mut self.0.action {
-            alert.ignore_holds = true;
-        }
-        self
     }
 
     /// Sets the description of a grant's or revocation's transfer.

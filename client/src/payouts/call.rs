@@ -47,6 +47,7 @@ struct Problem {
     code: String,
     detail: String,
     replayed: bool,
+    cause: Option<String>,
 }
 
 impl Payouts {
@@ -182,6 +183,7 @@ impl Payouts {
                 failed_leg: None,
                 replayed: problem.replayed,
                 timestamp: 0,
+                cause: problem.cause.unwrap_or_default(),
             }),
             400 | 413 | 415 | 422 => Failed::Refused(Error::invalid("request", message)),
             401 => Failed::Refused(Refused::new(Reason::Unauthenticated, message).into()),
