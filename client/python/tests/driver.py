@@ -41,7 +41,13 @@ def fields(item: Json, flag: Any = None) -> Json:
     return named
 
 
+def share(account: str, **size: str) -> f.Share:
+    [(kind, text)] = size.items()
+    return getattr(f.Share, kind)(account, text)
+
+
 def leg(original: str = "", settle: bool = False, controlling_payee: str = "", **item: Any) -> f.Leg:
+    item["shares"] = [share(**it) for it in item.get("shares", [])]
     if settle:
         item["kind"] = {"capture": "settle"}.get(item["kind"], "invalid")
     if controlling_payee:
@@ -145,8 +151,8 @@ class Driver:
             with f.trace(request.pop("traceparent", None)):
                 return {"ok": await value(await self.call(**request))}
         except f.Declined as error:
-            conflict = isinstance(error, f.KeyConflict)
-            return {"error": "declined", "reason": error.status, "message": str(error), "key_conflict": conflict}
+            details = {"cause": error.cause, "key_conflict": isinstance(error, f.KeyConflict)}
+            return {"error": "declined", "reason": error.status, "message": str(error), **details}
         except (f.FarthingError, ValueError, TypeError) as error:
             reason = getattr(error, "reason", None)
             kind = "invalid" if reason in ("INVALID_FIELD", "TOO_LARGE") else KINDS.get(type(error), "invalid")
@@ -209,6 +215,8 @@ class Driver:
                 return found
             case "identify" | "lookup_ledgers" | "get_wallet" | "find_transaction" | "find_by_key" | "find_payout":
                 return method(**request, **deadline)
+            case "get_payment":
+                return method(f.ByKey(request["key"]) if "key" in request else request["id"], **deadline)
             case "balance_at":
                 return method(UUID(request["account"]))
             case "sum_transfers":

@@ -75,7 +75,7 @@ def test_cash_top_ups(recipe):
     client, before = recipe.client, books(recipe.client)
     name = open_wallet(client, "limited")
     client.change_wallet(SetLimit("limit", name, "20", "lifetime"))
-    client.change_wallet(GrantCredit("bonus", name, "2", from_account="revenue"))
+    client.change_wallet(GrantCredit("bonus", name, "2", from_account="revenue", payee="revenue"))
     recipe.top_up(name, name, "25")
     for step, key, cash, suspense in [
         (recipe.reverse, "first", 0, 0),
@@ -97,7 +97,7 @@ def test_cash_top_ups(recipe):
         assert (recipe.balances(name), books(client)) == ([0], before)
 
     recipe.top_up("late", "late", "25")
-    with pytest.raises(Declined):
+    with pytest.raises(Refused, match="credit_account_not_found"):
         recipe.release("late", "late")
     recipe.reverse("refund", "late", "4")
     recipe.release("late", open_wallet(client, "late"))
@@ -135,11 +135,11 @@ def test_sold_credit(recipe):
     assert recipe.sell(name, name, "100") is not None
     recipe.release(open_wallet(client, name))
     [sold] = client.get_wallet(name).grants
-    client.change_account_state("freeze", name, "freeze")
     recipe.reverse("won", name, "100")
+    client.change_account_state("close", name, "close")
     assert recipe.reinstate("won", name, "100") is not None
     assert (recipe.funds(name), books(client)[1]) == ((0, 0, 0), 100)
-    client.change_account_state("unfreeze", name, "unfreeze")
+    client.change_account_state("reopen", name, "reopen")
     assert recipe.release(name) is None
     [grant] = [grant for grant in client.get_wallet(name).grants if grant.remaining]
     assert (grant.remaining, grant.expires_at, grant.payee_id) == (100, sold.expires_at, sold.payee_id)

@@ -10,7 +10,7 @@ def test_risk_declines_batches_and_raised_conflicts(cluster) -> None:
     with f.Client(cluster.endpoints(), identity=cluster.identity(), deadline_s=60) as client:
         client.create_ledgers([f.Ledger(840, "USD", scale=2)])
         client.open_accounts([f.NewAccount("bank", 840), f.NewAccount("wallet", 840, overdraft_limit="0")])
-        grants = [f.GrantCredit(f"grant-{number}", "wallet", "5", from_account="bank") for number in range(2)]
+        grants = [f.GrantCredit(key, "wallet", "5", from_account="bank", payee="bank") for key in ("first", "second")]
         assert [it.status for it in client.change_wallets(grants)] == ["ok", "ok"]
         for status in ("risk_denied", ""):
             with pytest.raises(f.Declined, match="risk_denied"):

@@ -39,6 +39,32 @@ def test_an_empty_name_does_not_turn_sold_credit_into_a_gift() -> None:
         wallets._change_to(f.GrantCredit("key", "wallet", "1", from_account="bank", remainder_to=""))
 
 
+def test_a_grant_expires_at_a_zoned_time() -> None:
+    expiry = datetime.fromisoformat("2026-03-01T00:00:00.000001+09:00")
+    grant = f.GrantCredit("key", "wallet", "1", from_account="bank", payee="revenue:", expires_at=expiry)
+    assert wallets._change_to(grant).grant.expires_at == 1772290800000001000
+
+
+def test_one_name_is_not_a_list_of_payees() -> None:
+    with pytest.raises(TypeError, match="expected a list"):
+        wallets._change_to(f.GrantCredit("key", "wallet", "1", from_account="bank", payees="revenue"))
+
+
+def test_a_share_is_exact() -> None:
+    def sent(*shares: f.Share) -> list[billing_pb2.Share]:
+        transaction = f.Transaction("key", [f.Leg.transfer("wallet", "revenue", "1", shares=shares)])
+        return list(_billing_wire.transaction_to(transaction).legs[0].shares)
+
+    assert sent(f.Share.percent("a", 70), f.Share.percent("b", Decimal("1e-6")), f.Share.amount("c", "0")) == [
+        billing_pb2.Share(account="a", percent="70"),
+        billing_pb2.Share(account="b", percent="0.000001"),
+        billing_pb2.Share(account="c", amount="0"),
+    ]
+    for share in (f.Share.percent("a", 0.7), f.Share.amount("a", 1)):
+        with pytest.raises(TypeError):
+            sent(share)
+
+
 def test_a_key_of_digits_is_not_an_id() -> None:
     [leg] = _billing_wire.transaction_to(f.Transaction("key", [f.Leg.void(f.ByKey("17"))])).legs
     assert leg == billing_pb2.Leg(kind="LEG_KIND_VOID", original_key="17")
@@ -47,6 +73,11 @@ def test_a_key_of_digits_is_not_an_id() -> None:
 def test_a_whole_refund_does_not_ignore_an_index() -> None:
     with f.Client("127.0.0.1:0") as client, pytest.raises(ValueError, match="takes no index"):
         client.refund_transaction("refund", f.ByKey("order", 0))
+
+
+def test_a_payment_lookup_does_not_ignore_an_index() -> None:
+    with f.Client("127.0.0.1:0") as client, pytest.raises(ValueError, match="takes no index"):
+        client.get_payment(f.ByKey("order", 0))
 
 
 def test_a_movement_names_its_spender_and_grants() -> None:

@@ -45,6 +45,7 @@ from .billing import (
     Leg,
     Movement,
     NewAccount,
+    Share,
     SpendingLimit,
     Total,
     Transaction,
@@ -80,6 +81,7 @@ from .errors import (
 )
 from .lifecycle import PayoutView, StatementPage, StatementSummary
 from .lookups import DeclineView, FoundTransactions, TransactionView
+from .payments import PaymentShare, PaymentStep, PaymentView
 from .payouts import AsyncPayouts, Party, Payout, PayoutPart, Payouts, PayoutSummary, PostalAddress
 from .risk import Assessment, FraudReport, NamedPayment, Receipt, RiskContext, Score
 from .streams import StreamChange, StreamResult, StreamView
@@ -161,6 +163,9 @@ __all__ = [
     "Paid",
     "Party",
     "Payment",
+    "PaymentShare",
+    "PaymentStep",
+    "PaymentView",
     "Payout",
     "PayoutPart",
     "PayoutSummary",
@@ -180,6 +185,7 @@ __all__ = [
     "Score",
     "SetAlert",
     "SetLimit",
+    "Share",
     "SpendingLimit",
     "StatementPage",
     "StatementSummary",

@@ -59,7 +59,9 @@ class BillingCalls(References):
         """Applies transactions independently, each at most once. With their legs, they number at most 8,189."""
         items = list(transactions)
         legs = [leg for it in items for leg in it.legs]
-        weight = len(items) + sum([1 + len(leg.fallback_accounts or ()) + (leg.kind == "settle") for leg in legs])
+        weight = len(items) + sum(
+            [1 + len(leg.fallback_accounts or ()) + len(leg.shares or ()) + (leg.kind == "settle") for leg in legs]
+        )
         check_size("transactions and legs", weight, ITEMS_MAX)
         # A leg's ledger is only checked against its accounts, so a remembered one cannot redirect a payment.
         ledgers = [leg.ledger for leg in legs]
@@ -83,14 +85,14 @@ class BillingCalls(References):
         return result.check()
 
     async def identify(self, *, deadline_s: float | None = None) -> str:
-        """The principal that owns this client's idempotency keys, such as ``client/shop``; empty without TLS."""
+        """This client's principal, such as ``client/shop``; empty without TLS."""
         reply, _ = await self._call("Billing/Identify", pb.IdentifyRequest(), pb.IdentifyReply, self._until(deadline_s))
         return str(reply.principal)
 
     async def get_transactions(
         self, keys: Iterable[str], *, deadline_s: float | None = None
     ) -> list[TransactionResult]:
-        """The results of up to 1,000 of this client's keys. An unused key has the status ``key_not_found``."""
+        """The results of up to 1,000 keys in the caller's key space. An unused one has the status ``key_not_found``."""
         request = pb.GetRequest(references=wire.several(keys))
         if not request.references:
             return []

@@ -177,6 +177,10 @@ def _add_leg(it: Leg, transaction: pb.Transaction, numbers: Mapping[str, int]) -
         leg.incurred = it.incurred
     if it.suspense_account:
         leg.suspense_account = reference(it.suspense_account)
+    for share in it.shares or ():
+        leg.shares.add(account=reference(share.account), **{share.kind: money_to(share.size)})
+    if it.payee_bears:
+        leg.payee_bears = it.payee_bears
     if it.payee_controls:
         leg.controlling_payee, leg.credit_account = leg.credit_account, ""
     if it.risk_decline:
@@ -237,6 +241,7 @@ def transaction_result(it: pb.TransactionResult, log_index: int) -> TransactionR
         movements,
         limit,
         it.is_edge_payment,
+        it.cause,
     )
 
 

@@ -12,7 +12,7 @@ from uuid import UUID
 
 from . import errors, ids
 
-_IDS = ("_id", "_ids", "resolved_by", "user_data_128")
+_IDS = ("_id", "_ids", "resolved_by", "share_of", "user_data_128")
 # Amounts and times exceed 2^53, above which many JSON parsers round.
 _WIDE = ("amount", "_pending", "_posted", "timestamp", "_at", "as_of", "start", "end", "anchor", "user_data_64")
 

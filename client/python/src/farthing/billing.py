@@ -60,11 +60,33 @@ class AccountUpdate:
 
 @dataclass(frozen=True)
 class ByKey:
-    """Names a hold or payment by the idempotency key that this client sent it with, in place of its id."""
+    """Names a hold or payment by the idempotency key that it was sent with, in place of its id."""
 
     key: str
     index: int | None = None
     """Its position in that transaction's ``transfer_ids``. Required if there are several holds or payments."""
+
+
+@dataclass(frozen=True)
+class Share:
+    """A part of what a leg collects, which its payee passes on to an account. Build it with a static method.
+
+    Shares are paid in order, each from what the earlier ones have left.
+    """
+
+    account: AccountRef
+    kind: Literal["percent", "amount"]
+    size: Decimal | str
+
+    @staticmethod
+    def percent(account: AccountRef, percent: Decimal | str | int) -> Share:
+        """A percentage of what was collected, rounded down: 0 to 100, with up to six decimals."""
+        return Share(account, "percent", str(percent) if isinstance(percent, int) else percent)
+
+    @staticmethod
+    def amount(account: AccountRef, amount: Money) -> Share:
+        """At most this amount."""
+        return Share(account, "amount", amount)
 
 
 class LegOptions(TypedDict, total=False):
@@ -81,6 +103,8 @@ class LegOptions(TypedDict, total=False):
     risk_decline: str
     incurred: bool
     suspense_account: AccountRef
+    shares: Sequence[Share]
+    payee_bears: bool
 
 
 @dataclass(frozen=True)
@@ -108,6 +132,7 @@ class Leg:
     fallback_accounts: Sequence[AccountRef] = ()
     """For a transfer: the accounts that pay, in order, what the debit account cannot."""
     on_shortfall: OnShortfall = "decline"
+    """A settlement does not decline: by default, it collects."""
     cash_only: bool = False
     """Spend no granted credit."""
     include_balances: bool = False
@@ -120,6 +145,10 @@ class Leg:
     """Book a transfer, settlement or refund in full despite limits, freezes and closures. Needs ``record_debt``."""
     suspense_account: AccountRef = ""
     """For a transfer: the account that receives the amount if the credit account cannot."""
+    shares: Sequence[Share] = ()
+    """For a transfer, capture or settlement: up to 16. Not with ``fallback_accounts`` or ``suspense_account``."""
+    payee_bears: bool = False
+    """For a refund: the payee pays all of it. Otherwise the payment's shares come back in proportion."""
 
     @staticmethod
     def transfer(debit: AccountRef, credit: AccountRef, amount: Money, **options: Unpack[LegOptions]) -> Leg:
@@ -140,7 +169,10 @@ class Leg:
 
     @staticmethod
     def settle(hold_id: Id | str | ByKey, amount: Money, **options: Unpack[LegOptions]) -> Leg:
-        """Charges the actual cost, which may exceed the hold. The hold may have expired."""
+        """Charges the actual cost from the hold, which may have expired, then from free funds.
+
+        What they do not cover is the ``draw.shortfall`` of the result's movement.
+        """
         return Leg("settle", original_id=hold_id, amount=amount, **options)
 
     @staticmethod
@@ -150,7 +182,7 @@ class Leg:
 
     @staticmethod
     def refund(transfer_id: Id | str | ByKey, amount: Money | None = None, **options: Unpack[LegOptions]) -> Leg:
-        """Returns money that a transfer, capture or settlement moved, by default all that remains."""
+        """Returns money of a payment, named by its charge, hold or settlement. By default, all that remains."""
         return Leg("refund", original_id=transfer_id, amount=amount, **options)
 
 
@@ -235,6 +267,8 @@ class Movement:
     """As in TransferView."""
     suspended: bool = False
     """The amount went to the suspense account."""
+    is_share: bool = False
+    """It pays a share, or takes one back."""
 
 
 @dataclass(frozen=True)
@@ -254,23 +288,25 @@ class TransactionResult(Result):
     """The result of a transaction."""
 
     transfer_ids: list[int]
-    """With ``ok``: one per leg, each followed by those of its fallback accounts or its cost above the hold.
-    A refund of sold credit has a second transfer too."""
+    """With ``ok``: one per leg, each followed by those of its fallback accounts or shares.
+    A refund follows the shares that it takes back. A refund of sold credit has a second transfer."""
     failed_leg: int | None
     timestamp: int
     balances: Sequence[AccountBalance] = ()
     """With ``include_balances``: the accounts that the caller may read. A decline has its debit account."""
     movements: Sequence[Movement] = ()
     """One per transfer, with ``include_balances``, ``fallback_accounts``, ``on_shortfall``, ``incurred``,
-    ``suspense_account`` or a settlement."""
+    ``suspense_account``, ``shares`` or a settlement."""
     exceeded_limit: SpendingLimit | None = None
     """The limit that caused ``exceeds_credits``, if one did."""
     is_edge_payment: bool = False
     """A lookup found an edge payment with this key. No transaction has used the key."""
+    cause: str = ""
+    """With a decline: ``funds``, ``unusable_credit``, ``limit``, ``freeze``, ``closure`` or empty."""
 
     def _decline(self) -> FarthingError:
         error = declined(self.status, self.failed_leg)
-        error.result, error.exceeded_limit = self, self.exceeded_limit
+        error.result, error.exceeded_limit, error.cause = self, self.exceeded_limit, self.cause
         return error
 
 
@@ -340,7 +376,7 @@ class TransferView:
     draw: Draw | None = None
     """None if it moved only cash, and in full."""
     has_key: bool = False
-    """It has a key, even if only its sender sees it."""
+    """It has a key, even if the caller is outside its key space and cannot see it."""
     spender: str = ""
     """The label that it or its original was spent under, if the caller may read the wallet."""
     transaction_id: int | None = None
@@ -351,6 +387,8 @@ class TransferView:
     """As in AccountView."""
     credit_account_label: str = ""
     payout_id: int | None = None
+    share_of: int | None = None
+    """For a share: the transfer that collected it."""
 
 
 @dataclass(frozen=True)

@@ -13,12 +13,15 @@ from ._waiting import BLOCKING, blocking, iterating
 from .books import BookCalls
 from .lifecycle import LifecycleCalls
 from .lookups import LookupCalls
+from .payments import PaymentCalls
 from .risk import RiskCalls
 from .streams import StreamCalls
 from .wallets import WalletCalls
 
 
-class AsyncClient(WalletCalls, StreamCalls, LifecycleCalls, BookCalls, LookupCalls, RiskCalls, QueryCalls):
+class AsyncClient(
+    WalletCalls, StreamCalls, LifecycleCalls, BookCalls, LookupCalls, PaymentCalls, RiskCalls, QueryCalls
+):
     """The asyncio form of Client, with the same arguments and methods. A cancelled write may still be applied."""
 
     async def __aenter__(self) -> AsyncClient:
@@ -104,6 +107,7 @@ class Client:
     get_transactions = blocking(AsyncClient.get_transactions)
     get_accounts = blocking(AsyncClient.get_accounts)
     get_transfers = blocking(AsyncClient.get_transfers)
+    get_payment = blocking(AsyncClient.get_payment)
 
     list_accounts_page = blocking(AsyncClient.list_accounts_page)
     list_accounts = iterating(AsyncClient.list_accounts)

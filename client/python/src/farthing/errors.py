@@ -82,6 +82,7 @@ class FieldViolation:
 class Refused(FarthingError):
     """The request was invalid or not permitted. Nothing was applied, and the call used no key.
 
+    A keyed write that names a missing or closed account is invalid.
     As the ``refusal`` of a result, the reason ``ARCHIVED`` means that an earlier call applied the key.
     """
 
@@ -119,6 +120,8 @@ class Declined(FarthingError):
     """For a transaction or a wallet change: its result, with ``balances`` and ``exceeded_limit``."""
     exceeded_limit: SpendingLimit | None = None
     """For a transaction or a stream change: the limit that caused ``exceeds_credits``, if one did."""
+    cause: str = ""
+    """For a transaction: ``funds``, ``unusable_credit``, ``limit``, ``freeze``, ``closure`` or empty."""
 
     def __init__(self, status: str, failed_leg: int | None) -> None:
         super().__init__(status, failed_leg)
@@ -127,7 +130,8 @@ class Declined(FarthingError):
         self.failed_leg = failed_leg
 
     def __str__(self) -> str:
-        return self.status if self.failed_leg is None else f"leg {self.failed_leg}: {self.status}"
+        text = f"{self.status} ({self.cause})" if self.cause else self.status
+        return text if self.failed_leg is None else f"leg {self.failed_leg}: {text}"
 
 
 class KeyConflict(Declined):

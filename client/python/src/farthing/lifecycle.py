@@ -97,12 +97,16 @@ class LifecycleCalls(BillingCalls, ReportCalls):
         key: str,
         original_id: Id | str | ByKey,
         *,
+        incurred: bool = False,
         description: str = "",
         metadata: Mapping[str, str] | None = None,
         deadline_s: float | None = None,
     ) -> TransactionResult:
-        """Refunds what remains of a transaction, given its key or any transfer id. Raises as ``transact`` does."""
-        request = pb.TransactionRefund(key=key, description=description, metadata=metadata)
+        """Refunds what remains of a transaction, given its key or any transfer id. Raises as ``transact`` does.
+
+        ``incurred`` applies to every refund, as in Leg.
+        """
+        request = pb.TransactionRefund(key=key, incurred=incurred, description=description, metadata=metadata)
         if not isinstance(original_id, ByKey):
             request.original_id = wire.reference(original_id)
         elif original_id.index is None:

@@ -38,6 +38,8 @@ class DeclineView:
     balance: AccountBalance | None
     """At that time."""
     exceeded_limit: SpendingLimit | None
+    cause: str = ""
+    """As in TransactionResult."""
 
 
 @dataclass(frozen=True)
@@ -48,7 +50,7 @@ class TransactionView:
     status: str
     timestamp: int
     key: str
-    """Shown to its sender and with ``support``, as is the client."""
+    """Shown within its key space and with ``support``, as is the client."""
     client: str
     description: str
     metadata: dict[str, str]
@@ -58,7 +60,7 @@ class TransactionView:
 
 @dataclass(frozen=True)
 class FoundTransactions:
-    """The uses of a key. Only the client that sent a key can safely send it again."""
+    """The uses of a key. Only a client in the key space of its sender can safely send it again."""
 
     transactions: list[TransactionView]
     searched: str

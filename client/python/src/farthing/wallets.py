@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import datetime, timedelta
 from decimal import Decimal
@@ -38,7 +38,9 @@ class GrantCredit:
     priority: int | None = None
     """0 to 100, and 50 by default. Lower numbers are spent first."""
     payee: AccountRef | None = None
-    """The only account that the credit may pay."""
+    """What the credit may pay: an account, or a name prefix such as ``revenue:``. This or ``payees`` is required."""
+    payees: Sequence[AccountRef] = ()
+    """Further accounts and prefixes; at most 8 with ``payee``."""
     description: str = ""
     metadata: Mapping[str, str] = field(default_factory=dict)
     remainder_to: AccountRef | None = None
@@ -78,16 +80,16 @@ class SetLimit:
 
 @dataclass(frozen=True)
 class SetAlert:
-    """Emits ``wallet.low_balance`` when funds fall below the threshold. ``"0"`` removes the alert."""
+    """Emits ``wallet.low_balance`` when posted funds plus the overdraft limit fall below the threshold.
+
+    A threshold of ``"0"`` removes the alert.
+    """
 
     key: str
     account: AccountRef
     below: Money
     rearm_at: Money | None = None
-    """Funds must reach this before the next event. By default, a fifth above the threshold."""
-    _: KW_ONLY
-    ignore_holds: bool = False
-    """Count held funds too, so that a hold alone causes no event. ``rearm_at`` then defaults to ``below``."""
+    """Funds must reach this before the next event. By default, the threshold."""
 
 
 WalletChange = GrantCredit | RevokeCredit | SetLimit | SetAlert
@@ -105,8 +107,11 @@ class CreditGrant:
     expires_at: int | None
     priority: int
     payee_id: int | None
+    """The account, if the grant may pay exactly one."""
     remainder_to_id: int | None = None
     """None if the remainder returns to the account that funded the grant."""
+    payees: Sequence[str] = ()
+    """All that it may pay: account ids as UUID text, and name prefixes. If empty, any account."""
 
 
 @dataclass(frozen=True)
@@ -116,7 +121,6 @@ class LowBalanceAlert:
     below: Decimal
     rearm_at: Decimal
     is_low: bool
-    ignore_holds: bool = False
 
 
 @dataclass(frozen=True)
@@ -195,6 +199,7 @@ def _change_to(change: WalletChange) -> pb.WalletChange:
                 expires_in_s=change.expires_in_s,
                 priority=change.priority,
                 payee=wire.selector(change.payee),
+                payees=[wire.selector(payee) for payee in wire.several(change.payees)],
                 remainder_to=_optional_account(change.remainder_to, "remainder_to"),
                 suspense_account=_optional_account(change.suspense_account, "suspense_account"),
             )
@@ -205,11 +210,7 @@ def _change_to(change: WalletChange) -> pb.WalletChange:
         case SetLimit():
             message = pb.WalletChange(limit=_limit_to(change))
         case SetAlert():
-            alert = pb.LowBalanceAlert(
-                below=wire.money_to(change.below),
-                rearm_at=wire.money_to(change.rearm_at),
-                ignore_holds=change.ignore_holds,
-            )
+            alert = pb.LowBalanceAlert(below=wire.money_to(change.below), rearm_at=wire.money_to(change.rearm_at))
             message = pb.WalletChange(alert=alert)
         case _:
             raise TypeError(f"expected GrantCredit, RevokeCredit, SetLimit or SetAlert, not {type(change).__name__}")

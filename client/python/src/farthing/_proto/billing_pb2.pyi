@@ -196,8 +196,18 @@ class RiskDecline(_message.Message):
     amount: str
     def __init__(self, status: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
 
+class Share(_message.Message):
+    __slots__ = ("account", "percent", "amount")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    PERCENT_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    percent: str
+    amount: str
+    def __init__(self, account: _Optional[str] = ..., percent: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
+
 class Leg(_message.Message):
-    __slots__ = ("kind", "risk_decline", "debit_account", "credit_account", "amount", "original_id", "code", "timeout_s", "ledger", "user_data_128", "user_data_64", "user_data_32", "controlling_payee", "fallback_accounts", "on_shortfall", "cash_only", "settle", "spender", "include_balances", "incurred", "suspense_account", "original_key", "original_index")
+    __slots__ = ("kind", "risk_decline", "debit_account", "credit_account", "amount", "original_id", "code", "timeout_s", "ledger", "user_data_128", "user_data_64", "user_data_32", "controlling_payee", "fallback_accounts", "on_shortfall", "cash_only", "settle", "spender", "include_balances", "incurred", "suspense_account", "original_key", "original_index", "shares", "payee_bears")
     KIND_FIELD_NUMBER: _ClassVar[int]
     RISK_DECLINE_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -221,6 +231,8 @@ class Leg(_message.Message):
     SUSPENSE_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     ORIGINAL_KEY_FIELD_NUMBER: _ClassVar[int]
     ORIGINAL_INDEX_FIELD_NUMBER: _ClassVar[int]
+    SHARES_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_BEARS_FIELD_NUMBER: _ClassVar[int]
     kind: LegKind
     risk_decline: RiskDecline
     debit_account: str
@@ -244,7 +256,9 @@ class Leg(_message.Message):
     suspense_account: str
     original_key: str
     original_index: int
-    def __init__(self, kind: _Optional[_Union[LegKind, str]] = ..., risk_decline: _Optional[_Union[RiskDecline, _Mapping]] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., original_id: _Optional[str] = ..., code: _Optional[int] = ..., timeout_s: _Optional[int] = ..., ledger: _Optional[int] = ..., user_data_128: _Optional[str] = ..., user_data_64: _Optional[int] = ..., user_data_32: _Optional[int] = ..., controlling_payee: _Optional[str] = ..., fallback_accounts: _Optional[_Iterable[str]] = ..., on_shortfall: _Optional[_Union[OnShortfall, str]] = ..., cash_only: bool = ..., settle: bool = ..., spender: _Optional[str] = ..., include_balances: bool = ..., incurred: bool = ..., suspense_account: _Optional[str] = ..., original_key: _Optional[str] = ..., original_index: _Optional[int] = ...) -> None: ...
+    shares: _containers.RepeatedCompositeFieldContainer[Share]
+    payee_bears: bool
+    def __init__(self, kind: _Optional[_Union[LegKind, str]] = ..., risk_decline: _Optional[_Union[RiskDecline, _Mapping]] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., original_id: _Optional[str] = ..., code: _Optional[int] = ..., timeout_s: _Optional[int] = ..., ledger: _Optional[int] = ..., user_data_128: _Optional[str] = ..., user_data_64: _Optional[int] = ..., user_data_32: _Optional[int] = ..., controlling_payee: _Optional[str] = ..., fallback_accounts: _Optional[_Iterable[str]] = ..., on_shortfall: _Optional[_Union[OnShortfall, str]] = ..., cash_only: bool = ..., settle: bool = ..., spender: _Optional[str] = ..., include_balances: bool = ..., incurred: bool = ..., suspense_account: _Optional[str] = ..., original_key: _Optional[str] = ..., original_index: _Optional[int] = ..., shares: _Optional[_Iterable[_Union[Share, _Mapping]]] = ..., payee_bears: bool = ...) -> None: ...
 
 class Transaction(_message.Message):
     __slots__ = ("key", "legs", "description", "metadata")
@@ -274,7 +288,7 @@ class CreateTransactionsRequest(_message.Message):
     def __init__(self, transactions: _Optional[_Iterable[_Union[Transaction, _Mapping]]] = ..., include_transfers: bool = ...) -> None: ...
 
 class TransactionResult(_message.Message):
-    __slots__ = ("status", "replayed", "refusal", "failed_leg", "timestamp", "transfer_ids", "transfers", "balances", "movements", "exceeded_limit", "is_edge_payment")
+    __slots__ = ("status", "replayed", "refusal", "failed_leg", "timestamp", "transfer_ids", "transfers", "balances", "movements", "exceeded_limit", "is_edge_payment", "cause")
     STATUS_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     REFUSAL_FIELD_NUMBER: _ClassVar[int]
@@ -286,6 +300,7 @@ class TransactionResult(_message.Message):
     MOVEMENTS_FIELD_NUMBER: _ClassVar[int]
     EXCEEDED_LIMIT_FIELD_NUMBER: _ClassVar[int]
     IS_EDGE_PAYMENT_FIELD_NUMBER: _ClassVar[int]
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
     status: str
     replayed: bool
     refusal: _common_pb2.Refusal
@@ -297,7 +312,8 @@ class TransactionResult(_message.Message):
     movements: _containers.RepeatedCompositeFieldContainer[Movement]
     exceeded_limit: SpendingLimit
     is_edge_payment: bool
-    def __init__(self, status: _Optional[str] = ..., replayed: bool = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., failed_leg: _Optional[int] = ..., timestamp: _Optional[int] = ..., transfer_ids: _Optional[_Iterable[str]] = ..., transfers: _Optional[_Iterable[_Union[_transfers_pb2.Transfer, _Mapping]]] = ..., balances: _Optional[_Iterable[_Union[AccountBalance, _Mapping]]] = ..., movements: _Optional[_Iterable[_Union[Movement, _Mapping]]] = ..., exceeded_limit: _Optional[_Union[SpendingLimit, _Mapping]] = ..., is_edge_payment: bool = ...) -> None: ...
+    cause: str
+    def __init__(self, status: _Optional[str] = ..., replayed: bool = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., failed_leg: _Optional[int] = ..., timestamp: _Optional[int] = ..., transfer_ids: _Optional[_Iterable[str]] = ..., transfers: _Optional[_Iterable[_Union[_transfers_pb2.Transfer, _Mapping]]] = ..., balances: _Optional[_Iterable[_Union[AccountBalance, _Mapping]]] = ..., movements: _Optional[_Iterable[_Union[Movement, _Mapping]]] = ..., exceeded_limit: _Optional[_Union[SpendingLimit, _Mapping]] = ..., is_edge_payment: bool = ..., cause: _Optional[str] = ...) -> None: ...
 
 class AccountBalance(_message.Message):
     __slots__ = ("account_id", "name", "balance", "held")
@@ -332,18 +348,20 @@ class GrantPart(_message.Message):
     def __init__(self, grant_id: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
 
 class Movement(_message.Message):
-    __slots__ = ("transfer_id", "amount", "draw", "spender", "suspended")
+    __slots__ = ("transfer_id", "amount", "draw", "spender", "suspended", "is_share")
     TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     DRAW_FIELD_NUMBER: _ClassVar[int]
     SPENDER_FIELD_NUMBER: _ClassVar[int]
     SUSPENDED_FIELD_NUMBER: _ClassVar[int]
+    IS_SHARE_FIELD_NUMBER: _ClassVar[int]
     transfer_id: str
     amount: str
     draw: Draw
     spender: str
     suspended: bool
-    def __init__(self, transfer_id: _Optional[str] = ..., amount: _Optional[str] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., spender: _Optional[str] = ..., suspended: bool = ...) -> None: ...
+    is_share: bool
+    def __init__(self, transfer_id: _Optional[str] = ..., amount: _Optional[str] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., spender: _Optional[str] = ..., suspended: bool = ..., is_share: bool = ...) -> None: ...
 
 class SpendingLimit(_message.Message):
     __slots__ = ("spender", "period", "amount", "spent", "remaining", "resets_at")
@@ -384,7 +402,7 @@ class Hold(_message.Message):
     def __init__(self, state: _Optional[_Union[HoldState, str]] = ..., resolved_by: _Optional[str] = ..., posted_amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., payee_controls: bool = ...) -> None: ...
 
 class TransferView(_message.Message):
-    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key", "spender", "transaction_id", "label", "debit_account_label", "credit_account_label", "payout_id")
+    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key", "spender", "transaction_id", "label", "debit_account_label", "credit_account_label", "payout_id", "share_of")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -412,6 +430,7 @@ class TransferView(_message.Message):
     DEBIT_ACCOUNT_LABEL_FIELD_NUMBER: _ClassVar[int]
     CREDIT_ACCOUNT_LABEL_FIELD_NUMBER: _ClassVar[int]
     PAYOUT_ID_FIELD_NUMBER: _ClassVar[int]
+    SHARE_OF_FIELD_NUMBER: _ClassVar[int]
     transfer: _transfers_pb2.Transfer
     kind: LegKind
     debit_account_name: str
@@ -432,7 +451,8 @@ class TransferView(_message.Message):
     debit_account_label: str
     credit_account_label: str
     payout_id: str
-    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ..., spender: _Optional[str] = ..., transaction_id: _Optional[str] = ..., label: _Optional[str] = ..., debit_account_label: _Optional[str] = ..., credit_account_label: _Optional[str] = ..., payout_id: _Optional[str] = ...) -> None: ...
+    share_of: str
+    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ..., spender: _Optional[str] = ..., transaction_id: _Optional[str] = ..., label: _Optional[str] = ..., debit_account_label: _Optional[str] = ..., credit_account_label: _Optional[str] = ..., payout_id: _Optional[str] = ..., share_of: _Optional[str] = ...) -> None: ...
 
 class GetRequest(_message.Message):
     __slots__ = ("references", "consistency")
@@ -623,7 +643,9 @@ class IdentifyRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class IdentifyReply(_message.Message):
-    __slots__ = ("principal",)
+    __slots__ = ("principal", "key_space")
     PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
+    KEY_SPACE_FIELD_NUMBER: _ClassVar[int]
     principal: str
-    def __init__(self, principal: _Optional[str] = ...) -> None: ...
+    key_space: str
+    def __init__(self, principal: _Optional[str] = ..., key_space: _Optional[str] = ...) -> None: ...

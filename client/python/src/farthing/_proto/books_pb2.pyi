@@ -328,6 +328,97 @@ class FoundTransactions(_message.Message):
     searched: str
     def __init__(self, transactions: _Optional[_Iterable[_Union[TransactionView, _Mapping]]] = ..., searched: _Optional[str] = ...) -> None: ...
 
+class PaymentView(_message.Message):
+    __slots__ = ("id", "status", "key", "client", "description", "metadata", "payer_id", "payer_name", "payee_id", "payee_name", "currency", "held", "charged", "paid_by_credit", "shared", "refunded", "shortfall", "debt", "shares", "timeline", "decline")
+    class MetadataEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    ID_FIELD_NUMBER: _ClassVar[int]
+    STATUS_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    CLIENT_FIELD_NUMBER: _ClassVar[int]
+    DESCRIPTION_FIELD_NUMBER: _ClassVar[int]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
+    PAYER_ID_FIELD_NUMBER: _ClassVar[int]
+    PAYER_NAME_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_ID_FIELD_NUMBER: _ClassVar[int]
+    PAYEE_NAME_FIELD_NUMBER: _ClassVar[int]
+    CURRENCY_FIELD_NUMBER: _ClassVar[int]
+    HELD_FIELD_NUMBER: _ClassVar[int]
+    CHARGED_FIELD_NUMBER: _ClassVar[int]
+    PAID_BY_CREDIT_FIELD_NUMBER: _ClassVar[int]
+    SHARED_FIELD_NUMBER: _ClassVar[int]
+    REFUNDED_FIELD_NUMBER: _ClassVar[int]
+    SHORTFALL_FIELD_NUMBER: _ClassVar[int]
+    DEBT_FIELD_NUMBER: _ClassVar[int]
+    SHARES_FIELD_NUMBER: _ClassVar[int]
+    TIMELINE_FIELD_NUMBER: _ClassVar[int]
+    DECLINE_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    status: str
+    key: str
+    client: str
+    description: str
+    metadata: _containers.ScalarMap[str, str]
+    payer_id: str
+    payer_name: str
+    payee_id: str
+    payee_name: str
+    currency: str
+    held: str
+    charged: str
+    paid_by_credit: str
+    shared: str
+    refunded: str
+    shortfall: str
+    debt: str
+    shares: _containers.RepeatedCompositeFieldContainer[PaymentShare]
+    timeline: _containers.RepeatedCompositeFieldContainer[PaymentStep]
+    decline: DeclineView
+    def __init__(self, id: _Optional[str] = ..., status: _Optional[str] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., payer_id: _Optional[str] = ..., payer_name: _Optional[str] = ..., payee_id: _Optional[str] = ..., payee_name: _Optional[str] = ..., currency: _Optional[str] = ..., held: _Optional[str] = ..., charged: _Optional[str] = ..., paid_by_credit: _Optional[str] = ..., shared: _Optional[str] = ..., refunded: _Optional[str] = ..., shortfall: _Optional[str] = ..., debt: _Optional[str] = ..., shares: _Optional[_Iterable[_Union[PaymentShare, _Mapping]]] = ..., timeline: _Optional[_Iterable[_Union[PaymentStep, _Mapping]]] = ..., decline: _Optional[_Union[DeclineView, _Mapping]] = ...) -> None: ...
+
+class PaymentShare(_message.Message):
+    __slots__ = ("account_id", "account_name", "amount", "refunded")
+    ACCOUNT_ID_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNT_NAME_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    REFUNDED_FIELD_NUMBER: _ClassVar[int]
+    account_id: str
+    account_name: str
+    amount: str
+    refunded: str
+    def __init__(self, account_id: _Optional[str] = ..., account_name: _Optional[str] = ..., amount: _Optional[str] = ..., refunded: _Optional[str] = ...) -> None: ...
+
+class PaymentStep(_message.Message):
+    __slots__ = ("kind", "timestamp", "amount", "transfer_id", "key", "client", "description")
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    TRANSFER_ID_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    CLIENT_FIELD_NUMBER: _ClassVar[int]
+    DESCRIPTION_FIELD_NUMBER: _ClassVar[int]
+    kind: str
+    timestamp: int
+    amount: str
+    transfer_id: str
+    key: str
+    client: str
+    description: str
+    def __init__(self, kind: _Optional[str] = ..., timestamp: _Optional[int] = ..., amount: _Optional[str] = ..., transfer_id: _Optional[str] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., description: _Optional[str] = ...) -> None: ...
+
+class FoundPayments(_message.Message):
+    __slots__ = ("payments", "searched")
+    PAYMENTS_FIELD_NUMBER: _ClassVar[int]
+    SEARCHED_FIELD_NUMBER: _ClassVar[int]
+    payments: _containers.RepeatedCompositeFieldContainer[PaymentView]
+    searched: str
+    def __init__(self, payments: _Optional[_Iterable[_Union[PaymentView, _Mapping]]] = ..., searched: _Optional[str] = ...) -> None: ...
+
 class ListDeclinesRequest(_message.Message):
     __slots__ = ("account", "range", "page", "consistency")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -341,7 +432,7 @@ class ListDeclinesRequest(_message.Message):
     def __init__(self, account: _Optional[str] = ..., range: _Optional[_Union[ReportRange, _Mapping]] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class DeclineView(_message.Message):
-    __slots__ = ("transaction_id", "timestamp", "status", "reason", "key", "client", "description", "spender", "amount", "currency", "debit_account_id", "debit_account_name", "credit_account_id", "credit_account_name", "balance", "exceeded_limit")
+    __slots__ = ("transaction_id", "timestamp", "status", "reason", "key", "client", "description", "spender", "amount", "currency", "debit_account_id", "debit_account_name", "credit_account_id", "credit_account_name", "balance", "exceeded_limit", "cause")
     TRANSACTION_ID_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
@@ -358,6 +449,7 @@ class DeclineView(_message.Message):
     CREDIT_ACCOUNT_NAME_FIELD_NUMBER: _ClassVar[int]
     BALANCE_FIELD_NUMBER: _ClassVar[int]
     EXCEEDED_LIMIT_FIELD_NUMBER: _ClassVar[int]
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
     transaction_id: str
     timestamp: int
     status: str
@@ -374,7 +466,8 @@ class DeclineView(_message.Message):
     credit_account_name: str
     balance: _billing_pb2.AccountBalance
     exceeded_limit: _billing_pb2.SpendingLimit
-    def __init__(self, transaction_id: _Optional[str] = ..., timestamp: _Optional[int] = ..., status: _Optional[str] = ..., reason: _Optional[str] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., description: _Optional[str] = ..., spender: _Optional[str] = ..., amount: _Optional[str] = ..., currency: _Optional[str] = ..., debit_account_id: _Optional[str] = ..., debit_account_name: _Optional[str] = ..., credit_account_id: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., balance: _Optional[_Union[_billing_pb2.AccountBalance, _Mapping]] = ..., exceeded_limit: _Optional[_Union[_billing_pb2.SpendingLimit, _Mapping]] = ...) -> None: ...
+    cause: str
+    def __init__(self, transaction_id: _Optional[str] = ..., timestamp: _Optional[int] = ..., status: _Optional[str] = ..., reason: _Optional[str] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., description: _Optional[str] = ..., spender: _Optional[str] = ..., amount: _Optional[str] = ..., currency: _Optional[str] = ..., debit_account_id: _Optional[str] = ..., debit_account_name: _Optional[str] = ..., credit_account_id: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., balance: _Optional[_Union[_billing_pb2.AccountBalance, _Mapping]] = ..., exceeded_limit: _Optional[_Union[_billing_pb2.SpendingLimit, _Mapping]] = ..., cause: _Optional[str] = ...) -> None: ...
 
 class DeclinePage(_message.Message):
     __slots__ = ("declines", "next_page_token")

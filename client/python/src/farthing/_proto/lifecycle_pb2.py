@@ -28,7 +28,7 @@ from farthing._proto import queries_pb2 as farthing_dot_v1_dot_queries__pb2
 from farthing._proto import streams_pb2 as farthing_dot_v1_dot_streams__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x66\x61rthing/v1/lifecycle.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\x1a\x18\x66\x61rthing/v1/common.proto\x1a\x19\x66\x61rthing/v1/queries.proto\x1a\x19\x66\x61rthing/v1/streams.proto\"\xf7\x01\n\x12\x41\x63\x63ountStateChange\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x0f\n\x07\x61\x63\x63ount\x18\x02 \x01(\t\x12*\n\x06\x61\x63tion\x18\x03 \x01(\x0e\x32\x1a.farthing.v1.AccountAction\x12\x10\n\x08sweep_to\x18\x04 \x01(\t\x12\x13\n\x0b\x64\x65scription\x18\x05 \x01(\t\x12?\n\x08metadata\x18\x06 \x03(\x0b\x32-.farthing.v1.AccountStateChange.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\xd1\x01\n\x11TransactionRefund\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x13\n\x0boriginal_id\x18\x02 \x01(\t\x12\x13\n\x0b\x64\x65scription\x18\x03 \x01(\t\x12>\n\x08metadata\x18\x04 \x03(\x0b\x32,.farthing.v1.TransactionRefund.MetadataEntry\x12\x14\n\x0coriginal_key\x18\x05 \x01(\t\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\xcd\x01\n\x14ListStatementRequest\x12+\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x1b.farthing.v1.TransferFilter\x12\x13\n\x0bposted_only\x18\x02 \x01(\x08\x12&\n\x04page\x18\x03 \x01(\x0b\x32\x18.farthing.v1.PageRequest\x12-\n\x0b\x63onsistency\x18\x04 \x01(\x0b\x32\x18.farthing.v1.Consistency\x12\x1c\n\x14include_reservations\x18\x05 \x01(\x08\"\x86\x01\n\x10StatementSummary\x12\x17\n\x0fopening_balance\x18\x01 \x01(\t\x12\x0e\n\x06\x64\x65\x62its\x18\x02 \x01(\t\x12\x0f\n\x07\x63redits\x18\x03 \x01(\t\x12\x17\n\x0f\x63losing_balance\x18\x04 \x01(\t\x12\x10\n\x08\x63urrency\x18\x05 \x01(\t\x12\r\n\x05scale\x18\x06 \x01(\r\"\x99\x01\n\rStatementPage\x12(\n\x04rows\x18\x01 \x03(\x0b\x32\x1a.farthing.v1.BalanceChange\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12.\n\x07summary\x18\x03 \x01(\x0b\x32\x1d.farthing.v1.StatementSummary\x12\x15\n\rapplied_index\x18\x04 \x01(\x04\"\x9b\x01\n\x12ListStreamsRequest\x12\x0f\n\x07\x61\x63\x63ount\x18\x01 \x01(\t\x12\r\n\x05state\x18\x02 \x01(\t\x12\x0e\n\x06ledger\x18\x03 \x01(\r\x12&\n\x04page\x18\x04 \x01(\x0b\x32\x18.farthing.v1.PageRequest\x12-\n\x0b\x63onsistency\x18\x05 \x01(\x0b\x32\x18.farthing.v1.Consistency\"\x9c\x01\n\x12ListPayoutsRequest\x12\x0f\n\x07\x61\x63\x63ount\x18\x01 \x01(\t\x12\x0e\n\x06status\x18\x02 \x01(\t\x12\x0e\n\x06ledger\x18\x03 \x01(\r\x12&\n\x04page\x18\x04 \x01(\x0b\x32\x18.farthing.v1.PageRequest\x12-\n\x0b\x63onsistency\x18\x05 \x01(\x0b\x32\x18.farthing.v1.Consistency\"\xb9\x02\n\nPayoutView\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0e\n\x06status\x18\x02 \x01(\t\x12\x18\n\x10\x64\x65\x62it_account_id\x18\x03 \x01(\t\x12\x0e\n\x06ledger\x18\x04 \x01(\r\x12\x0e\n\x06\x61mount\x18\x05 \x01(\t\x12\x10\n\x08\x63urrency\x18\x06 \x01(\t\x12\r\n\x05scale\x18\x07 \x01(\r\x12\x12\n\npayee_name\x18\x08 \x01(\t\x12\x15\n\rpayee_account\x18\t \x01(\t\x12\x12\n\nremittance\x18\n \x01(\t\x12\x11\n\ttimestamp\x18\x0b \x01(\x04\x12\x1a\n\x12\x64\x65\x62it_account_name\x18\x0c \x01(\t\x12\x0c\n\x04rail\x18\r \x01(\t\x12\x10\n\x08\x61ttempts\x18\x0e \x01(\r\x12\x14\n\x0clast_failure\x18\x0f \x01(\t\x12\x10\n\x08part_ids\x18\x10 \x03(\t\"f\n\nPayoutPage\x12(\n\x07payouts\x18\x01 \x03(\x0b\x32\x17.farthing.v1.PayoutView\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\x15\n\rapplied_index\x18\x03 \x01(\x04*\x9c\x01\n\rAccountAction\x12\x1e\n\x1a\x41\x43\x43OUNT_ACTION_UNSPECIFIED\x10\x00\x12\x19\n\x15\x41\x43\x43OUNT_ACTION_FREEZE\x10\x01\x12\x1b\n\x17\x41\x43\x43OUNT_ACTION_UNFREEZE\x10\x02\x12\x18\n\x14\x41\x43\x43OUNT_ACTION_CLOSE\x10\x03\x12\x19\n\x15\x41\x43\x43OUNT_ACTION_REOPEN\x10\x04\x32\x9b\x03\n\tLifecycle\x12V\n\x12\x43hangeAccountState\x12\x1f.farthing.v1.AccountStateChange\x1a\x1f.farthing.v1.TransactionResults\x12T\n\x11RefundTransaction\x12\x1e.farthing.v1.TransactionRefund\x1a\x1f.farthing.v1.TransactionResults\x12N\n\rListStatement\x12!.farthing.v1.ListStatementRequest\x1a\x1a.farthing.v1.StatementPage\x12G\n\x0bListStreams\x12\x1f.farthing.v1.ListStreamsRequest\x1a\x17.farthing.v1.StreamPage\x12G\n\x0bListPayouts\x12\x1f.farthing.v1.ListPayoutsRequest\x1a\x17.farthing.v1.PayoutPageb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x66\x61rthing/v1/lifecycle.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\x1a\x18\x66\x61rthing/v1/common.proto\x1a\x19\x66\x61rthing/v1/queries.proto\x1a\x19\x66\x61rthing/v1/streams.proto\"\xf7\x01\n\x12\x41\x63\x63ountStateChange\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x0f\n\x07\x61\x63\x63ount\x18\x02 \x01(\t\x12*\n\x06\x61\x63tion\x18\x03 \x01(\x0e\x32\x1a.farthing.v1.AccountAction\x12\x10\n\x08sweep_to\x18\x04 \x01(\t\x12\x13\n\x0b\x64\x65scription\x18\x05 \x01(\t\x12?\n\x08metadata\x18\x06 \x03(\x0b\x32-.farthing.v1.AccountStateChange.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\xe3\x01\n\x11TransactionRefund\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x13\n\x0boriginal_id\x18\x02 \x01(\t\x12\x13\n\x0b\x64\x65scription\x18\x03 \x01(\t\x12>\n\x08metadata\x18\x04 \x03(\x0b\x32,.farthing.v1.TransactionRefund.MetadataEntry\x12\x14\n\x0coriginal_key\x18\x05 \x01(\t\x12\x10\n\x08incurred\x18\x06 \x01(\x08\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\xcd\x01\n\x14ListStatementRequest\x12+\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x1b.farthing.v1.TransferFilter\x12\x13\n\x0bposted_only\x18\x02 \x01(\x08\x12&\n\x04page\x18\x03 \x01(\x0b\x32\x18.farthing.v1.PageRequest\x12-\n\x0b\x63onsistency\x18\x04 \x01(\x0b\x32\x18.farthing.v1.Consistency\x12\x1c\n\x14include_reservations\x18\x05 \x01(\x08\"\x86\x01\n\x10StatementSummary\x12\x17\n\x0fopening_balance\x18\x01 \x01(\t\x12\x0e\n\x06\x64\x65\x62its\x18\x02 \x01(\t\x12\x0f\n\x07\x63redits\x18\x03 \x01(\t\x12\x17\n\x0f\x63losing_balance\x18\x04 \x01(\t\x12\x10\n\x08\x63urrency\x18\x05 \x01(\t\x12\r\n\x05scale\x18\x06 \x01(\r\"\x99\x01\n\rStatementPage\x12(\n\x04rows\x18\x01 \x03(\x0b\x32\x1a.farthing.v1.BalanceChange\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12.\n\x07summary\x18\x03 \x01(\x0b\x32\x1d.farthing.v1.StatementSummary\x12\x15\n\rapplied_index\x18\x04 \x01(\x04\"\x9b\x01\n\x12ListStreamsRequest\x12\x0f\n\x07\x61\x63\x63ount\x18\x01 \x01(\t\x12\r\n\x05state\x18\x02 \x01(\t\x12\x0e\n\x06ledger\x18\x03 \x01(\r\x12&\n\x04page\x18\x04 \x01(\x0b\x32\x18.farthing.v1.PageRequest\x12-\n\x0b\x63onsistency\x18\x05 \x01(\x0b\x32\x18.farthing.v1.Consistency\"\x9c\x01\n\x12ListPayoutsRequest\x12\x0f\n\x07\x61\x63\x63ount\x18\x01 \x01(\t\x12\x0e\n\x06status\x18\x02 \x01(\t\x12\x0e\n\x06ledger\x18\x03 \x01(\r\x12&\n\x04page\x18\x04 \x01(\x0b\x32\x18.farthing.v1.PageRequest\x12-\n\x0b\x63onsistency\x18\x05 \x01(\x0b\x32\x18.farthing.v1.Consistency\"\xb9\x02\n\nPayoutView\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0e\n\x06status\x18\x02 \x01(\t\x12\x18\n\x10\x64\x65\x62it_account_id\x18\x03 \x01(\t\x12\x0e\n\x06ledger\x18\x04 \x01(\r\x12\x0e\n\x06\x61mount\x18\x05 \x01(\t\x12\x10\n\x08\x63urrency\x18\x06 \x01(\t\x12\r\n\x05scale\x18\x07 \x01(\r\x12\x12\n\npayee_name\x18\x08 \x01(\t\x12\x15\n\rpayee_account\x18\t \x01(\t\x12\x12\n\nremittance\x18\n \x01(\t\x12\x11\n\ttimestamp\x18\x0b \x01(\x04\x12\x1a\n\x12\x64\x65\x62it_account_name\x18\x0c \x01(\t\x12\x0c\n\x04rail\x18\r \x01(\t\x12\x10\n\x08\x61ttempts\x18\x0e \x01(\r\x12\x14\n\x0clast_failure\x18\x0f \x01(\t\x12\x10\n\x08part_ids\x18\x10 \x03(\t\"f\n\nPayoutPage\x12(\n\x07payouts\x18\x01 \x03(\x0b\x32\x17.farthing.v1.PayoutView\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\x15\n\rapplied_index\x18\x03 \x01(\x04*\x9c\x01\n\rAccountAction\x12\x1e\n\x1a\x41\x43\x43OUNT_ACTION_UNSPECIFIED\x10\x00\x12\x19\n\x15\x41\x43\x43OUNT_ACTION_FREEZE\x10\x01\x12\x1b\n\x17\x41\x43\x43OUNT_ACTION_UNFREEZE\x10\x02\x12\x18\n\x14\x41\x43\x43OUNT_ACTION_CLOSE\x10\x03\x12\x19\n\x15\x41\x43\x43OUNT_ACTION_REOPEN\x10\x04\x32\x9b\x03\n\tLifecycle\x12V\n\x12\x43hangeAccountState\x12\x1f.farthing.v1.AccountStateChange\x1a\x1f.farthing.v1.TransactionResults\x12T\n\x11RefundTransaction\x12\x1e.farthing.v1.TransactionRefund\x1a\x1f.farthing.v1.TransactionResults\x12N\n\rListStatement\x12!.farthing.v1.ListStatementRequest\x1a\x1a.farthing.v1.StatementPage\x12G\n\x0bListStreams\x12\x1f.farthing.v1.ListStreamsRequest\x1a\x17.farthing.v1.StreamPage\x12G\n\x0bListPayouts\x12\x1f.farthing.v1.ListPayoutsRequest\x1a\x17.farthing.v1.PayoutPageb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -39,30 +39,30 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_ACCOUNTSTATECHANGE_METADATAENTRY']._serialized_options = b'8\001'
   _globals['_TRANSACTIONREFUND_METADATAENTRY']._loaded_options = None
   _globals['_TRANSACTIONREFUND_METADATAENTRY']._serialized_options = b'8\001'
-  _globals['_ACCOUNTACTION']._serialized_start=1852
-  _globals['_ACCOUNTACTION']._serialized_end=2008
+  _globals['_ACCOUNTACTION']._serialized_start=1870
+  _globals['_ACCOUNTACTION']._serialized_end=2026
   _globals['_ACCOUNTSTATECHANGE']._serialized_start=152
   _globals['_ACCOUNTSTATECHANGE']._serialized_end=399
   _globals['_ACCOUNTSTATECHANGE_METADATAENTRY']._serialized_start=352
   _globals['_ACCOUNTSTATECHANGE_METADATAENTRY']._serialized_end=399
   _globals['_TRANSACTIONREFUND']._serialized_start=402
-  _globals['_TRANSACTIONREFUND']._serialized_end=611
+  _globals['_TRANSACTIONREFUND']._serialized_end=629
   _globals['_TRANSACTIONREFUND_METADATAENTRY']._serialized_start=352
   _globals['_TRANSACTIONREFUND_METADATAENTRY']._serialized_end=399
-  _globals['_LISTSTATEMENTREQUEST']._serialized_start=614
-  _globals['_LISTSTATEMENTREQUEST']._serialized_end=819
-  _globals['_STATEMENTSUMMARY']._serialized_start=822
-  _globals['_STATEMENTSUMMARY']._serialized_end=956
-  _globals['_STATEMENTPAGE']._serialized_start=959
-  _globals['_STATEMENTPAGE']._serialized_end=1112
-  _globals['_LISTSTREAMSREQUEST']._serialized_start=1115
-  _globals['_LISTSTREAMSREQUEST']._serialized_end=1270
-  _globals['_LISTPAYOUTSREQUEST']._serialized_start=1273
-  _globals['_LISTPAYOUTSREQUEST']._serialized_end=1429
-  _globals['_PAYOUTVIEW']._serialized_start=1432
-  _globals['_PAYOUTVIEW']._serialized_end=1745
-  _globals['_PAYOUTPAGE']._serialized_start=1747
-  _globals['_PAYOUTPAGE']._serialized_end=1849
-  _globals['_LIFECYCLE']._serialized_start=2011
-  _globals['_LIFECYCLE']._serialized_end=2422
+  _globals['_LISTSTATEMENTREQUEST']._serialized_start=632
+  _globals['_LISTSTATEMENTREQUEST']._serialized_end=837
+  _globals['_STATEMENTSUMMARY']._serialized_start=840
+  _globals['_STATEMENTSUMMARY']._serialized_end=974
+  _globals['_STATEMENTPAGE']._serialized_start=977
+  _globals['_STATEMENTPAGE']._serialized_end=1130
+  _globals['_LISTSTREAMSREQUEST']._serialized_start=1133
+  _globals['_LISTSTREAMSREQUEST']._serialized_end=1288
+  _globals['_LISTPAYOUTSREQUEST']._serialized_start=1291
+  _globals['_LISTPAYOUTSREQUEST']._serialized_end=1447
+  _globals['_PAYOUTVIEW']._serialized_start=1450
+  _globals['_PAYOUTVIEW']._serialized_end=1763
+  _globals['_PAYOUTPAGE']._serialized_start=1765
+  _globals['_PAYOUTPAGE']._serialized_end=1867
+  _globals['_LIFECYCLE']._serialized_start=2029
+  _globals['_LIFECYCLE']._serialized_end=2440
 # @@protoc_insertion_point(module_scope)

@@ -48,7 +48,7 @@ class AccountStateChange(_message.Message):
     def __init__(self, key: _Optional[str] = ..., account: _Optional[str] = ..., action: _Optional[_Union[AccountAction, str]] = ..., sweep_to: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class TransactionRefund(_message.Message):
-    __slots__ = ("key", "original_id", "description", "metadata", "original_key")
+    __slots__ = ("key", "original_id", "description", "metadata", "original_key", "incurred")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -61,12 +61,14 @@ class TransactionRefund(_message.Message):
     DESCRIPTION_FIELD_NUMBER: _ClassVar[int]
     METADATA_FIELD_NUMBER: _ClassVar[int]
     ORIGINAL_KEY_FIELD_NUMBER: _ClassVar[int]
+    INCURRED_FIELD_NUMBER: _ClassVar[int]
     key: str
     original_id: str
     description: str
     metadata: _containers.ScalarMap[str, str]
     original_key: str
-    def __init__(self, key: _Optional[str] = ..., original_id: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., original_key: _Optional[str] = ...) -> None: ...
+    incurred: bool
+    def __init__(self, key: _Optional[str] = ..., original_id: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., original_key: _Optional[str] = ..., incurred: bool = ...) -> None: ...
 
 class ListStatementRequest(_message.Message):
     __slots__ = ("filter", "posted_only", "page", "consistency", "include_reservations")

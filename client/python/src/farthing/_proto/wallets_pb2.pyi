@@ -42,7 +42,7 @@ class WalletChange(_message.Message):
     def __init__(self, key: _Optional[str] = ..., account: _Optional[str] = ..., grant: _Optional[_Union[NewCreditGrant, _Mapping]] = ..., revoke: _Optional[str] = ..., limit: _Optional[_Union[SpendingLimitChange, _Mapping]] = ..., alert: _Optional[_Union[LowBalanceAlert, _Mapping]] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class NewCreditGrant(_message.Message):
-    __slots__ = ("from_account", "amount", "expires_at", "expires_in_s", "priority", "payee", "remainder_to", "suspense_account", "paid_from")
+    __slots__ = ("from_account", "amount", "expires_at", "expires_in_s", "priority", "payee", "remainder_to", "suspense_account", "paid_from", "payees")
     FROM_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
@@ -52,6 +52,7 @@ class NewCreditGrant(_message.Message):
     REMAINDER_TO_FIELD_NUMBER: _ClassVar[int]
     SUSPENSE_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     PAID_FROM_FIELD_NUMBER: _ClassVar[int]
+    PAYEES_FIELD_NUMBER: _ClassVar[int]
     from_account: str
     amount: str
     expires_at: int
@@ -61,7 +62,8 @@ class NewCreditGrant(_message.Message):
     remainder_to: str
     suspense_account: str
     paid_from: str
-    def __init__(self, from_account: _Optional[str] = ..., amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., expires_in_s: _Optional[int] = ..., priority: _Optional[int] = ..., payee: _Optional[str] = ..., remainder_to: _Optional[str] = ..., suspense_account: _Optional[str] = ..., paid_from: _Optional[str] = ...) -> None: ...
+    payees: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, from_account: _Optional[str] = ..., amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., expires_in_s: _Optional[int] = ..., priority: _Optional[int] = ..., payee: _Optional[str] = ..., remainder_to: _Optional[str] = ..., suspense_account: _Optional[str] = ..., paid_from: _Optional[str] = ..., payees: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class SpendingLimitChange(_message.Message):
     __slots__ = ("period", "spender", "amount", "anchor", "utc_offset_minutes")
@@ -78,16 +80,14 @@ class SpendingLimitChange(_message.Message):
     def __init__(self, period: _Optional[str] = ..., spender: _Optional[str] = ..., amount: _Optional[str] = ..., anchor: _Optional[int] = ..., utc_offset_minutes: _Optional[int] = ...) -> None: ...
 
 class LowBalanceAlert(_message.Message):
-    __slots__ = ("below", "rearm_at", "is_low", "ignore_holds")
+    __slots__ = ("below", "rearm_at", "is_low")
     BELOW_FIELD_NUMBER: _ClassVar[int]
     REARM_AT_FIELD_NUMBER: _ClassVar[int]
     IS_LOW_FIELD_NUMBER: _ClassVar[int]
-    IGNORE_HOLDS_FIELD_NUMBER: _ClassVar[int]
     below: str
     rearm_at: str
     is_low: bool
-    ignore_holds: bool
-    def __init__(self, below: _Optional[str] = ..., rearm_at: _Optional[str] = ..., is_low: bool = ..., ignore_holds: bool = ...) -> None: ...
+    def __init__(self, below: _Optional[str] = ..., rearm_at: _Optional[str] = ..., is_low: bool = ...) -> None: ...
 
 class GetWalletRequest(_message.Message):
     __slots__ = ("account", "from_spender", "consistency")
@@ -130,7 +130,7 @@ class WalletView(_message.Message):
     def __init__(self, account_id: _Optional[str] = ..., name: _Optional[str] = ..., currency: _Optional[str] = ..., cash: _Optional[str] = ..., credit: _Optional[str] = ..., grants: _Optional[_Iterable[_Union[CreditGrant, _Mapping]]] = ..., limits: _Optional[_Iterable[_Union[_billing_pb2.SpendingLimit, _Mapping]]] = ..., next_spender: _Optional[str] = ..., alert: _Optional[_Union[LowBalanceAlert, _Mapping]] = ...) -> None: ...
 
 class CreditGrant(_message.Message):
-    __slots__ = ("id", "amount", "remaining", "held", "expires_at", "priority", "payee_id", "remainder_to_id")
+    __slots__ = ("id", "amount", "remaining", "held", "expires_at", "priority", "payee_id", "remainder_to_id", "payees")
     ID_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     REMAINING_FIELD_NUMBER: _ClassVar[int]
@@ -139,6 +139,7 @@ class CreditGrant(_message.Message):
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     PAYEE_ID_FIELD_NUMBER: _ClassVar[int]
     REMAINDER_TO_ID_FIELD_NUMBER: _ClassVar[int]
+    PAYEES_FIELD_NUMBER: _ClassVar[int]
     id: str
     amount: str
     remaining: str
@@ -147,4 +148,5 @@ class CreditGrant(_message.Message):
     priority: int
     payee_id: str
     remainder_to_id: str
-    def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ..., remaining: _Optional[str] = ..., held: _Optional[str] = ..., expires_at: _Optional[int] = ..., priority: _Optional[int] = ..., payee_id: _Optional[str] = ..., remainder_to_id: _Optional[str] = ...) -> None: ...
+    payees: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ..., remaining: _Optional[str] = ..., held: _Optional[str] = ..., expires_at: _Optional[int] = ..., priority: _Optional[int] = ..., payee_id: _Optional[str] = ..., remainder_to_id: _Optional[str] = ..., payees: _Optional[_Iterable[str]] = ...) -> None: ...
