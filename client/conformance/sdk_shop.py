@@ -47,7 +47,7 @@ class Shop:
         return dict(result)
 
     def grant(self, amount: str, **terms: Any) -> str:
-        grant = {"from_account": self.bank, "amount": amount, **terms}
+        grant = {"from_account": self.bank, "amount": amount, "payee": self.revenue, **terms}
         return str(self.change("change_wallet", account=self.wallet, grant=grant)["transfer_ids"][0])
 
     def stream(self, amount: str, rate: str = "0.000000001") -> Json:

@@ -109,6 +109,7 @@ def test_staff_find_what_another_client_sent(
     over, too_much = sdk.ok("list_declines", account=shop.wallet, size=1)
     assert (over["key"], over["spender"], over["exceeded_limit"]["period"]) == (shop.prefix + "over", "bot", "lifetime")
     assert (too_much["transaction_id"], too_much["credit_account_name"]) == (declined["id"], shop.revenue)
+    assert (over["cause"], too_much["cause"]) == ("limit", "funds")
     assert "funds" in too_much["reason"] and amounts(too_much["balance"], "balance") == [19]
     assert sdk.ok("list_declines", account=shop.wallet, range={"until": "2001-01"}) == []
 

@@ -59,6 +59,14 @@ def test_a_whole_refund_and_its_statement(sdk: Driver, shop: Shop) -> None:
     assert len(sdk.ok("list_statement", account=shop.wallet)["rows"]) == 6
 
 
+@pytest.mark.wiring
+def test_an_incurred_whole_refund_becomes_debt(sdk: Driver, shop: Shop) -> None:
+    shop.book("charge", shop.charge("5"))
+    assert sdk.ok("refund_transaction", key=shop.key(), original_id=shop.top_up)["status"] == "exceeds_credits"
+    shop.change("refund_transaction", original_id=shop.top_up, incurred=True)
+    assert shop.funds()[0] == -5
+
+
 @pytest.fixture(scope="module")
 def follower(cluster: Cluster) -> str:
     """An identity that may write nothing."""
@@ -69,8 +77,9 @@ def follower(cluster: Cluster) -> str:
 def test_a_change_with_a_lost_response_applies_once(
     sdk: Driver, shop: Shop, proxy: Proxy, cluster: Cluster, follower: str, op: str
 ) -> None:
+    grant = {"from_account": shop.bank, "amount": "5", "payee": shop.revenue}
     fields, balance = {
-        "change_wallet": ({"account": shop.wallet, "grant": {"from_account": shop.bank, "amount": "5"}}, 25),
+        "change_wallet": ({"account": shop.wallet, "grant": grant}, 25),
         "change_stream": (shop.stream("5"), 15),
         "change_account_state": ({"account": shop.wallet, "action": "close", "sweep_to": shop.bank}, 0),
         "refund_transaction": ({"original_id": shop.top_up}, 0),

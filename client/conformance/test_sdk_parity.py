@@ -103,6 +103,7 @@ def node_requests(shop: Shop, books: Books) -> dict[str, Json]:
         "Books/ListUsage": {"op": "list_usage", "accounts": wallet},
         "Books/ListJournal": {"op": "list_journal", "accounts": wallet},
         "Books/FindTransactions": {"op": "find_transaction", "id": charge},
+        "Books/FindPayments": {"op": "get_payment", "id": charge},
         "Books/ListDeclines": {"op": "list_declines", **wallet},
         "Books/FindPayout": {"op": "find_payout", "id": new_id()},
     }

@@ -71,6 +71,7 @@ def test_text_stays_text(sdk: Driver, shop: Shop, books: Books, proxied: Json, h
     assert not http_proxy.requests
     name = shop.prefix + "a+b@example"
     assert sdk.statuses("open_accounts", {"name": name, "ledger": books.ledger}) == ["ok"]
+    shop.book("earnings", shop.charge("1") | {"credit": name})
     payout = sdk.ok("payouts_create", **proxied, **shop.payout("1") | {"debit_account": name})
     assert [it["id"] for it in sdk.ok("payouts_list", **proxied, account=name)] == [payout["id"]]
     assert not sdk.call("payouts_get", **proxied, id=payout["id"] + "?").get("ok")

@@ -42,7 +42,7 @@ def rolled_back(cluster: Cluster, witness: Driver) -> Iterator[None]:
 
 
 def other_writes(shop: Shop, books: Books) -> list[Json]:
-    grant = {"from_account": shop.bank, "amount": "1"}
+    grant = {"from_account": shop.bank, "amount": "1", "payee": shop.revenue}
     return [
         {"op": "create_accounts", "items": [{"id": new_id(), "ledger": books.ledger, "code": 1}]},
         {"op": "open_accounts", "items": [{"name": shop.prefix + "new", "ledger": books.ledger}]},

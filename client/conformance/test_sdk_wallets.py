@@ -27,8 +27,8 @@ def moved(result: Json) -> list[list[Decimal]]:
 
 
 def test_grants(sdk: Driver, shop: Shop, witness: Driver) -> None:
-    late = shop.grant("5", remainder_to=shop.revenue, expires_in_s=3600)
-    early = shop.grant("1.25", priority=0, payee=shop.revenue)
+    late = shop.grant("5", remainder_to=shop.revenue, expires_in_s=3600, payees=[shop.prefix + "fees:"])
+    early = shop.grant("1.25", priority=0)
     shop.book("cash", shop.charge("4") | {"cash_only": True})
     wallet = sdk.ok("get_wallet", account=shop.wallet)
     account, revenue = sdk.ok("get_accounts", references=[shop.wallet, shop.revenue])
@@ -37,6 +37,7 @@ def test_grants(sdk: Driver, shop: Shop, witness: Driver) -> None:
         (it["id"], *amounts(it, "remaining", "priority"), it.get("payee_id") or "", it.get("remainder_to_id") or "")
         for it in wallet["grants"]
     ] == [(early, 1.25, 0, revenue["id"], ""), (late, 5, 50, "", revenue["id"])]
+    assert [set(it["payees"]) for it in wallet["grants"]] == [{revenue["id"]}, {revenue["id"], shop.prefix + "fees:"}]
 
     result = shop.send("credit", shop.charge("4") | {"spender": "agent", "include_balances": True})
     view, top_up = sdk.ok("get_transfers", references=[*result["transfer_ids"], shop.top_up])
@@ -102,13 +103,13 @@ def test_anchors(sdk: Driver, shop: Shop) -> None:
 def test_alerts(sdk: Driver, shop: Shop) -> None:
     def alert() -> list[object]:
         shown = sdk.ok("get_wallet", account=shop.wallet)["alert"]
-        return [*amounts(shown, "below", "rearm_at"), bool(shown.get("ignore_holds")), bool(shown.get("is_low"))]
+        return [*amounts(shown, "below", "rearm_at"), bool(shown.get("is_low"))]
 
-    shop.change("change_wallet", account=shop.wallet, alert={"below": "3", "ignore_holds": True})
-    assert alert() == [3, 3, True, False]
+    shop.change("change_wallet", account=shop.wallet, alert={"below": "3"})
+    assert alert() == [3, 3, False]
     shop.change("change_wallet", account=shop.wallet, alert={"below": "5", "rearm_at": "10"})
     shop.book("charge", shop.charge("16"))
-    assert alert() == [5, 10, False, True]
+    assert alert() == [5, 10, True]
     [event] = sdk.ok("decoded_events", account=shop.wallet, kinds=["wallet.low_balance"], count=1)
     assert event["kind"] == "wallet.low_balance"
 
@@ -120,7 +121,7 @@ def test_balances_in_results(shop: Shop) -> None:
         shop.wallet: [11, 3],
         shop.revenue: [9, 0],
     }
-    assert declined["status"] == "exceeds_credits"
+    assert (declined["status"], declined["cause"]) == ("exceeds_credits", "funds")
     assert [amounts(it, "balance", "held") for it in declined["balances"]] == [[11, 3]]
 
 
@@ -130,23 +131,34 @@ def test_options_for_a_shortfall(shop: Shop) -> None:
     assert (moved(fallback), len(fallback["transfer_ids"])) == ([[17, 0, 0, 0], [6, 0, 0, 0]], 2)
     shop.grant("2")
     assert moved(shop.send("collect", shop.charge("5") | {"on_shortfall": "collect"})) == [[2, 2, 3, 0]]
-    assert moved(shop.send("debt", settle | {"on_shortfall": "debt"})) == [[3, 0, 0, 0], [4, 0, 0, 4]]
+    assert moved(shop.send("debt", settle | {"on_shortfall": "debt"})) == [[7, 0, 0, 4]]
     assert moved(shop.send("incurred", shop.charge("1") | {"incurred": True})) == [[1, 0, 0, 1]]
 
 
-def test_options_for_a_frozen_wallet(sdk: Driver, shop: Shop) -> None:
+def test_options_for_a_frozen_or_closed_wallet(sdk: Driver, shop: Shop, witness: Driver) -> None:
     hold = shop.book("hold", {"kind": "hold", "debit": shop.wallet, "controlling_payee": shop.revenue, "amount": "3"})
+    assert witness.ok("get_transfers", references=[hold])[0]["hold"]["payee_controls"]
     shop.change("change_account_state", account=shop.wallet, action="freeze")
-    # Only a hold that its payee controls can be captured from a frozen payer.
     shop.book("capture", {"kind": "capture", "original": hold})
+    frozen = sdk.call("transact", item={"key": shop.key(), "legs": [shop.charge("1")]})
+    assert (frozen["error"], frozen["reason"], frozen["cause"]) == (
+        "declined",
+        "debit_account_already_closed",
+        "freeze",
+    )
+    [movement] = shop.send("refund", by_key(shop, "refund", "top-up", amount="1", incurred=True))["movements"]
+    assert (*amounts(movement, "amount"), bool(movement.get("suspended"))) == (1, False)
+
+    shop.change("change_account_state", account=shop.wallet, action="unfreeze")
+    shop.change("change_account_state", account=shop.wallet, action="close", sweep_to=shop.bank)
+    assert shop.send("closed", shop.charge("1"))["status"] == "refused"
     terms = {"amount": "25", "suspense_account": shop.revenue}
     transfer = shop.send("transfer", terms | {"kind": "transfer", "debit": shop.bank, "credit": shop.wallet})
-    grant = shop.change("change_wallet", account=shop.wallet, grant=terms | {"from_account": shop.bank})
+    terms |= {"from_account": shop.bank, "payee": shop.revenue}
+    grant = shop.change("change_wallet", account=shop.wallet, grant=terms)
     for result in (transfer, grant):
         assert [(*amounts(it, "amount"), it["suspended"]) for it in result["movements"]] == [(25, True)]
     assert amounts(sdk.ok("get_accounts", references=[shop.revenue])[0], "balance") == [53]
-    [movement] = shop.send("refund", by_key(shop, "refund", "top-up", amount="1", incurred=True))["movements"]
-    assert (*amounts(movement, "amount"), bool(movement.get("suspended"))) == (1, False)
 
 
 def test_originals_by_key(shop: Shop) -> None:
@@ -175,10 +187,11 @@ def test_a_leg_that_arrives_before_its_original_keeps_its_key(witness: Driver, b
     assert shop.funds() == (18, 18)
 
 
-def test_fallbacks_and_settlements_count_towards_the_largest_call(sdk: Driver, proxy: Proxy, books: Books) -> None:
+def test_extra_transfers_count_towards_the_largest_call(sdk: Driver, proxy: Proxy, books: Books) -> None:
     fallback = books.transaction()["legs"][0] | {"fallback_accounts": [new_id()]}
     settlement = {"kind": "capture", "original": new_id(), "amount": "1", "settle": True}
-    for leg in (fallback, settlement):
+    shared = books.transaction()["legs"][0] | {"shares": [{"account": new_id(), "percent": "1"}]}
+    for leg in (fallback, settlement, shared):
         items = [{"key": f"large-{number}", "legs": [leg]} for number in range(8189 // 3 + 1)]
         response = sdk.call("create_transactions", items=items)
         assert response["error"] == "invalid" and any(it in response["message"] for it in ("8190", "8,189")), response
