@@ -109,12 +109,13 @@ def partly_won(charge: Charge) -> list[Event]:
 def test_every_order_ends_equal_to_the_processor(shop: Shop, story, wallet: int, suspense: int) -> None:
     def run(order: tuple[int, ...]) -> tuple[int, bool, bool]:
         chance = random.Random(str(order))
-        # The wallet takes nothing from step `start` until step `end`. From -1, it has not been opened.
+        # The wallet is frozen from step `start` until step `end`. From -1, it has not been opened instead.
         start, end = sorted(chance.sample(range(-1, len(order) + 1), 2))
+        start = chance.choice([-1, start])
         customer = shop.customer() if start < 0 else shop.customer("open")
         charge, spent = Charge(customer), 0
         webhooks = story(charge)
-        is_suspended = start <= order.index(0) < end
+        is_suspended = start < 0 and order.index(0) < end
         for step in range(len(order) + 1):
             if step == start:
                 shop.change(customer, "freeze")
@@ -140,12 +141,12 @@ def test_every_order_ends_equal_to_the_processor(shop: Shop, story, wallet: int,
 
 @pytest.mark.parametrize("seed", range(4))
 def test_releases_race_with_each_other_and_with_reversals(shop: Shop, seed: int) -> None:
-    customers = [shop.customer("open", "freeze"), shop.customer("open")]
+    customers = [shop.customer("open", "close"), shop.customer("open")]
     charge = Charge(customers[0])
     webhooks = [*won_after_a_refund(charge), charge.refund(250), failing := charge.refund(70), charge.fail(failing)]
     with ThreadPoolExecutor(20) as pool:
         list(pool.map(shop.deliver, webhooks[:1] * 3))
-        shop.change(customers[0], "unfreeze")
+        shop.change(customers[0], "reopen")
         actions = [partial(shop.deliver, webhook) for webhook in webhooks * 2]
         actions += [partial(shop.release, charge, customer) for customer in customers * 2]
         random.Random(seed).shuffle(actions)
@@ -155,13 +156,13 @@ def test_releases_race_with_each_other_and_with_reversals(shop: Shop, seed: int)
 
 
 @pytest.mark.parametrize("kind", ["charge.captured", "charge.updated"])
-@pytest.mark.parametrize("changes", [["open"], ["open", "freeze"]])
+@pytest.mark.parametrize("changes", [["open"], ["open", "freeze"], ["open", "close"]])
 def test_captures_add_up_in_every_order(shop: Shop, kind: str, changes: list[str]) -> None:
     for order in permutations(range(3)):
         charge = Charge(customer := shop.customer(*changes))
         webhooks = [charge.pay(1000, kind), charge.pay(1500, kind), charge.refund(1200)]
         shop.deliver(*(webhooks[index] for index in order * 2))
-        assert shop.books(charge) == {STRIPE: -1300, SUSPENSE if "freeze" in changes else customer: 1300}, order
+        assert shop.books(charge) == {STRIPE: -1300, SUSPENSE if "close" in changes else customer: 1300}, order
 
 
 @pytest.mark.parametrize("own_refund", [1000, 2500])
@@ -189,15 +190,12 @@ def test_an_api_version_that_refunds_uncaptured_money_is_refused(shop: Shop) -> 
     assert shop.books(charge) == {STRIPE: -1000, customer: 1000}
 
 
-@pytest.mark.parametrize(
-    ("changes", "fix"), [([], "open"), (["open", "freeze"], "unfreeze"), (["open", "close"], "reopen")]
-)
+@pytest.mark.parametrize(("changes", "fix"), [([], "open"), (["open", "close"], "reopen")])
 def test_a_payment_waits_in_suspense(shop: Shop, changes: list[str], fix: str) -> None:
     charge = Charge(customer := shop.customer(*changes))
-    shop.deliver(paid := charge.pay(2500), charge.refund(400))
-    # Each decline uses a key, so these also take the payment beyond one lookup.
-    for _ in range(8):
-        assert shop.release(charge, customer).startswith("credit_account_")
+    # Each refund uses a key, so these take the payment beyond one lookup.
+    shop.deliver(paid := charge.pay(2500), *(charge.refund(50) for _ in range(8)))
+    assert shop.release(charge, customer) == "wallet_missing_or_closed"
     shop.change(customer, fix)
     shop.deliver(paid)
     assert shop.release(charge, customer, "wrong") == "invalid Authorization"

@@ -188,6 +188,10 @@ def test_repeats_and_bad_requests_charge_nothing(tmp_path: Path, monkeypatch: py
         assert customers.request("/keywords", token, call, "frozen") == {"error": "debit_account_already_closed"}
         assert funds() == (Decimal("0.008789"), 0)
 
+        stack.farthing("account", "close", "customers:team-2")
+        closed = customers.request("/keywords", customers.tokens["team-2"], call, "closed")
+        assert closed == {"error": "debit_account_already_closed"}
+
 
 def test_late_month_ends_pay_each_period_once(tmp_path: Path) -> None:
     Bank(tmp_path / "bank")

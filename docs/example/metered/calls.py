@@ -1,14 +1,14 @@
 """One paid call: score it, hold the most that it can cost, do the work, and settle the actual cost."""
 
-from decimal import ROUND_DOWN
 from os import environ
 
-from farthing import ByKey, Declined, Leg
+from farthing import ByKey, Declined, Leg, Share
 
 from .gateway import Transactions
-from .settings import CUSTOMERS, KEYWORD_PRICE, MICRO, PROVIDER, PROVIDER_SHARE, REVENUE, connect, sign
+from .settings import CUSTOMERS, KEYWORD_PRICE, PROVIDER, PROVIDER_PERCENT, REVENUE, connect, sign
 
 HOLD_TIMEOUT_S = 300
+CLOSED = "debit_account_already_closed"
 
 
 def find_keywords(words: list[str]) -> list[str]:
@@ -38,18 +38,18 @@ class Calls:
         )
         if error := held.get("error"):
             if error["status"] == 409:
-                raise Declined("monthly_limit" if "limit" in error else error["code"], None)
+                raise Declined("monthly_limit" if error.get("cause") == "limit" else error["code"], None)
+            if CLOSED in error["detail"]:
+                raise Declined(CLOSED, None)
             raise RuntimeError(f"no decision on the hold of {call}: {error['detail']}")
 
         keywords = find_keywords(words)
 
         cost = KEYWORD_PRICE * len(keywords)
-        share = (cost * PROVIDER_SHARE).quantize(MICRO, ROUND_DOWN)
         self.client.transact(
             f"settle/{call}",
-            # The work is done, so it is billed even if the hold has expired or the wallet has been frozen.
-            Leg.settle(ByKey(f"hold/{call}"), cost, incurred=True),
-            Leg.transfer(REVENUE, PROVIDER, share),
+            # The work is done, so any cost that the wallet cannot cover becomes debt.
+            Leg.settle(ByKey(f"hold/{call}"), cost, incurred=True, shares=[Share.percent(PROVIDER, PROVIDER_PERCENT)]),
             description=f"{len(keywords)} keywords",
         )
         return {"keywords": keywords, "cost": str(cost)}

@@ -7,7 +7,7 @@ import logging
 from dataclasses import dataclass
 from decimal import Decimal
 
-from farthing import Declined, KeyConflict, Leg, TransferView
+from farthing import Declined, KeyConflict, Leg, Refused, TransferView
 
 from .settings import CARD_FEES, CUSTOMERS, STRIPE, SUSPENSE, connect
 
@@ -47,7 +47,7 @@ class Payment:
         return Decimal(self.transfers[-1].metadata[name]) if self.transfers else ZERO
 
     def refundable(self, wallet: str) -> dict[int, Decimal]:
-        """What the wallet still has of each transfer. A customer with a key may have refunded some without Stripe."""
+        """What the wallet still has of each transfer. Staff may have refunded some without Stripe."""
         credits = (row for row in self.transfers if row.credit_account_name == wallet)
         return {row.id: row.amount - (row.refunded or ZERO) for row in credits}
 
@@ -62,7 +62,7 @@ class Payment:
                 self.refunds(wallet, -change) if change < 0 else [Leg.transfer(STRIPE, wallet, change, incurred=True)]
             )
         elif entry.wallet:
-            # A wallet that cannot take the money sends a payment to suspense, and declines a release.
+            # A wallet that cannot take the money sends a payment to suspense, and fails a release.
             legs = [Leg.transfer(STRIPE, entry.wallet, share, suspense_account=SUSPENSE if entry.captured else "")]
         return legs + from_stripe(SUSPENSE, net - share - in_suspense) + from_stripe(CARD_FEES, -entry.fee)
 
@@ -120,7 +120,12 @@ class Cards:
         """Moves what remains of a payment from suspense to a wallet. After a decline, it can be tried again."""
         if not self.read(charge).total("captured"):
             raise Declined("not_in_suspense", None)
-        self.book(charge, Entry(f"release/{customer}", "Card payment", wallet=CUSTOMERS + customer))
+        try:
+            self.book(charge, Entry(f"release/{customer}", "Card payment", wallet=CUSTOMERS + customer))
+        except Refused as refusal:
+            if refusal.reason != "INVALID_FIELD":
+                raise
+            raise Declined("wallet_missing_or_closed", None) from refusal
 
     def flag_currency(self, charge: str, event: str) -> None:
         """The event lacks the value in euros, so a transfer of zero records it for an operator."""

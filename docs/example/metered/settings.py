@@ -17,7 +17,7 @@ STRIPE, SUSPENSE, CARD_FEES = "cards:stripe", "cards:suspense", "cards:fees"
 
 MICRO, CENT = Decimal("0.000001"), Decimal("0.01")
 KEYWORD_PRICE = Decimal("0.000737")
-PROVIDER_SHARE = Decimal("0.70")
+PROVIDER_PERCENT = 70
 DEPOSIT_BONUS = Decimal("0.10")
 
 OUR_BANK_ACCOUNT = Party("Example BV", "NL91ABNA0417164300")

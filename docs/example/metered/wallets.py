@@ -21,7 +21,7 @@ class Wallets:
         new = NewAccount(wallet, CURRENCY, code=WALLET_CODE, overdraft_limit="0", metadata=plan)
         self.client.open_accounts([new])[0].check()
         self.client.change_wallet(SetLimit(f"limit/{customer}", wallet, monthly_limit, "month"))
-        self.client.change_wallet(SetAlert(f"alert/{customer}", wallet, alert_below, ignore_holds=True))
+        self.client.change_wallet(SetAlert(f"alert/{customer}", wallet, alert_below))
 
     def show(self, customer: str) -> dict[str, object]:
         wallet = self.client.get_wallet(CUSTOMERS + customer)

@@ -21,7 +21,7 @@ from metered.settings import (
     MICRO,
     PROVIDER,
     PROVIDER_BANK_ACCOUNT,
-    PROVIDER_SHARE,
+    PROVIDER_PERCENT,
     REVENUE,
     STRIPE,
     SUSPENSE,
@@ -31,7 +31,7 @@ from .bank import text
 from .stack import endpoints, farthing
 
 DEPOSIT_CODE, GRANT_CODE, EXPIRY_CODE = 60011, 60031, 60032
-POSTED = {"transfer", "capture", "refund"}
+POSTED = {"transfer", "capture", "refund", "share"}
 
 
 class Posting(NamedTuple):
@@ -96,7 +96,7 @@ def check_calls(directory: Path, ledger: list[Posting]) -> Iterator[str]:
     for call, result in read_log(directory):
         if is_cost(result):
             expected.append((call, CUSTOMERS + call.split("/")[0], REVENUE, Decimal(result)))
-            expected.append((call, REVENUE, PROVIDER, Decimal(result) * PROVIDER_SHARE // MICRO * MICRO))
+            expected.append((call, REVENUE, PROVIDER, Decimal(result) * PROVIDER_PERCENT / 100 // MICRO * MICRO))
     # Whatever is not a deposit, payout, grant, expiry or card entry must belong to a call.
     booked = [row for row in ledger if row.debit and row.credit and row.code not in (GRANT_CODE, EXPIRY_CODE)]
     booked = [row for row in booked if STRIPE not in (row.debit, row.credit)]

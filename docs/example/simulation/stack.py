@@ -27,7 +27,8 @@ ROLES = {
         "read,open_prepaid,manage_wallets prefix=customers:",
         f"transfer prefix={PROMOTIONS} payees={REVENUE}",
     ],
-    "client/cards": ["read,transfer,record_debt prefix=cards:,customers:"],
+    # A role can take an account below zero only if it names that account in full.
+    "client/cards": [f"read,transfer,record_debt prefix={STRIPE},{SUSPENSE},{CARD_FEES},customers:"],
     "client/finance": ["read", "request_payouts prefix=providers:"],
     "client/auditor": ["read"],
     "client/worker": ["read,transfer,open_accounts,settle"],

@@ -23,7 +23,7 @@ FROM read_ndjson('DIRECTORY/events/*.ndjson', columns = {{data: 'JSON'}});
 CREATE TABLE legs AS
 SELECT *, leg ->> 'id' AS id, leg ->> 'kind' AS kind, (leg ->> 'amount')::DECIMAL(38, 6) AS amount
 FROM (SELECT *, unnest(json_extract(data, '$.legs[*]')) AS leg FROM events)
-WHERE (leg ->> 'kind') IN ('transfer', 'capture', 'refund');
+WHERE (leg ->> 'kind') IN ('transfer', 'capture', 'refund', 'share');
 
 CREATE TABLE entries AS
 SELECT l.ns, l.local, l.kind = 'refund' AS is_refund, side.sign, side.sign * l.amount AS net, l.leg,
