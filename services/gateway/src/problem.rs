@@ -14,6 +14,21 @@ pub(crate) const MEDIA_TYPE: &str = "application/problem+json";
 /// Parser errors quote their input.
 const DETAIL_CHARACTERS_MAX: usize = 800;
 
+/// A node names one of these when it refuses a request for a missing or closed account.
+const ACCOUNT_REFUSALS: [(&str, StatusCode); 5] = [
+    ("account_not_found", StatusCode::NOT_FOUND),
+    ("debit_account_not_found", StatusCode::UNPROCESSABLE_ENTITY),
+    ("credit_account_not_found", StatusCode::UNPROCESSABLE_ENTITY),
+    (
+        "debit_account_already_closed",
+        StatusCode::UNPROCESSABLE_ENTITY,
+    ),
+    (
+        "credit_account_already_closed",
+        StatusCode::UNPROCESSABLE_ENTITY,
+    ),
+];
+
 pub(crate) const STATUSES: [(&str, &str); 12] = [
     ("400", "The request does not match this document."),
     ("401", "The API key is missing, unknown or revoked."),
@@ -32,7 +47,7 @@ pub(crate) const STATUSES: [(&str, &str); 12] = [
     ("415", "The body is not application/json."),
     (
         "422",
-        "A well-formed value is unusable, such as an amount with too many decimals.",
+        "A well-formed value is unusable, such as an amount with too many decimals, or a missing or closed account. The Idempotency-Key stays unused.",
     ),
     (
         "429",
@@ -53,7 +68,10 @@ pub(crate) struct Problem {
     status: u16,
     /// Stable and machine-readable, such as `exceeds_credits` or `key_conflict`.
     code: String,
-    detail: String,
+    detail: Box<str>,
+    /// Why it was declined: `funds`, `unusable_credit`, `limit`, `freeze` or `closure`. Absent if it is unknown, or `code` says it all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<&'static str>,
     /// Index of the declined leg.
     #[serde(skip_serializing_if = "Option::is_none")]
     failed_leg: Option<u32>,
@@ -80,6 +98,7 @@ impl Problem {
                 .chars()
                 .take(DETAIL_CHARACTERS_MAX)
                 .collect(),
+            cause: None,
             failed_leg: None,
             replayed: None,
             balances: None,
@@ -133,9 +152,9 @@ impl Problem {
             }
             "account_has_streams" => "the account pays or receives an unfinished stream; close and settle it first".to_owned(),
             "too_many_grants" => "the wallet has 16 unspent grants; revoke one, or set suspense_account".to_owned(),
-            "not_refundable" => "only a transfer, a capture or a grant with remainder_to can be refunded".to_owned(),
+            "not_refundable" => "only a transfer, a capture, a captured hold or a grant with remainder_to can be refunded".to_owned(),
             "debit_account_already_closed" => "the debit account is frozen or closed".to_owned(),
-            "credit_account_already_closed" => "the credit account is frozen or closed".to_owned(),
+            "credit_account_already_closed" => "the credit account is closed".to_owned(),
             _ => code.replace('_', " "),
         };
         Self::new(status, code, format!("declined: {reason}"))
@@ -151,7 +170,8 @@ impl Problem {
 
     pub(crate) fn caused_by(mut self, cause: Option<DeclineCause>) -> Self {
         if let Some(cause) = cause {
-            self.detail = format!("declined: {cause}");
+            self.detail = format!("declined: {cause}").into();
+            self.cause = cause.name();
             if let DeclineCause::Limit(limit) = cause {
                 self.limit = Some(Box::new(limit.into()));
             }
@@ -190,10 +210,15 @@ impl From<Error> for Problem {
             status,
             failed_leg,
             replayed,
+            cause,
             ..
         } = &error
         {
-            return Self::declined_item(status, *failed_leg, *replayed);
+            return Self::declined_item(status, *failed_leg, *replayed)
+                .caused_by(DeclineCause::stored(cause, None));
+        }
+        if let Some(problem) = account_refusal(&error) {
+            return problem;
         }
         let status = match error.reason() {
             Some(Reason::Unauthenticated) => StatusCode::UNAUTHORIZED,
@@ -214,6 +239,21 @@ impl From<Error> for Problem {
             _ => Self::new(status, error.code(), error.to_string()),
         }
     }
+}
+
+/// Gives the refusal of a missing or closed account a code of its own.
+fn account_refusal(error: &Error) -> Option<Problem> {
+    let Error::Refused(refused) = error else {
+        return None;
+    };
+    if refused.reason != Some(Reason::InvalidField) {
+        return None;
+    }
+    let (code, status) = refused
+        .message
+        .split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_')
+        .find_map(|word| ACCOUNT_REFUSALS.into_iter().find(|(code, _)| *code == word))?;
+    Some(Problem::new(status, code, &refused.message))
 }
 
 /// The cause names nodes and files, so only the log gets it.

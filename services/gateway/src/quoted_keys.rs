@@ -99,7 +99,7 @@ async fn is_used(session: &Session, scope: KeyScope, key: &str) -> Result<bool, 
             found => found?,
         },
         KeyScope::Payout => {
-            let id = payout_id::derive(&session.principal, key);
+            let id = payout_id::derive(&billing.key_space().await?, key);
             match session.desk.show(id).await {
                 // A declined payout has no record, but its hold has used up the id.
                 Err(DeskError::NotFound) => {

@@ -83,6 +83,15 @@ string!(
     "an amount as a decimal string, such as 12.50"
 );
 string!(
+    Percent,
+    r"^[0-9]{1,3}(\.[0-9]{1,6})?$",
+    |text| {
+        let (whole, decimals) = text.split_once('.').unwrap_or((text, "0"));
+        consists_of(whole, 3, u8::is_ascii_digit) && consists_of(decimals, 6, u8::is_ascii_digit)
+    },
+    "a percentage as a decimal string with up to six decimals, such as 70"
+);
+string!(
     Key,
     "^[!-~]{1,255}$",
     |text| consists_of(text, KEY_BYTES_MAX, u8::is_ascii_graphic),

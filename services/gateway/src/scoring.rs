@@ -18,7 +18,7 @@ use serde::Serialize;
 
 pub(crate) use self::guard::Debit;
 pub(crate) use self::order::Order;
-pub(crate) use self::screen::{Booked, book};
+pub(crate) use self::screen::{Booked, book, ids_without_shares};
 use crate::problem::Problem;
 
 /// What happens to a payment when the scorer is unreachable, too slow, or refuses the gateway.

@@ -1,20 +1,38 @@
 //! The legs of a transaction.
 
+use farthing_client::billing::wire::share::Size;
 use farthing_client::billing::{LegKind, wire};
 use farthing_ledger::billing::LEGS_MAX;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::json::Object;
-use crate::scalars::{AccountRef, Amount, Code, Id, Index, Key, Positive};
+use crate::scalars::{AccountRef, Amount, Code, Id, Index, Key, Percent, Positive};
 
-/// If funds or limits do not cover the amount: decline (the default), collect what there is, or record debt (for a settlement or refund).
+/// If funds or limits do not cover the amount: decline (the default), collect what there is, or record debt (for a settlement or refund). A settlement collects unless it records debt.
 #[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum OnShortfall {
     Decline,
     Collect,
     Debt,
+}
+
+/// A part of what a leg collects, which its payee passes on to `account`.
+#[derive(Deserialize, JsonSchema)]
+#[serde(
+    untagged,
+    deny_unknown_fields,
+    expecting = "expected a share: an `account`, and either a `percent` or an `amount` as a decimal string"
+)]
+pub(super) enum NewShare {
+    /// A percentage of what was collected, rounded down.
+    Percent {
+        account: AccountRef,
+        percent: Percent,
+    },
+    /// At most this amount.
+    Amount { account: AccountRef, amount: Amount },
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -36,6 +54,8 @@ pub(super) enum Leg {
         incurred: Option<bool>,
         /// Receives the amount if the credit account cannot take it. The movement is then `suspended`.
         suspense_account: Option<AccountRef>,
+        /// What the payee passes on, in order, from what was collected. Up to 16, and each adds a transfer.
+        shares: Option<Vec<Object<NewShare>>>,
     },
     /// Reserves the amount, for ever unless it has a timeout.
     Hold {
@@ -58,6 +78,8 @@ pub(super) enum Leg {
         /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
         original_index: Option<Index>,
         amount: Option<Amount>,
+        /// What the payee passes on, in order, from what was collected. Up to 16, and each adds a transfer.
+        shares: Option<Vec<Object<NewShare>>>,
     },
     /// Releases a hold.
     Void {
@@ -67,7 +89,7 @@ pub(super) enum Leg {
         /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
         original_index: Option<Index>,
     },
-    /// Refunds a transfer or capture, by default all that remains.
+    /// Refunds a payment, by default all that remains.
     Refund {
         original_id: Option<Id>,
         /// In place of `original_id`: the idempotency key of your transaction.
@@ -78,8 +100,10 @@ pub(super) enum Leg {
         on_shortfall: Option<OnShortfall>,
         /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
         incurred: Option<bool>,
+        /// Whether the payee pays all of it. By default, the payment's shares come back in proportion.
+        payee_bears: Option<bool>,
     },
-    /// Ends a hold at its actual cost, also above it or after its expiry.
+    /// Ends a hold at its actual cost, also above it or after its expiry. What it cannot collect is its `shortfall`.
     Settle {
         original_id: Option<Id>,
         /// In place of `original_id`: the idempotency key of your transaction.
@@ -90,6 +114,8 @@ pub(super) enum Leg {
         on_shortfall: Option<OnShortfall>,
         /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
         incurred: Option<bool>,
+        /// What the payee passes on, in order, from what was collected. Up to 16, and each adds a transfer.
+        shares: Option<Vec<Object<NewShare>>>,
     },
 }
 
@@ -138,6 +164,20 @@ fn policy(on_shortfall: Option<OnShortfall>) -> i32 {
     })
 }
 
+fn wire_shares(shares: Option<Vec<Object<NewShare>>>) -> Vec<wire::Share> {
+    let shares = shares.into_iter().flatten().map(|Object(share)| {
+        let (account, size) = match share {
+            NewShare::Percent { account, percent } => (account, Size::Percent(percent.0)),
+            NewShare::Amount { account, amount } => (account, Size::Amount(amount.0)),
+        };
+        wire::Share {
+            account: account.0,
+            size: Some(size),
+        }
+    });
+    shares.collect()
+}
+
 fn follow_up(
     kind: LegKind,
     id: Option<Id>,
@@ -168,6 +208,7 @@ impl From<Leg> for wire::Leg {
                 cash_only,
                 incurred,
                 suspense_account,
+                shares,
             } => Self {
                 debit_account: debit_account.0,
                 credit_account: credit_account.0,
@@ -182,6 +223,7 @@ impl From<Leg> for wire::Leg {
                 cash_only: cash_only == Some(true),
                 incurred: incurred == Some(true),
                 suspense_account: suspense_account.unwrap_or_default().0,
+                shares: wire_shares(shares),
                 ..Self::default()
             },
             Leg::Hold {
@@ -202,6 +244,7 @@ impl From<Leg> for wire::Leg {
                     fallback_accounts: None,
                     incurred: None,
                     suspense_account: None,
+                    shares: None,
                     on_shortfall,
                     cash_only,
                 });
@@ -217,13 +260,17 @@ impl From<Leg> for wire::Leg {
                 original_key,
                 original_index,
                 amount,
-            } => follow_up(
-                LegKind::Capture,
-                original_id,
-                original_key,
-                original_index,
-                amount,
-            ),
+                shares,
+            } => Self {
+                shares: wire_shares(shares),
+                ..follow_up(
+                    LegKind::Capture,
+                    original_id,
+                    original_key,
+                    original_index,
+                    amount,
+                )
+            },
             Leg::Settle {
                 original_id,
                 original_key,
@@ -231,9 +278,11 @@ impl From<Leg> for wire::Leg {
                 amount,
                 on_shortfall,
                 incurred,
+                shares,
             } => Self {
                 incurred: incurred == Some(true),
                 settle: true,
+                shares: wire_shares(shares),
                 on_shortfall: policy(on_shortfall),
                 ..follow_up(
                     LegKind::Capture,
@@ -261,8 +310,10 @@ impl From<Leg> for wire::Leg {
                 amount,
                 on_shortfall,
                 incurred,
+                payee_bears,
             } => Self {
                 incurred: incurred == Some(true),
+                payee_bears: payee_bears == Some(true),
                 on_shortfall: policy(on_shortfall),
                 ..follow_up(
                     LegKind::Refund,

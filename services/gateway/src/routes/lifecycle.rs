@@ -36,6 +36,15 @@ pub(super) struct NewClosure {
     metadata: Option<Metadata>,
 }
 
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewTransactionRefund {
+    /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+    incurred: Option<bool>,
+    description: Option<Description>,
+    metadata: Option<Metadata>,
+}
+
 type Change<T> = (Path<AccountRef>, Key, Json<T>);
 type Outcome = Result<Json<Receipt>, Problem>;
 
@@ -113,7 +122,7 @@ pub(super) async fn close_account(
 
 pub(super) async fn refund_transaction(
     session: Arc<Session>,
-    (original, mut key, Json(notes)): (Original, Key, Json<NewNotes>),
+    (original, mut key, Json(new)): (Original, Key, Json<NewTransactionRefund>),
 ) -> Result<Created<Receipt>, Problem> {
     let mut original_key = original.key.unwrap_or_default().0;
     quoted_keys::resolve(&session, KeyScope::Transaction, &mut original_key).await?;
@@ -122,8 +131,9 @@ pub(super) async fn refund_transaction(
         key: key.0.clone(),
         original_id: original.id.unwrap_or_default().0,
         original_key,
-        description: notes.description.unwrap_or_default().0,
-        metadata: notes.metadata.unwrap_or_default().0,
+        incurred: new.incurred == Some(true),
+        description: new.description.unwrap_or_default().0,
+        metadata: new.metadata.unwrap_or_default().0,
     };
     match session.billing.refund_transaction(refund).await {
         Ok(applied) => Ok(Created(applied.result.into())),

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use farthing_client::billing::{DeclineView, ListDeclinesRequest, ReportRange, TransactionView};
-use farthing_views::{Decimal, PayoutSummary, SpendingLimit, Timestamp, Transfer, non_empty};
+use farthing_client::billing::{ListDeclinesRequest, ReportRange, TransactionView};
+use farthing_views::{Decline, PayoutSummary, Timestamp, Transfer, non_empty};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -16,63 +16,12 @@ use crate::problem::Problem;
 use crate::scalars::{AccountRef, Id, Text};
 use crate::sessions::Session;
 
-/// The amount and accounts are those of the declined leg.
-#[derive(Serialize, JsonSchema)]
-pub(super) struct Decline {
-    transaction_id: String,
-    /// A stable code, such as `exceeds_credits`.
-    status: String,
-    /// The same in words.
-    reason: String,
-    key: Option<String>,
-    client: Option<String>,
-    description: String,
-    spender: Option<String>,
-    amount: Option<Decimal>,
-    currency: Option<String>,
-    debit_account_id: Option<String>,
-    debit_account_name: Option<String>,
-    credit_account_id: Option<String>,
-    credit_account_name: Option<String>,
-    /// The debit account's balance at that time.
-    balance: Option<Decimal>,
-    /// The part of it that holds reserved.
-    held: Option<Decimal>,
-    exceeded_limit: Option<SpendingLimit>,
-    created_at: Timestamp,
-}
-
-impl From<DeclineView> for Decline {
-    fn from(view: DeclineView) -> Self {
-        let balance = view.balance.unwrap_or_default();
-        Self {
-            transaction_id: view.transaction_id,
-            status: view.status,
-            reason: view.reason,
-            key: non_empty(view.key),
-            client: non_empty(view.client),
-            description: view.description,
-            spender: non_empty(view.spender),
-            amount: non_empty(view.amount).map(Decimal),
-            currency: non_empty(view.currency),
-            debit_account_id: non_empty(view.debit_account_id),
-            debit_account_name: non_empty(view.debit_account_name),
-            credit_account_id: non_empty(view.credit_account_id),
-            credit_account_name: non_empty(view.credit_account_name),
-            balance: non_empty(balance.balance).map(Decimal),
-            held: non_empty(balance.held).map(Decimal),
-            exceeded_limit: view.exceeded_limit.map(SpendingLimit::from),
-            created_at: view.timestamp.into(),
-        }
-    }
-}
-
 #[derive(Serialize, JsonSchema)]
 pub(super) struct FoundTransaction {
     id: String,
     /// `ok`, or why it was declined.
     status: String,
-    /// Shown to its sender, and with `support`.
+    /// Shown within its key space, and with `support`.
     key: Option<String>,
     client: Option<String>,
     description: String,
@@ -118,9 +67,9 @@ pub(super) struct KeySearch {
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct KeyMatches {
-    /// Several clients can use the same key.
+    /// Several key spaces can use the same key.
     data: Vec<FoundTransaction>,
-    /// Whose keys were searched. Only the client that sent a key can safely send it again.
+    /// Whose keys were searched. A key is safe to send again only within its key space.
     searched: String,
 }
 

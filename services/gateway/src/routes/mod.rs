@@ -9,6 +9,7 @@ mod ledgers;
 mod legs;
 mod lifecycle;
 mod lookups;
+mod payments;
 mod payouts;
 mod range;
 mod reports;
@@ -32,7 +33,7 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/accounts", accounts::list_accounts, "Search accounts");
     api.add(Get, "/v1/accounts/{account}", accounts::get_account, "Get an account and its balance");
     api.add(Patch, "/v1/accounts/{account}", accounts::update_account, "Change details or the overdraft limit");
-    api.add(Post, "/v1/accounts/{account}/freeze", lifecycle::freeze_account, "Stop new debits and credits, except incurred ones");
+    api.add(Post, "/v1/accounts/{account}/freeze", lifecycle::freeze_account, "Stop money from leaving, and pause streams and unsent payouts");
     api.add(Post, "/v1/accounts/{account}/unfreeze", lifecycle::unfreeze_account, "Lift a freeze");
     api.add(Post, "/v1/accounts/{account}/close", lifecycle::close_account, "Close an account, and optionally sweep its balance");
     api.add(Post, "/v1/accounts/{account}/reopen", lifecycle::reopen_account, "Open a closed account again");
@@ -52,12 +53,15 @@ pub(crate) fn api() -> Api {
     api.add(Post, "/v1/transfers", transactions::create_transfer, "Charge or top up: a transaction with one leg");
     api.add(Get, "/v1/transfers", transfers::list_transfers, "Search transfers of all kinds");
     api.add(Get, "/v1/transfers/{id}", transfers::get_transfer, "Get a transfer of any kind");
-    api.add(Post, "/v1/transfers/{id}/refund", transactions::refund_transfer, "Refund a transfer or capture");
+    api.add(Post, "/v1/transfers/{id}/refund", transactions::refund_transfer, "Refund a transfer, a capture or a captured hold");
     api.add(Post, "/v1/holds", transactions::create_hold, "Reserve money");
     api.add(Get, "/v1/holds/{id}", transfers::get_hold, "Get a hold and its state");
     api.add(Post, "/v1/holds/{id}/capture", transactions::capture_hold, "Capture a hold and release the rest");
     api.add(Post, "/v1/holds/{id}/settle", transactions::settle_hold, "End a hold at its actual cost, also above it or after its expiry");
     api.add(Post, "/v1/holds/{id}/void", transactions::void_hold, "Release a hold");
+
+    api.add(Get, "/v1/payments/{id}", payments::get_payment, "Get a payment's status, amounts and timeline, by any of its ids or keys");
+    api.add(Post, "/v1/payments/{id}/refund", payments::refund_payment, "Refund a payment, by any of its ids or keys");
 
     api.add(Post, "/v1/risk/scores", risk::score_payment, "Score a payment for fraud without booking it");
     api.add(Get, "/v1/risk/advice/{id}", risk::get_advice, "Get the recorded advice for a transfer or hold");
@@ -89,8 +93,8 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/accounts/{account}/declines", lookups::list_declines, "List declined transactions, newest first; needs `support`");
 
     api.add(Post, "/v1/payouts", payouts::create_payout, "Reserve funds and start a payout");
-    api.add(Get, "/v1/payouts", payouts::list_payouts, "List the caller's payouts");
-    api.add(Get, "/v1/payouts/{id}", payouts::get_payout, "Get one of the caller's payouts");
+    api.add(Get, "/v1/payouts", payouts::list_payouts, "List the payouts of the caller's key space");
+    api.add(Get, "/v1/payouts/{id}", payouts::get_payout, "Get a payout of the caller's key space");
     api.add(Post, "/v1/payouts/{id}/cancel", payouts::cancel_payout, "Cancel a payout that has not been sent");
 
     api.add(Get, "/v1/bank-accounts", bank_accounts::list_bank_accounts, "List bank accounts and their cash");

@@ -197,7 +197,7 @@ pub(super) async fn create_payout(
         new.reference.map(|text| text.0),
     );
     quoted_keys::resolve(&session, KeyScope::Payout, &mut key.0).await?;
-    let id = payout_id::derive(&session.principal, &key.0);
+    let id = payout_id::derive(&session.billing.key_space().await?, &key.0);
     // The payee is outside the ledger, so the payer stands in for it.
     let mut debit = Debit::score(
         &session,
@@ -235,10 +235,10 @@ pub(super) async fn create_payout(
 
 async fn owned(session: &Session, id: &Id) -> Result<u128, Problem> {
     // A revoked key must get 401 even if the id is wrong.
-    let principal = session.billing.identify().await?;
+    let key_space = session.billing.key_space().await?;
     let id = parse_id(&id.0)
         .ok()
-        .filter(|id| payout_id::belongs_to(*id, &principal));
+        .filter(|id| payout_id::belongs_to(*id, &key_space));
     id.ok_or_else(|| Problem::not_found("payout"))
 }
 
@@ -287,8 +287,9 @@ pub(super) async fn list_payouts(
         .billing
         .page(search.request(&session, paging).await?)
         .await?;
+    let key_space = session.billing.key_space().await?;
     found.payouts.retain(|payout| {
-        parse_id(&payout.id).is_ok_and(|id| payout_id::belongs_to(id, &session.principal))
+        parse_id(&payout.id).is_ok_and(|id| payout_id::belongs_to(id, &key_space))
     });
     Ok(page(found.payouts, found.next_page_token))
 }

@@ -97,7 +97,7 @@ struct RiskReason {
 pub(super) enum NewFraudReport {
     /// One transfer or hold. A capture or void stands for its hold.
     TransferId(Id),
-    /// Every leg of the transaction with this Idempotency-Key, except refunds.
+    /// Every leg of the transaction with this Idempotency-Key, except refunds and shares.
     Key(Key),
 }
 
@@ -232,24 +232,24 @@ pub(super) async fn report_fraud(
     Ok(Created(report))
 }
 
-/// The payments among these transfers, if the caller booked them and may read their accounts.
+/// The payments among these transfers, if they were booked in the caller's key space and it may read their accounts.
 async fn reportable(session: &Session, ids: &[String]) -> Result<Vec<TransferId>, Problem> {
     let forbidden = || {
         Problem::new(
             StatusCode::FORBIDDEN,
             "permission_denied",
-            "a payment is reported by the client that booked it, with `read` for both accounts",
+            "a payment is reported by a client in the key space that booked it, with `read` for both accounts",
         )
     };
     let missing = || Problem::not_found("transfer");
     let (mut payments, mut accounts) = (Vec::new(), Vec::new());
     for view in session.billing.transfers(ids).await? {
         let view = view.ok_or_else(missing)?;
-        // The nodes show a key only to the client that sent it.
+        // The nodes show a key only within its key space.
         if view.key.is_empty() {
             return Err(forbidden());
         }
-        if view.kind() != LegKind::Refund {
+        if view.kind() != LegKind::Refund && view.share_of.is_empty() {
             let transfer = view.transfer.ok_or_else(missing)?;
             payments.push(TransferId(parse_id(&transfer.id).map_err(|_| missing())?));
             accounts.extend([transfer.debit_account_id, transfer.credit_account_id]);
@@ -257,7 +257,7 @@ async fn reportable(session: &Session, ids: &[String]) -> Result<Vec<TransferId>
     }
     if payments.is_empty() {
         return Err(Problem::invalid(
-            "a refund cannot be reported; report the original payment",
+            "a refund or a share cannot be reported; report the original payment",
         ));
     }
     if session

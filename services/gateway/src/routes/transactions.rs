@@ -8,7 +8,7 @@ use farthing_views::{AccountBalance, Movement, Timestamp, all};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::legs::{Leg, OnShortfall};
+use super::legs::{Leg, NewShare, OnShortfall};
 use super::risk::{self, RiskContext};
 use crate::input::{Json, Path};
 use crate::json::Object;
@@ -19,7 +19,7 @@ use crate::quoted_keys::{self, KeyScope};
 use crate::scalars::{
     AccountRef, Amount, Code, Description, Index, Key, Metadata, Positive, Spender,
 };
-use crate::scoring::{self, Booked, Order, RiskAdvice};
+use crate::scoring::{self, Booked, Order, RiskAdvice, ids_without_shares};
 use crate::sessions::Session;
 
 #[derive(Deserialize, JsonSchema)]
@@ -53,6 +53,8 @@ pub(super) struct NewTransfer {
     incurred: Option<bool>,
     /// Receives the amount if the credit account cannot take it. The movement is then `suspended`.
     suspense_account: Option<AccountRef>,
+    /// What the payee passes on, in order, from what was collected. Up to 16, and each adds a transfer.
+    shares: Option<Vec<Object<NewShare>>>,
     spender: Option<Spender>,
     description: Option<Description>,
     metadata: Option<Metadata>,
@@ -85,6 +87,10 @@ pub(super) struct NewHold {
 pub(super) struct CaptureOrRefund {
     /// All that remains by default.
     amount: Option<Amount>,
+    /// For a capture only: what the payee passes on, in order, from what was collected. Up to 16, and each adds a transfer.
+    shares: Option<Vec<Object<NewShare>>>,
+    /// For a refund only: whether the payee pays all of it. By default, the payment's shares come back in proportion.
+    payee_bears: Option<bool>,
     /// For a refund only.
     on_shortfall: Option<OnShortfall>,
     /// For a refund that has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
@@ -99,8 +105,10 @@ pub(super) struct CaptureOrRefund {
 #[serde(deny_unknown_fields)]
 pub(super) struct NewSettlement {
     risk_context: Option<Object<RiskContext>>,
-    /// The actual cost. It may exceed the hold.
+    /// The actual cost. It may exceed the hold. What cannot be collected is the movement's `shortfall`.
     amount: Amount,
+    /// What the payee passes on, in order, from what was collected. Up to 16, and each adds a transfer.
+    shares: Option<Vec<Object<NewShare>>>,
     on_shortfall: Option<OnShortfall>,
     /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
     incurred: Option<bool>,
@@ -121,9 +129,9 @@ pub(super) struct NewVoid {
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Receipt {
-    /// The transfer of the first leg.
+    /// The first transfer that is not a share.
     id: String,
-    /// One per leg, each followed by those of its fallback accounts or its cost above a hold. A refund of sold credit has two.
+    /// One per leg, each followed by those of its fallback accounts or shares. A refund follows the shares that it takes back. A refund of sold credit has two.
     transfer_ids: Vec<String>,
     /// One per transfer.
     movements: Vec<Movement>,
@@ -139,8 +147,9 @@ pub(super) struct Receipt {
 
 impl From<TransactionResult> for Receipt {
     fn from(result: TransactionResult) -> Self {
+        let id = ids_without_shares(&result).next().cloned();
         Self {
-            id: result.transfer_ids.first().cloned().unwrap_or_default(),
+            id: id.unwrap_or_default(),
             transfer_ids: result.transfer_ids,
             movements: all(result.movements),
             balances: all(result.balances),
@@ -187,7 +196,7 @@ pub(super) fn transaction(
     .with_options(spender.unwrap_or_default().0, true)
 }
 
-async fn apply(
+pub(super) async fn apply(
     session: &Session,
     mut transaction: wire::Transaction,
     context: Option<Object<RiskContext>>,
@@ -233,6 +242,7 @@ pub(super) async fn create_transfer(
         cash_only: new.cash_only,
         incurred: new.incurred,
         suspense_account: new.suspense_account,
+        shares: new.shares,
     };
     let transaction = transaction(key, vec![leg], new.spender, new.description, new.metadata);
     apply(&session, transaction, new.risk_context).await
@@ -270,11 +280,15 @@ pub(super) async fn capture_hold(
             "incurred: a capture cannot be incurred; settle the hold instead",
         ));
     }
+    if new.payee_bears == Some(true) {
+        return Err(Problem::invalid("payee_bears: only a refund has it"));
+    }
     let leg = Leg::Capture {
         original_id: original.id,
         original_key: original.key,
         original_index: new.original_index,
         amount: new.amount,
+        shares: new.shares,
     };
     let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
     apply(&session, transaction, None).await
@@ -291,6 +305,7 @@ pub(super) async fn settle_hold(
         amount: new.amount,
         on_shortfall: new.on_shortfall,
         incurred: new.incurred,
+        shares: new.shares,
     };
     let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
     apply(&session, transaction, new.risk_context).await
@@ -313,6 +328,11 @@ pub(super) async fn refund_transfer(
     session: Arc<Session>,
     (original, key, Json(new)): (Original, Key, Json<CaptureOrRefund>),
 ) -> Outcome {
+    if new.shares.as_ref().is_some_and(|shares| !shares.is_empty()) {
+        return Err(Problem::invalid(
+            "shares: a refund takes back the shares of its payment, and has none of its own",
+        ));
+    }
     let leg = Leg::Refund {
         original_id: original.id,
         original_key: original.key,
@@ -320,6 +340,7 @@ pub(super) async fn refund_transfer(
         amount: new.amount,
         on_shortfall: new.on_shortfall,
         incurred: new.incurred,
+        payee_bears: new.payee_bears,
     };
     let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
     apply(&session, transaction, None).await

@@ -34,8 +34,10 @@ pub(super) struct NewGrant {
     expires_in_s: Option<Positive>,
     /// Lower numbers are spent first; 50 by default.
     priority: Option<Number<0, 100>>,
-    /// The only account that it may pay.
+    /// What it may pay: an account, or a name prefix that ends with punctuation, such as `revenue:`. This or `payees` is required.
     payee: Option<AccountRef>,
+    /// Further accounts and prefixes that it may pay; at most 8 with `payee`.
+    payees: Option<Vec<AccountRef>>,
     /// For credit that was sold: it receives what expires or is revoked, and the grant can be refunded.
     remainder_to: Option<AccountRef>,
     /// Receives the amount, in cash, if the wallet cannot take the grant. The movement is then `suspended`.
@@ -66,12 +68,10 @@ pub(super) struct LimitName {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewAlert {
-    /// Zero removes the alert.
+    /// Compared with the posted funds plus the overdraft limit. Zero removes the alert.
     below: Amount,
-    /// Funds must reach this before the next event. By default a fifth above the threshold, or the threshold with `ignore_holds`.
+    /// Funds must reach this before the next event. By default the threshold.
     rearm_at: Option<Amount>,
-    /// Whether it follows the posted balance, so that a hold causes no event; false by default.
-    ignore_holds: Option<bool>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -159,6 +159,12 @@ pub(super) async fn grant_credit(
         expires_in_s: new.expires_in_s.map(|seconds| seconds.0),
         priority: new.priority.map(|priority| priority.0),
         payee: new.payee.unwrap_or_default().0,
+        payees: new
+            .payees
+            .into_iter()
+            .flatten()
+            .map(|payee| payee.0)
+            .collect(),
         remainder_to: new.remainder_to.unwrap_or_default().0,
         suspense_account: new.suspense_account.unwrap_or_default().0,
         paid_from: String::new(),
@@ -231,7 +237,6 @@ pub(super) async fn set_alert(
         below: new.below.0,
         rearm_at: new.rearm_at.unwrap_or_default().0,
         is_low: false,
-        ignore_holds: new.ignore_holds == Some(true),
     };
     set(&session, change(key, account, Action::Alert(alert))).await
 }

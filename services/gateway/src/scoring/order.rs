@@ -7,7 +7,7 @@ use farthing_client::edge::{Advice, Assessment, BookedPayment, NamedPayment};
 use farthing_ledger::amount;
 use farthing_ledger::billing::{BillingStatus, LEGS_MAX};
 
-use super::facts::{Facts, Original, units};
+use super::facts::{Facts, Original};
 use super::purchases::{self, Purchase, Unscorable};
 use super::{Context, RiskAdvice, ScoringRules};
 use crate::problem::Problem;
@@ -57,7 +57,7 @@ impl Order {
         // The nodes would refuse it too, but only after the scorer has done the work.
         if is_screened && transaction.transfers_max() > LEGS_MAX {
             return Err(Problem::invalid(format!(
-                "legs: expected at most {LEGS_MAX}; each fallback account and settlement adds one"
+                "legs: expected at most {LEGS_MAX}; each fallback account, share and settlement adds one"
             )));
         }
         Ok(Self {
@@ -153,8 +153,17 @@ impl Order {
         !self.advised.is_empty()
     }
 
+    /// Whether one transfer is the whole purchase, so that its amount needs no correction.
+    pub(super) fn is_whole(&self, ids: &[String]) -> bool {
+        ids.len() == 1
+            && self
+                .purchases
+                .iter()
+                .all(|purchase| purchase.settlements.is_empty())
+    }
+
     /// What the scorer learns from the booked transfers: for each customer the largest one, with their total.
-    /// `facts` has the transfers if there are several.
+    /// `facts` has the transfers unless the order [is whole](Self::is_whole).
     pub(super) fn learned(
         &self,
         ids: &[String],
@@ -166,21 +175,9 @@ impl Order {
             .zip(&self.advised)
             .filter_map(|(purchase, advice)| {
                 let (transfer_id, total_units) = match ids {
-                    [only] => (only.clone(), String::new()),
+                    [only] if self.is_whole(ids) => (only.clone(), String::new()),
                     _ => {
-                        let own =
-                            ids.iter()
-                                .filter_map(|id| facts.transfer(id))
-                                .filter(|transfer| {
-                                    transfer.is_payment
-                                        && transfer.debit_account_id == purchase.payer.id
-                                });
-                        let parts: Vec<(&String, u128)> = own
-                            .filter_map(|transfer| {
-                                Some((&transfer.id, units(&transfer.amount, &purchase.payer)?))
-                            })
-                            .filter(|(_, units)| *units > 0)
-                            .collect();
+                        let parts = purchase.booked(ids, facts);
                         let (largest, _) = parts.iter().rev().max_by_key(|(_, units)| *units)?;
                         (
                             (*largest).clone(),

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use farthing_client::billing::LegKind;
-use farthing_client::billing::wire::Leg;
+use farthing_client::billing::wire::{Leg, share::Size};
 use farthing_client::edge::scoring::AccountFacts;
+use farthing_ledger::amount;
 
 use super::ScoringRules;
 use super::facts::{Facts, Original, units};
@@ -17,6 +18,41 @@ pub(super) struct Purchase {
     pub(super) payee: Arc<AccountFacts>,
     pub(super) code: u32,
     pub(super) units: u128,
+    /// Those of its parts that are settlements.
+    pub(super) settlements: Vec<Settlement>,
+}
+
+/// A settlement is one transfer, but only the part above its hold is a new purchase.
+#[derive(Clone)]
+pub(super) struct Settlement {
+    payee_id: String,
+    held_units: u128,
+    cost_units: u128,
+}
+
+impl Purchase {
+    /// Its booked transfers, each with the units that it adds. `ids` has no shares.
+    pub(super) fn booked<'a>(&self, ids: &[String], facts: &'a Facts) -> Vec<(&'a String, u128)> {
+        let mut unmatched = self.settlements.clone();
+        ids.iter()
+            .filter_map(|id| facts.transfer(id))
+            .filter(|transfer| transfer.debit_account_id == self.payer.id)
+            .filter_map(|transfer| {
+                let moved = units(&transfer.amount, &self.payer)?;
+                if transfer.is_payment {
+                    return Some((&transfer.id, moved));
+                }
+                // The scorer does not say which hold a capture ends.
+                let index = unmatched.iter().position(|settlement| {
+                    settlement.payee_id == transfer.credit_account_id
+                        && settlement.held_units < moved
+                        && moved <= settlement.cost_units
+                })?;
+                Some((&transfer.id, moved - unmatched.remove(index).held_units))
+            })
+            .filter(|(_, units)| *units > 0)
+            .collect()
+    }
 }
 
 /// The index of a leg with an unknown account or hold, or an invalid amount.
@@ -39,8 +75,25 @@ fn payers(leg: &Leg) -> impl Iterator<Item = &String> {
 struct Flow {
     /// One for each possible payer, since any of them may pay it all. For a settlement, only the amount above its hold.
     parts: Vec<Purchase>,
-    /// What the payee receives.
+    /// What the payee receives and keeps.
     credited: u128,
+}
+
+/// What the shares of a leg leave to its payee. The nodes refuse a share that is invalid.
+fn kept(leg: &Leg, collected: u128, payer: &AccountFacts) -> u128 {
+    const PERCENT_DECIMALS: u8 = 6;
+    const WHOLE: u128 = 100_000_000;
+    leg.shares.iter().fold(collected, |rest, share| {
+        let shared = match &share.size {
+            Some(Size::Percent(text)) => amount::parse(text, PERCENT_DECIMALS)
+                .ok()
+                .and_then(|percent| collected.checked_mul(percent))
+                .map(|product| product / WHOLE),
+            Some(Size::Amount(text)) => units(text, payer),
+            None => None,
+        };
+        rest.saturating_sub(shared.unwrap_or(rest))
+    })
 }
 
 fn flow(index: usize, leg: &Leg, facts: &Facts) -> Option<Flow> {
@@ -52,6 +105,7 @@ fn flow(index: usize, leg: &Leg, facts: &Facts) -> Option<Flow> {
             payer,
             payee: Arc::clone(facts.account(payee)?),
             code,
+            settlements: Vec::new(),
         })
     };
     match (leg.kind(), facts.original(leg)) {
@@ -61,7 +115,7 @@ fn flow(index: usize, leg: &Leg, facts: &Facts) -> Option<Flow> {
                 .map(|payer| part(payer, &payee, leg.code, leg.amount()))
                 .collect::<Option<_>>()?;
             Some(Flow {
-                credited: parts[0].units,
+                credited: kept(leg, parts[0].units, &parts[0].payer),
                 parts,
             })
         }
@@ -72,8 +126,14 @@ fn flow(index: usize, leg: &Leg, facts: &Facts) -> Option<Flow> {
                 hold.code,
                 leg.amount.as_ref().unwrap_or(&hold.amount),
             )?;
-            let credited = overrun.units;
-            overrun.units = credited.saturating_sub(units(&hold.amount, &overrun.payer)?);
+            let (cost_units, held_units) = (overrun.units, units(&hold.amount, &overrun.payer)?);
+            let credited = kept(leg, cost_units, &overrun.payer);
+            overrun.units = cost_units.saturating_sub(held_units);
+            overrun.settlements.push(Settlement {
+                payee_id: overrun.payee.id.clone(),
+                held_units,
+                cost_units,
+            });
             Some(Flow {
                 parts: vec![overrun],
                 credited,
@@ -127,7 +187,10 @@ pub(super) fn find(
             .iter_mut()
             .find(|purchase| purchase.payer.id == part.payer.id)
         {
-            Some(purchase) => purchase.units = purchase.units.saturating_add(part.units),
+            Some(purchase) => {
+                purchase.units = purchase.units.saturating_add(part.units);
+                purchase.settlements.extend(part.settlements);
+            }
             None => purchases.push(part),
         }
     }

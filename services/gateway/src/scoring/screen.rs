@@ -19,6 +19,19 @@ pub(crate) struct Booked {
     pub(crate) advice: Option<RiskAdvice>,
 }
 
+/// The ids of a result's transfers, except those that pay a share or take one back.
+pub(crate) fn ids_without_shares(result: &TransactionResult) -> impl Iterator<Item = &String> {
+    let is_share = |index: usize| {
+        result
+            .movements
+            .get(index)
+            .is_some_and(|movement| movement.is_share)
+    };
+    let ids = result.transfer_ids.iter().enumerate();
+    ids.filter(move |(index, _)| !is_share(*index))
+        .map(|(_, id)| id)
+}
+
 /// Finds the purchases in the orders.
 pub(super) async fn prepare(session: &Session, orders: &mut [Order]) -> Result<(), Problem> {
     let mut legs: Vec<&wire::Leg> = Vec::new();
@@ -117,7 +130,7 @@ async fn release_repeats(session: &Session, orders: &mut [Order]) -> Result<(), 
 pub(super) async fn observe(session: &Session, booked: &[(Order, Vec<String>)]) {
     let split: Vec<String> = booked
         .iter()
-        .filter(|(_, ids)| ids.len() > 1)
+        .filter(|(order, ids)| !order.is_whole(ids))
         .flat_map(|(_, ids)| ids.clone())
         .collect();
     let mut facts = Facts::default();
@@ -185,7 +198,10 @@ async fn book_round(
             Decision::Applied(applied) => {
                 let advice = order.advice.filter(|_| !applied.replayed);
                 if order.is_scored() && !applied.replayed {
-                    booked.push((order, applied.transfer_ids.clone()));
+                    booked.push((
+                        order,
+                        ids_without_shares(&applied.result).cloned().collect(),
+                    ));
                 }
                 Ok(Booked {
                     result: applied.result,

@@ -1,0 +1,100 @@
+//! Payments: a charge or a hold, with its settlement, shares and refunds.
+
+use std::sync::Arc;
+
+use axum::http::StatusCode;
+use farthing_client::billing::wire::PaymentView;
+use farthing_views::Payment;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::legs::Leg;
+use super::transactions::{Receipt, apply, transaction};
+use crate::input::{Json, Query};
+use crate::original::Original;
+use crate::output::Created;
+use crate::problem::Problem;
+use crate::quoted_keys::unquoted;
+use crate::scalars::{Amount, Description, Index, Key, Metadata, Text};
+use crate::sessions::Session;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PaymentSearch {
+    /// Whose key; not with an id. By default the caller's and, with `support`, everyone's.
+    client: Option<Text<1, 64>>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewPaymentRefund {
+    /// All that remains by default.
+    amount: Option<Amount>,
+    /// Whether the payee pays all of it. By default, the payment's shares come back in proportion.
+    payee_bears: Option<bool>,
+    /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
+    incurred: Option<bool>,
+    /// The payment's position in the `transfer_ids` of its key. Required if the key has several payments.
+    original_index: Option<Index>,
+    description: Option<Description>,
+    metadata: Option<Metadata>,
+}
+
+async fn by_key(
+    session: &Session,
+    key: &str,
+    client: Option<&str>,
+) -> Result<Option<PaymentView>, Problem> {
+    let mut found = session.billing.payments_by_key(key, client).await?;
+    if let Some(bare) = unquoted(key).filter(|_| found.payments.is_empty()) {
+        found = session.billing.payments_by_key(&bare, client).await?;
+    }
+    if found.payments.len() > 1 {
+        let ids: Vec<String> = found.payments.into_iter().map(|view| view.id).collect();
+        return Err(Problem::new(
+            StatusCode::UNPROCESSABLE_ENTITY,
+            "several_payments",
+            format!(
+                "this key has {} payments; name a client, or one of the ids {}",
+                ids.len(),
+                ids.join(", ")
+            ),
+        ));
+    }
+    Ok(found.payments.pop())
+}
+
+pub(super) async fn get_payment(
+    session: Arc<Session>,
+    (original, Query(search)): (Original, Query<PaymentSearch>),
+) -> Result<Json<Payment>, Problem> {
+    let client = search.client.map(|client| client.0);
+    let found = match (original.key, client) {
+        (Some(key), client) => by_key(&session, &key.0, client.as_deref()).await?,
+        (None, Some(_)) => return Err(Problem::invalid("client: only a key has a client")),
+        (None, None) => {
+            let id = original.id.unwrap_or_default();
+            session.billing.payment(&id.0).await?
+        }
+    };
+    found
+        .map(|view| Json(view.into()))
+        .ok_or_else(|| Problem::not_found("payment"))
+}
+
+pub(super) async fn refund_payment(
+    session: Arc<Session>,
+    (original, key, Json(new)): (Original, Key, Json<NewPaymentRefund>),
+) -> Result<Created<Receipt>, Problem> {
+    let leg = Leg::Refund {
+        original_id: original.id,
+        original_key: original.key,
+        original_index: new.original_index,
+        amount: new.amount,
+        on_shortfall: None,
+        incurred: new.incurred,
+        payee_bears: new.payee_bears,
+    };
+    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    apply(&session, transaction, None).await
+}
