@@ -155,6 +155,7 @@ impl<'a> Customer<'a> {
                 Cell::link(&time, format!("/transactions/{}", decline.transaction_id))
             })
             .text("Reason", |decline| &decline.reason)
+            .text("Cause", |decline| &decline.cause)
             .number("Amount", |decline| &decline.amount)
             .number("Balance then", |decline| {
                 decline.balance.clone().unwrap_or_default().balance

@@ -82,9 +82,13 @@ pub(crate) async fn page(
         }
     };
     let is_missing = has_no_key && has_no_others;
+    let found = match keyed {
+        Ok(found) => Ok(keys(&billing, &found).await),
+        Err(error) => Err(error),
+    };
     let keys = html! {
         h2 { "Idempotency key" }
-        (section(keyed.map(|found| keys(&found))))
+        (section(found))
         form.filter action="/find" {
             input type="hidden" name="id" value=(text);
             label { "Only the keys of " input name="client" size="14" placeholder="client/shop" value=(client); }
@@ -130,15 +134,19 @@ async fn exact(shared: &Shared, text: &str) -> Result<Option<String>, Failed> {
     Ok(is_transfer.then(|| format!("/transfers/{reference}")))
 }
 
-fn keys(found: &FoundTransactions) -> Markup {
+async fn keys(billing: &Billing, found: &FoundTransactions) -> Markup {
+    let mut shown = Vec::new();
+    for view in &found.transactions {
+        shown.push((&view.id, transaction::contents(billing, view).await));
+    }
     html! {
         p #searched {
             @if found.transactions.is_empty() { "No transaction with this key was found. " }
             (found.searched)
         }
-        @for view in &found.transactions {
-            h3 { a href={ "/transactions/" (view.id) } { "Transaction " (view.id) } }
-            (transaction::contents(view))
+        @for (id, contents) in shown {
+            h3 { a href={ "/transactions/" (id) } { "Transaction " (id) } }
+            (contents)
         }
     }
 }

@@ -4,6 +4,7 @@ pub(super) mod accounts;
 pub(super) mod backups;
 pub(super) mod books;
 mod cash;
+mod charges;
 mod chart;
 pub(super) mod customer;
 mod dates;

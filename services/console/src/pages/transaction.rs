@@ -1,14 +1,14 @@
-//! One transaction: its legs, or why it was declined.
+//! One transaction: its payments and legs, or why it was declined.
 
 use axum::Extension;
 use axum::extract::Path;
-use farthing_client::billing::{DeclineView, TransactionView};
+use farthing_client::billing::{Billing, DeclineView, TransactionView};
 use farthing_client::{AccountId, parse_id};
 use maud::{Markup, html};
 
 use super::details::{self, account_link, amount};
 use super::transactions::{leg, leg_amount, legs_around};
-use super::{Console, Failed, document, head, id_of, transfers};
+use super::{Console, Failed, charges, document, head, id_of, section, transfers};
 use crate::text::{id, moment};
 
 /// A transaction by its id, or that of any leg.
@@ -42,10 +42,12 @@ pub(crate) async fn page(
         return Err(Failed::NotFound("Transaction not found."));
     }
     let title = format!("Transaction {}", found.id);
-    Ok(document(&title, &contents(&found)))
+    let contents = contents(&shared.client().billing(), &found).await;
+    Ok(document(&title, &contents))
 }
 
-pub(super) fn contents(transaction: &TransactionView) -> Markup {
+pub(super) async fn contents(billing: &Billing, transaction: &TransactionView) -> Markup {
+    let payments = section(Box::pin(charges::sections(billing, transaction)).await);
     let legs: Vec<_> = transaction.legs.iter().cloned().filter_map(leg).collect();
     html! {
         @if let Some(decline) = &transaction.decline {
@@ -59,6 +61,7 @@ pub(super) fn contents(transaction: &TransactionView) -> Markup {
             @if !transaction.client.is_empty() { div { dt { "Sent by" } dd { (transaction.client) } } }
             @if let Some(decline) = &transaction.decline { (declined(decline)) }
         }
+        (payments)
         @if !legs.is_empty() {
             h2 { "Legs" }
             div.wide { table #legs {
@@ -96,6 +99,7 @@ fn declined(decline: &DeclineView) -> Markup {
         ),
     ];
     html! {
+        @if !decline.cause.is_empty() { div { dt { "Cause" } dd { (decline.cause.replace('_', " ")) } } }
         @if !decline.amount.is_empty() { div { dt { "Amount" } dd { (decline.amount) " " (decline.currency) } } }
         @for (side, account, name) in sides {
             @if let Ok(account) = parse_id(account) { div { dt { (side) } dd { (account_link(AccountId(account), name)) } } }

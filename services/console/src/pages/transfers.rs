@@ -157,6 +157,8 @@ fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
         Some(HoldState::Voided) => "hold voided",
         Some(HoldState::Expired) => "hold expired",
         _ if view.kind() == LegKind::Refund => "refund",
+        _ if view.kind() == LegKind::Capture => "capture",
+        _ if !view.share_of.is_empty() => "share",
         _ => phase(transfer),
     }
 }
@@ -210,6 +212,7 @@ pub(in super::super) async fn one(
                 (super::wallet::draw(&view))
                 @if is_refunded { div { dt { "Refunded" } dd { (amount(&view.refunded, view.scale, &view.currency)) } } }
                 @if view.kind() == LegKind::Refund { div { dt { "Refund of" } dd { (link(&view.original_id)) } } }
+                @if !view.share_of.is_empty() { div { dt { "Share of" } dd { (link(&view.share_of)) } } }
                 @if !view.key.is_empty() { div { dt { "Idempotency key" } dd { (view.key) } } }
                 @if pending != 0 { div { dt { "Hold" } dd { a href=(format!("/transfers/{}", id(pending))) { (id(pending)) } } } }
                 @if transfer.timeout != 0 { div { dt { "Timeout" } dd { (transfer.timeout) " s" } } }

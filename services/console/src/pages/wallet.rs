@@ -22,7 +22,7 @@ pub(super) async fn section(client: &Client, account: AccountId) -> Result<Marku
     Ok(html! {
         @if let Some(alert) = &wallet.alert {
             p {
-                "Low-balance alert below " (money(&alert.below)) @if alert.ignore_holds { ", ignoring holds" } ": "
+                "Low-balance alert below " (money(&alert.below)) ": "
                 @if alert.is_low { "low, until the funds reach " (money(&alert.rearm_at)) "." } @else { "armed." }
             }
         }
@@ -30,12 +30,16 @@ pub(super) async fn section(client: &Client, account: AccountId) -> Result<Marku
             h2 { "Credit grants" }
             p { (money(&wallet.credit)) " of credit is spent before " (money(&wallet.cash)) " of cash." }
             div.wide { table {
-                thead { tr { th { "Grant" } @for name in ["Amount", "Remaining", "Held", "Priority"] { th.number { (name) } } th { "Expires" } th { "Remainder to" } } }
+                thead { tr { th { "Grant" } @for name in ["Amount", "Remaining", "Held", "Priority"] { th.number { (name) } } th { "Expires" } th { "May pay" } th { "Remainder to" } } }
                 tbody { @for grant in &wallet.grants { tr {
                     td { a href={ "/transfers/" (grant.id) } { (grant.id) } }
                     @for figure in [&grant.amount, &grant.remaining, &grant.held] { td.number { (money(figure)) } }
                     td.number { (grant.priority) }
                     td { (time(grant.expires_at)) }
+                    td.text {
+                        @if grant.payees.is_empty() { "any account" }
+                        @for payee in &grant.payees { div { @if let Ok(id) = parse_id(payee) { (account_link(AccountId(id), "")) } @else { (payee) } } }
+                    }
                     td { @if let Some(Ok(id)) = grant.remainder_to_id.as_deref().map(parse_id) { (account_link(AccountId(id), "")) } @else { "funding account" } }
                 } } }
             } }
