@@ -3,6 +3,7 @@
 use farthing_client::{
     CreateTransferStatus, Error, Outcome, SectionOutcomes, Status, WriteRecordStatus,
 };
+use farthing_ledger::custody::unfrozen_guard;
 use farthing_ledger::{RecordItem, Transfer, TransferFlags};
 
 use super::books::{link, transit_account};
@@ -29,20 +30,7 @@ pub(crate) async fn write(
     payouts: &[&Payout],
     mut transfers: Vec<Transfer>,
 ) -> Result<Step, Error> {
-    // A client that may only start payouts cannot read the bank accounts, and its hold does not need them.
-    let may_name_rail = |transfer: &Transfer| {
-        !transfer.flags.resolves_pending()
-            && transfer.credit_account_id != transit_account(transfer.ledger)
-    };
-    if transfers.iter().any(may_name_rail) {
-        let sharing = Sharing::load(store).await?;
-        for transfer in transfers
-            .iter_mut()
-            .filter(|transfer| may_name_rail(transfer))
-        {
-            sharing.redirect(transfer);
-        }
-    }
+    redirect(store, &mut transfers).await?;
     loop {
         let step = write_once(store, payouts, transfers.clone()).await?;
         let Step::Refused(at, CreateTransferStatus::PendingTransferAlreadyVoided) = step else {
@@ -66,6 +54,50 @@ pub(crate) async fn write(
             );
         }
     }
+}
+
+/// Writes a step of an open payout that only creates transfers. Returns `None`, and changes nothing, if its payer is frozen.
+pub(super) async fn write_unless_frozen(
+    store: &dyn Store,
+    payout: &Payout,
+    mut transfers: Vec<Transfer>,
+) -> Result<Option<Step>, Error> {
+    let Some(written) = Written::new(payout) else {
+        return Ok(Some(Step::Superseded));
+    };
+    redirect(store, &mut transfers).await?;
+    link(&mut transfers);
+    let mut records = written.items(!transfers.is_empty());
+    // The payout's record stays first, because its result tells whether an earlier attempt was applied. Its slot follows the guard.
+    records.insert(1, unfrozen_guard(payout.workflow.payment.account));
+    let (of_records, of_transfers) = send(store, &records, &transfers).await?;
+    match cause(&of_records) {
+        Some((1, WriteRecordStatus::AccountFrozen)) => Ok(None),
+        // Below feature level 5 the ledger has no guard.
+        Some((1, WriteRecordStatus::ReservedField)) => {
+            write_once(store, &[payout], transfers).await.map(Some)
+        }
+        _ => step(&of_records, &of_transfers).map(Some),
+    }
+}
+
+/// Lets rails that share a bank account use its ledger accounts.
+async fn redirect(store: &dyn Store, transfers: &mut [Transfer]) -> Result<(), Error> {
+    // A client that may only start payouts cannot read the bank accounts, and its hold does not need them.
+    let may_name_rail = |transfer: &Transfer| {
+        !transfer.flags.resolves_pending()
+            && transfer.credit_account_id != transit_account(transfer.ledger)
+    };
+    if transfers.iter().any(may_name_rail) {
+        let sharing = Sharing::load(store).await?;
+        for transfer in transfers
+            .iter_mut()
+            .filter(|transfer| may_name_rail(transfer))
+        {
+            sharing.redirect(transfer);
+        }
+    }
+    Ok(())
 }
 
 async fn write_once(
@@ -94,6 +126,20 @@ pub(crate) async fn submit(
     records: &[RecordItem<'_>],
     transfers: &[Transfer],
 ) -> Result<Step, Error> {
+    let (of_records, of_transfers) = send(store, records, transfers).await?;
+    step(&of_records, &of_transfers)
+}
+
+type Outcomes = (
+    Vec<Outcome<WriteRecordStatus>>,
+    Vec<Outcome<CreateTransferStatus>>,
+);
+
+async fn send(
+    store: &dyn Store,
+    records: &[RecordItem<'_>],
+    transfers: &[Transfer],
+) -> Result<Outcomes, Error> {
     let (mut of_records, mut of_transfers) = (Vec::new(), Vec::new());
     for section in store.submit(records, transfers).await? {
         match section {
@@ -102,16 +148,23 @@ pub(crate) async fn submit(
             _ => {}
         }
     }
+    Ok((of_records, of_transfers))
+}
+
+fn step(
+    of_records: &[Outcome<WriteRecordStatus>],
+    of_transfers: &[Outcome<CreateTransferStatus>],
+) -> Result<Step, Error> {
     // One chain: with its first item all of it was carried out, now or by an earlier attempt of this call.
     if let Some(first) = of_records.first()
         && first.is_success_or_exists()
     {
         return Ok(Step::Applied(first.timestamp));
     }
-    if let Some((at, status)) = cause(&of_transfers) {
+    if let Some((at, status)) = cause(of_transfers) {
         return Ok(Step::Refused(at, status));
     }
-    match cause(&of_records) {
+    match cause(of_records) {
         None | Some((_, WriteRecordStatus::VersionMismatch | WriteRecordStatus::NotFound)) => {
             Ok(Step::Superseded)
         }

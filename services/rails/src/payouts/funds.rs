@@ -18,8 +18,8 @@ use crate::cash::accounts::position::Headroom;
 use crate::failure::{Class, Failure};
 
 /// Every check writes the payout's next due time, so checks become rarer.
-const CHECK_NS_MIN: u64 = 2 * SECOND_NS;
-const CHECK_NS_MAX: u64 = 300 * SECOND_NS;
+pub(super) const CHECK_NS_MIN: u64 = 2 * SECOND_NS;
+pub(super) const CHECK_NS_MAX: u64 = 300 * SECOND_NS;
 /// As many as fit a payout's record.
 pub(super) const FALLBACKS_MAX: usize = 4;
 

@@ -24,6 +24,7 @@ pub(crate) mod desk;
 pub mod directory;
 mod divide;
 mod extension;
+mod frozen;
 mod funds;
 pub mod heal;
 mod held;

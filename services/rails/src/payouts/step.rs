@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use farthing_client::{CreateTransferStatus, Error, PendingStatus};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::books::reserve;
-use super::chain::Step;
+use super::chain::{Step, write_unless_frozen};
 use super::chooser::Limits;
 use super::circumstances::Choice;
 use super::directory::Entry;
@@ -70,6 +70,7 @@ impl Carrier {
         for _ in 0..STEPS_MAX {
             let goes_on = match held.workflow.task(self.config.clock.now()) {
                 Task::Wait => false,
+                _ if held.frozen_since().is_some() => self.check_freeze(&mut held).await?,
                 Task::Choose => self.choose(&mut held).await?,
                 Task::Ask => self.ask(&mut held).await?,
                 Task::GiveUp
@@ -179,12 +180,20 @@ impl Carrier {
             return Ok(Offer::Done(false));
         };
         let money = vec![reserve(&held.workflow, &attempt)];
-        let step = self.write(&[held], money).await;
-        if !matches!(step, Ok(Step::Applied(_))) {
+        let asked = Instant::now();
+        let step = write_unless_frozen(&*self.store, held, money).await;
+        if !matches!(step, Ok(Some(Step::Applied(_)))) {
             self.config.chooser.spare(&choice.rail);
         }
-        match step? {
-            Step::Applied(_) => held.applied(),
+        let Some(step) = step? else {
+            self.wait_for_unfreeze(held).await?;
+            return Ok(Offer::Done(false));
+        };
+        match step {
+            Step::Applied(timestamp) => {
+                self.config.clock.heard(timestamp, asked);
+                held.applied();
+            }
             Step::Superseded => return Ok(Offer::Done(false)),
             Step::Refused(_, status) => {
                 held.restore();

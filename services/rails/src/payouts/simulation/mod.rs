@@ -3,6 +3,7 @@
 
 mod cases;
 mod files;
+mod frozen;
 mod ledger;
 mod schedules;
 mod treasurer;

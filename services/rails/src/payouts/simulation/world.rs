@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use farthing_client::places::Place;
 use farthing_client::services::RESTORED;
+use farthing_ledger::billing::{self, Command, FREEZE_CODE, Intent, Route};
 use farthing_ledger::{
-    Account, AccountId, MemoryState, RecordFlags, RecordItem, RequestBuilder, VERSION_ANY,
-    View as _,
+    Account, AccountId, MemoryState, RecordFlags, RecordItem, RequestBuilder,
+    SETTING_FEATURE_LEVEL, Setting, VERSION_ANY, View as _,
 };
 use farthing_test_bank::{Bank, Faults};
 use futures::future::BoxFuture;
@@ -154,8 +155,8 @@ impl World {
         ))
     }
 
-    /// Starts a payout of 100.00, unless it exists. Its payer's account and its remittance text are its id.
-    pub(super) async fn start(&self, id: u128, rail: Option<&str>, deadline_s: u32) {
+    /// Opens an account without a limit, unless it exists.
+    pub(super) fn open(&self, id: u128) -> Account {
         let account = Account {
             id: AccountId(id),
             ledger: LEDGER,
@@ -164,6 +165,12 @@ impl World {
         };
         self.ledger
             .apply(RequestBuilder::new(b"").accounts(&[account]));
+        account
+    }
+
+    /// Starts a payout of 100.00, unless it exists. Its payer's account and its remittance text are its id.
+    pub(super) async fn start(&self, id: u128, rail: Option<&str>, deadline_s: u32) {
+        let account = self.open(id);
         let party = Party {
             name: "Name".into(),
             account: "12345678".into(),
@@ -238,6 +245,46 @@ impl World {
             value,
         };
         self.ledger.apply(RequestBuilder::new(b"").records(&[item]));
+    }
+
+    pub(super) fn raise_level(&self, value: u16) {
+        let level = Setting {
+            setting: SETTING_FEATURE_LEVEL,
+            reserved: 0,
+            value: value.into(),
+        };
+        let request = RequestBuilder::new(b"").settings(&[level]);
+        assert_eq!(self.ledger.apply(request)[0][0].status, 0);
+    }
+
+    pub(super) fn command(&self, command: &Command<'_>) {
+        let mut items = Vec::new();
+        command.write_to(&mut items);
+        let request = RequestBuilder::new(b"").billing(command.item_count(), &items);
+        assert_eq!(self.ledger.apply(request)[0][0].status, 0);
+    }
+
+    /// Freezes or unfreezes an account. `other` is any other account of its ledger.
+    pub(super) fn set_frozen(&self, account: u128, other: u128, is_frozen: bool) {
+        let (account, other) = (AccountId(account), AccountId(other));
+        let ledger = lock(&self.ledger.state).account(account).unwrap().ledger;
+        let (payer, payee, intent) = if is_frozen {
+            (other, account, Intent::Freeze)
+        } else {
+            (account, other, Intent::Unfreeze)
+        };
+        let route = Route {
+            payer,
+            payee,
+            ledger,
+            code: FREEZE_CODE,
+            ..Route::default()
+        };
+        self.command(&Command::Transaction(billing::Transaction {
+            id: self.ledger.new_id() & !63,
+            legs: vec![billing::Leg { route, intent }],
+            ..billing::Transaction::default()
+        }));
     }
 
     pub(super) fn backup(&self) -> MemoryState {

@@ -99,3 +99,32 @@ async fn a_payout_is_divided_after_its_overdraft_is_withdrawn() {
     site.assert_ends_with(-80_000, &[]).await;
     assert!(!site.apply(site.transfer(AccountId(7), EQUITY, 1)));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_frozen_wallet_receives_deposits_and_its_unsent_payout_joins_no_file() {
+    let mut site = Site::sepa(&deposits_from("camt.054")).await;
+    site.world.raise_level(5);
+    let (_, sent) = site.pay(1).await;
+    site.start(2, site.payment(2)).await;
+    site.world.set_frozen(7, EQUITY.0, true);
+    site.post(&[
+        entry_for(&sent, -10_000, Mark::None),
+        credit(2_500, "users:7"),
+    ])
+    .await;
+    // The second payout's first deadline passes.
+    for _ in 0..2 {
+        site.end_day().await;
+    }
+    assert_eq!(
+        (site.phase(1).await, site.phase(2).await),
+        ("paid", "ready")
+    );
+    assert_eq!((site.balance(7), site.in_suspense()), (92_500, 0));
+    assert!(site.take(&["out", "taken"]).is_empty());
+
+    site.world.set_frozen(7, EQUITY.0, false);
+    let order = site.send().await.1.remove(0);
+    site.post(&[entry_for(&order, -10_000, Mark::None)]).await;
+    site.assert_ends_with(82_500, &[]).await;
+}

@@ -87,18 +87,6 @@ fn credit(cents: i64, text: &str) -> Entry {
     }
 }
 
-fn run_command(world: &World, command: &Command<'_>) {
-    let mut items = Vec::new();
-    command.write_to(&mut items);
-    assert_eq!(
-        world
-            .ledger
-            .apply(RequestBuilder::new(b"").billing(command.item_count(), &items))[0][0]
-            .status,
-        0
-    );
-}
-
 fn open_wallet(world: &World, id: u128, ledger: u32) {
     let account = Account {
         id: AccountId(id),
@@ -108,14 +96,11 @@ fn open_wallet(world: &World, id: u128, ledger: u32) {
         ..Account::default()
     };
     let text = &format!("users:{id}");
-    run_command(
-        world,
-        &Command::Open(OpenAccount {
-            account,
-            name: Some(Name { text, hash: 0 }),
-            ..OpenAccount::default()
-        }),
-    );
+    world.command(&Command::Open(OpenAccount {
+        account,
+        name: Some(Name { text, hash: 0 }),
+        ..OpenAccount::default()
+    }));
 }
 
 fn payment(id: u128, is_ach: bool) -> Payment {
@@ -296,7 +281,7 @@ impl Site {
     }
 
     fn command(&self, command: &Command<'_>) {
-        run_command(&self.world, command);
+        self.world.command(command);
     }
 
     fn transfer(

@@ -259,7 +259,7 @@ impl Company {
         let level = Setting {
             setting: SETTING_FEATURE_LEVEL,
             reserved: 0,
-            value: 4,
+            value: 5,
         };
         store.apply(
             RequestBuilder::new(b"")
