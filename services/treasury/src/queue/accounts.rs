@@ -1,11 +1,47 @@
 //! What the accounts of a queue can do.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
-use farthing_client::{Account, AccountFlags, AccountId};
+use farthing_client::{Account, AccountFlags, AccountId, Client, Error, format_id};
 
 use super::Queued;
 use crate::gridlock::{AMOUNT_MAX, Participant};
+
+/// The most accounts in one lookup of views.
+const VIEWS_MAX: usize = 1_000;
+
+/// Returns the payers that are frozen, and counts each payer's granted credit as held. Only an account's view shows these two.
+///
+/// A grant pays only its payees, so a settlement that relied on it could fail on every attempt.
+pub(super) async fn restrict_payers(
+    client: &Client,
+    payers: HashSet<AccountId>,
+    accounts: &mut HashMap<AccountId, Account>,
+) -> Result<HashSet<AccountId>, Error> {
+    let (payers, billing) = (Vec::from_iter(payers), client.billing());
+    let mut frozen = HashSet::new();
+    for ids in payers.chunks(VIEWS_MAX) {
+        let references: Vec<String> = ids.iter().map(|id| format_id(id.0)).collect();
+        for (id, view) in ids.iter().zip(billing.accounts(&references).await?) {
+            let (Some(view), Some(account)) = (view, accounts.get_mut(id)) else {
+                continue;
+            };
+            if view.state == "frozen" {
+                frozen.insert(*id);
+            }
+            let credit = units(&view.credit, view.scale);
+            account.debits_pending = account.debits_pending.saturating_add(credit);
+        }
+    }
+    Ok(frozen)
+}
+
+/// A view's amount in the ledger's smallest unit. An empty one is zero.
+fn units(amount: &str, scale: u32) -> u128 {
+    let (whole, decimals) = amount.split_once('.').unwrap_or((amount, ""));
+    let scale = scale as usize;
+    format!("{whole}{decimals:0<scale$}").parse().unwrap_or(0)
+}
 
 /// Whether the ledger could make a payment if its payer had the funds. One that it never makes would take all others of its chain with it,
 /// again and again: accounts are closed, and any program can write to the queue.
@@ -104,6 +140,20 @@ mod tests {
         assert!(can(1, 5, 1, 1));
         assert!(!can(3, 1, 1, 1) && !can(1, 2, 0, 1) && !can(1, 2, 1 << 101, 1));
         assert!(!can(1, 2, 1, 0));
+    }
+
+    #[test]
+    fn credit_is_read_at_the_scale_of_its_ledger() {
+        let amounts = [
+            ("", 0),
+            ("", 2),
+            ("4", 0),
+            ("4", 2),
+            ("0.5", 2),
+            ("4.05", 2),
+        ];
+        let read = amounts.map(|(amount, scale)| units(amount, scale));
+        assert_eq!(read, [0, 0, 4, 400, 50, 405]);
     }
 
     #[test]

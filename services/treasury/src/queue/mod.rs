@@ -21,7 +21,7 @@ use farthing_client::{
 
 pub use self::queued::Queued;
 
-use self::accounts::{can_be_made, fits, participant, room};
+use self::accounts::{can_be_made, fits, participant, restrict_payers, room};
 use crate::gridlock::{
     self, AMOUNT_MAX, Kind, Order, Participant, Payment, QueueError, Settings, Settlement,
 };
@@ -189,6 +189,9 @@ impl Queue {
             let found = self.client.lookup_accounts(part).await?;
             known.extend(found.into_iter().flatten().map(|it| (it.id, it)));
         }
+        let payers = waiting.iter().map(|(_, queued)| queued.debit).collect();
+        let frozen = restrict_payers(&self.client, payers, &mut known).await?;
+        waiting.retain(|(_, queued)| !frozen.contains(&queued.debit));
         let mut ids = HashSet::with_capacity(waiting.len());
         // Places say nothing of who came first.
         waiting
