@@ -1,9 +1,10 @@
 //! The ledger of a schedule: the real state machine, in memory.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use farthing_edge::{Accepted, AllowanceId, Attempt, Items, Outcome};
 use farthing_ledger::billing::wallet::SUSPENSE_CODE;
+use farthing_ledger::billing::{self, Command, FREEZE_CODE, Intent, Route};
 use farthing_ledger::edge::{Directive, has_reservation_mark};
 use farthing_ledger::{
     Account, AccountFlags, AccountId, CreateTransferStatus, EntryBuilder, EntryReader, MemoryState,
@@ -26,8 +27,10 @@ pub(crate) struct Books {
     /// How often each `user_data_128` was paid.
     paid: BTreeMap<u128, usize>,
     seen: usize,
-    /// The closing hold of each frozen account.
-    frozen: BTreeMap<u128, TransferId>,
+    /// The closing hold of each closed account.
+    closed: BTreeMap<u128, TransferId>,
+    frozen: BTreeSet<u128>,
+    level: u16,
 }
 
 fn directed(directives: &[Directive]) -> RequestBuilder {
@@ -46,7 +49,9 @@ impl Books {
             ids: 1 << 100,
             paid: BTreeMap::new(),
             seen: 0,
-            frozen: BTreeMap::new(),
+            closed: BTreeMap::new(),
+            frozen: BTreeSet::new(),
+            level: 1,
         };
         let account = |id, flags| Account {
             id: AccountId(id),
@@ -150,11 +155,12 @@ impl Books {
         });
     }
 
-    pub(crate) fn raise_level(&mut self) {
+    pub(crate) fn raise_level(&mut self, level: u16) {
+        self.level = self.level.max(level);
         let level = Setting {
             setting: SETTING_FEATURE_LEVEL,
             reserved: 0,
-            value: 4,
+            value: self.level.into(),
         };
         self.apply(
             &RequestBuilder::new(b"")
@@ -164,11 +170,18 @@ impl Books {
         );
     }
 
+    /// From feature level 5, about half of these are freezes, which let money arrive. The rest are closing holds.
     pub(crate) fn set_frozen(&mut self, account: u128, is_frozen: bool) {
-        if let Some(hold) = self.frozen.remove(&account) {
+        if let Some(hold) = self.closed.remove(&account) {
             self.void(hold);
         }
-        if is_frozen {
+        if self.frozen.remove(&account) {
+            self.change_state(account, SOURCE, Intent::Unfreeze);
+        }
+        if is_frozen && self.level >= 5 && self.ids.is_multiple_of(2) {
+            self.change_state(SOURCE, account, Intent::Freeze);
+            self.frozen.insert(account);
+        } else if is_frozen {
             self.ids += 1;
             let hold = Transfer {
                 id: TransferId(self.ids),
@@ -180,8 +193,28 @@ impl Books {
                 ..Transfer::default()
             };
             assert_eq!(self.create(hold), CreateTransferStatus::Created);
-            self.frozen.insert(account, hold.id);
+            self.closed.insert(account, hold.id);
         }
+    }
+
+    fn change_state(&mut self, payer: u128, payee: u128, intent: Intent) {
+        self.ids += 1;
+        let route = Route {
+            payer: AccountId(payer),
+            payee: AccountId(payee),
+            ledger: LEDGER,
+            code: FREEZE_CODE,
+            ..Route::default()
+        };
+        let command = Command::Transaction(billing::Transaction {
+            id: self.ids * 64,
+            legs: vec![billing::Leg { route, intent }],
+            ..billing::Transaction::default()
+        });
+        let mut items = Vec::new();
+        command.write_to(&mut items);
+        let request = RequestBuilder::new(b"").billing(command.item_count(), &items);
+        assert_eq!(self.apply(&request.finish().unwrap())[0][0], 0);
     }
 
     pub(crate) fn attempt(

@@ -149,9 +149,9 @@ impl World {
         let reserves = ["berlin", "paris"].map(|name| reserve_account(name, LEDGER));
         let payers = PAYERS.map(|payer| (payer, random.random_range(0..3_000)));
         let mut books = Books::new(time, &payers, &reserves);
-        // The others reach feature level 4 at some point, or never.
+        // The others reach feature level 5 at some point, or never.
         if seed % 2 == 1 {
-            books.raise_level();
+            books.raise_level(if seed % 4 == 1 { 4 } else { 5 });
         }
         // The third is a copy of the first under the same name, with a disk of its own.
         let edges = ["berlin", "paris", "berlin"].map(|name| Edge::new(name, &mut random, time));

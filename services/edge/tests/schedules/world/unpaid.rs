@@ -35,7 +35,7 @@ impl World {
                 self.books.attempt(&delayed);
             }
             40..44 => self.cancel(edge, 1),
-            44 => self.books.raise_level(),
+            44 => self.books.raise_level(5),
             // A partition outlasts the reservations, and a payer spends what they held.
             45 => {
                 self.pass(70 * S);
