@@ -106,7 +106,7 @@ class Binaries:
         with self.running("farthing", f"{self.connection} gateway --listen {GATEWAY}"):
             yield
 
-    def phase(self, payout: int) -> str:
+    def phase(self, payout: int | str) -> str:
         return str(self.run(f"payout get {payout}")[0]["phase"]["is"])
 
     def save_log(self) -> None:

@@ -4,9 +4,10 @@ import json
 import os
 
 import pytest
-from binaries import EDGE, RELEASES, Binaries, pay_at_edge, unpack
+from binaries import EDGE, RECORDED_AT, RELEASES, Binaries, pay_at_edge, unpack
 
 BELOW_LEVEL_3 = ["4567548", "db213702"]
+FREEZE_CODE = 60021
 # A fixture's queries are spelled as its release spelled them.
 RENAMED = {"account holds": "hold list", "payout show": "payout get", "workflow show": "payout get"}
 
@@ -35,11 +36,40 @@ def assert_contains(actual, expected, where):
         assert actual == expected, where
 
 
+def comparable(answer):
+    """Leaves out what feature level 5 changes: the closed flag of a frozen account, its hold, and `ignore_holds`."""
+    if isinstance(answer, list):
+        return [comparable(item) for item in answer]
+    if not isinstance(answer, dict):
+        return answer
+    answer = {key: comparable(value) for key, value in answer.items() if key != "ignore_holds"}
+    if answer.get("state") == "frozen" and "flags" in answer:
+        answer["flags"] = [flag for flag in answer["flags"] if flag != "closed"]
+    if answer.get("code") == FREEZE_CODE:
+        answer.pop("hold", None)
+    return answer
+
+
+def without_conversions(answer):
+    """Leaves out the transfers with which today's node has converted the released freezes."""
+    if isinstance(answer, dict):
+        return {key: without_conversions(value) for key, value in answer.items()}
+    if not isinstance(answer, list):
+        return answer
+
+    def is_conversion(row):
+        is_freeze = row.get("code") == FREEZE_CODE or row.get("label") in ("Freeze", "End of freeze")
+        return is_freeze and row["timestamp"] > (RECORDED_AT + 500) * 10**9
+
+    return [without_conversions(row) for row in answer if not (isinstance(row, dict) and is_conversion(row))]
+
+
 def assert_same_answers(today, name="answers.json"):
     for query, expected in json.loads((today.directory / name).read_text()).items():
         assert expected, f"nothing was recorded for {query}"
         command = " ".join(query.split()[:2])
-        assert_contains(today.run(query.replace(command, RENAMED.get(command, command))), expected, query)
+        actual = without_conversions(today.run(query.replace(command, RENAMED.get(command, command))))
+        assert_contains(comparable(actual), comparable(expected), query)
     today.run("verify")
 
 
@@ -60,7 +90,7 @@ def test_the_leader_raises_the_feature_level_once(today: Binaries) -> None:
             sequence = today.run("backup create probe-" + os.urandom(4).hex())[0]["sequence"]
             events = today.run(f"events tail --until {sequence}")
             settings = [event["setting"] for event in events if "setting" in event]
-            assert [it["value"] for it in settings if it["number"] == 1].count(4) == 1
+            assert [it["value"] for it in settings if it["number"] == 1].count(5) == 1
 
 
 def test_backup_restores_to_the_same_answers(today):

@@ -44,9 +44,14 @@ def test_restore_gives_the_released_digests(today, known, backup):
 def test_sinks_and_the_backup_resume_across_the_raise(today, known):
     released = {name: delivered(today.directory / name) for name in SINKS}
     with today.node():
+        today.run("cluster raise-level")
         assert_same_answers(today)
         assert today.run(IMPORT)[0]["created"] == 0
-        charge = book(today, f"{CHARGE} --key alert --amount 63.00")
+        recorded = json.loads((today.directory / "answers.json").read_text())["transfer list --limit 0"]
+        conversions = len(today.run("transfer list --limit 0")) - len(recorded)
+        # This leaves 54.00. The released alert is at 50.00, and only the capture of the hold crosses it.
+        today.run(f"{CHARGE} --key alert --amount 63.00")
+        charge = book(today, f"hold capture {known['hold']} --key rest")
         wait_until("a checkpoint", lambda: charge in str(today.run(f"events tail --until {sequence(today)}")))
         last = sequence(today)
         for name, flags in SINKS.items():
@@ -56,7 +61,8 @@ def test_sinks_and_the_backup_resume_across_the_raise(today, known):
             assert resumed[: len(released[name])] == released[name]
             assert_contains(delivered(today.directory / f"{name}-again"), resumed, name)
         added = delivered(today.directory / "decoded")[len(released["decoded"]) :]
-        assert [event["type"].split(".v1.")[1] for event in added] == ["transaction.created", "wallet.low_balance"]
+        kinds = [event["type"].split(".v1.")[1] for event in added]
+        assert kinds == ["transaction.created", "hold.captured", "wallet.low_balance"]
 
         def saved():
             return max(int(path.name.split("-")[2]) for path in today.directory.glob("backup/log/*.zst"))
@@ -64,7 +70,7 @@ def test_sinks_and_the_backup_resume_across_the_raise(today, known):
         with today.running("farthing", f"{today.connection} backup follow backup --every 1s"):
             wait_until("the backup", lambda: saved() >= last)
     restored = today.run("backup verify backup")[0]["restored"]
-    assert restored["transfer_count"] == known["backup"]["restored"]["transfer_count"] + 1
+    assert restored["transfer_count"] == known["backup"]["restored"]["transfer_count"] + conversions + 2
 
 
 def test_credit_limits_debt_and_freezes_still_apply(today, known):
@@ -87,6 +93,43 @@ def test_credit_limits_debt_and_freezes_still_apply(today, known):
             today.run(f"transfer create --debit cash --credit users:debtor --amount {amount}")
         decline(today, "transfer create --debit users:debtor --credit cash --amount 1.01", "exceeds_credits")
         today.run("transfer create --debit users:debtor --credit cash --amount 1.00")
+        today.run("verify")
+
+
+def test_released_freezes_become_states(today, known):
+    with today.node():
+        today.run("cluster raise-level")
+        for name in ["users:frozen", "users:payer", "promotions"]:
+            view = account(today, name)
+            assert view["state"] == "frozen" and "closed" not in view["flags"]
+        assert [account(today, name)["state"] for name in ["users:closed", "users:debtor"]] == ["closed"] * 2
+        assert [hold["id"] for hold in today.run("hold list users:frozen")] == [known["payee_hold"]]
+
+        today.run("transaction create --key deposit --debit cash --credit users:frozen --amount 25.00")
+        charge = "transaction create --debit users:frozen --credit revenue --amount 1.00"
+        decline(today, f"{charge} --key during", "debit_account_already_closed")
+        today.run(f"hold settle {known['payee_hold']} --key work --amount 5.00")
+        assert_contains(account(today, "users:frozen"), {"state": "frozen", "available": "58.00"}, "frozen")
+
+        today.run("account unfreeze users:frozen")
+        today.run(f"{charge} --key after")
+        # Its payer paused it, so the unfreeze does not resume it.
+        assert [stream["state"] for stream in today.run("stream list --account users:frozen")] == ["paused"]
+        today.run("verify")
+
+
+def test_a_released_hold_is_settled_by_one_transfer(today, known):
+    with today.node():
+        today.run("cluster raise-level")
+        before = len(today.run("transfer list --limit 0"))
+        assert book(today, KEYED_CHARGE) == known["charge"]
+        today.run(f"hold settle {known['hold']} --key cost --amount 7.00")
+        [capture] = today.run("transfer list --limit 0")[before:]
+        assert (capture["pending_id"], capture["amount"]) == (known["hold"], "7.00")
+        today.run(f"payment refund {known['hold']} --key back")
+        expected = {"status": "refunded", "held": "5.00", "charged": "7.00", "refunded": "7.00"}
+        assert_contains(today.run(f"payment get {known['hold']}")[0], expected, "payment")
+        assert account(today, "users:prepaid")["available"] == "117.00"
         today.run("verify")
 
 

@@ -25,6 +25,13 @@ from sdk_shop import Shop, amounts
 RELEASED = Path(os.environ["FARTHING_RELEASED_BINARIES"]).resolve()
 TODAY = Path(os.environ["FARTHING_BIN"]).resolve().parent
 LOAD = 100
+KEYED = {
+    "top-up": "transaction create --key top-up --debit cash --credit ice --amount 100.00",
+    "hold": "hold create --key hold --debit ice --credit sales --amount 10.00 --timeout 24h",
+    "stream": "stream open --key job --payer ice --payee sales --amount 50.00 --rate 0.01",
+    "payout": "payout create --key out --from ice --amount 20.00 --to Payee --to-account DE89370400440532013000",
+}
+TO_MISSING_ACCOUNT = f"transaction create --key early --debit cash --credit {UUID(int=999)} --amount 1.00"
 
 
 class NamedBooks(Books):
@@ -43,7 +50,7 @@ class NamedBooks(Books):
 def trade(sdk: Driver, books: Books) -> None:
     """Makes the calls of the SDK guides on a new wallet, and pays the payee of `books` 2 * LOAD cents."""
     shop = Shop(sdk, books.ledger)
-    grant = shop.grant("5")
+    grant = shop.grant("5", payee=shop.revenue)
     charge = shop.book("charge", shop.charge("2"))
     hold = shop.book("hold", shop.charge("6", "hold"))
     assert shop.funds() == (23, 17)
@@ -103,6 +110,60 @@ def check_billing_on_old_data(released: Binaries, today: Binaries) -> str:
     return str(last)
 
 
+def leave_work_open(released: Binaries) -> dict[str, str]:
+    """Returns the ids of the `KEYED` commands. `ice` is frozen with a hold, a stream, a payout and a queued payment."""
+    released.run("ledger create 978 --currency EUR --scale 2")
+    for name in ("cash", "sales"):
+        released.run(f"account create {name} --ledger EUR")
+    for name in ("ice", "ada"):
+        released.run(f"wallet create {name} --ledger EUR")
+    ids = {name: released.run(command)[0]["id"] for name, command in KEYED.items()}
+    with pytest.raises(RuntimeError, match="credit_account_not_found"):
+        released.run(TO_MISSING_ACCOUNT)
+    for payer, payee, amount in [("ice", "sales", "1.00"), ("cash", "ice", "2.00"), ("ada", "sales", "4.00")]:
+        released.run(f"treasury queue --debit {payer} --credit {payee} --amount {amount} --ledger EUR --code 7")
+    released.run("credit grant ada --from cash --amount 4.00")
+    released.run("account freeze ice")
+    return ids
+
+
+def check_open_work(today: Binaries, ids: dict[str, str]) -> None:
+    def ice() -> dict[str, str]:
+        return dict(today.run("account get ice")[0])
+
+    def stream() -> dict[str, str]:
+        return dict(today.run(f"stream get {ids['stream']}")[0])
+
+    def is_payout_waiting() -> bool:
+        return "payer_frozen" in json.dumps(today.run(f"payout get {ids['payout']}"))
+
+    before = ice()
+    assert {name: today.run(command)[0]["id"] for name, command in KEYED.items()} == ids
+    today.run("account create --id 999 --ledger 978 --code 1")
+    with pytest.raises(RuntimeError, match="credit_account_not_found"):
+        today.run(TO_MISSING_ACCOUNT)
+    assert ice() == before and before["state"] == "frozen"
+
+    # Neither the frozen payer nor the one that has only credit blocks the payment to the frozen account.
+    today.run("treasury settle EUR")
+    assert (len(today.run("treasury waiting")), ice()["credits_posted"]) == (2, "102.00")
+    today.run("hold settle key:hold --key cost --amount 8.00")
+
+    paused = stream()
+    shutil.copy(Path(__file__).parent / "inputs/rails.toml", today.directory)
+    with today.worker():
+        wait_until("the rail's account", lambda: '"bank"' in json.dumps(today.run("bank accounts")))
+        today.run("bank fund bank --amount 1000.00 --from cash --key opening")
+        wait_until("the payout's wait", is_payout_waiting)
+        assert (today.phase(ids["payout"]), stream()["state"], stream()["due"]) == ("ready", "paused", paused["due"])
+        today.run("account unfreeze ice")
+        wait_until("the payout", lambda: today.phase(ids["payout"]) == "paid")
+    assert stream()["state"] == "running"
+    wait_until("the stream", lambda: stream()["due"] != paused["due"])
+    assert (ice()["debits_posted"], ice()["debits_pending"]) == ("78.00", "0.00")
+    today.run("verify")
+
+
 def check_released_event_readers(released: Binaries, last_transfer: str) -> None:
     """The released tool, and so its Rust SDK, reads and verifies the events that both versions wrote."""
 
@@ -147,6 +208,7 @@ def test_rolling_upgrade_applies_every_payment_once(tmp_path):
         for account in (1, 2):
             released.run(f"account create --id {account} --ledger 1 --code 1")
         write_old_holds(released)
+        open_work = leave_work_open(released)
         endpoints = [node["client_address"] for node in released.run("cluster status")[0]["nodes"]]
         with ExitStack() as stack:
             pay = "transfer create --debit 1 --credit 2 --amount 1 --ledger 1 --code 1"
@@ -169,6 +231,8 @@ def test_rolling_upgrade_applies_every_payment_once(tmp_path):
         for client in clients.values():
             client.result()
         assert released.run("account get 2")[0]["credits_posted"] == str(rounds["cli"])
+        assert today.run("cluster raise-level")[0]["feature_level"] == 5
+        check_open_work(today, open_work)
         check_released_event_readers(released, check_billing_on_old_data(released, today))
         released.run("verify")
     finally:
