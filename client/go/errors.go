@@ -17,7 +17,8 @@ var (
 	// ErrDeclined means that the ledger declined an item. Error.Reason is its status.
 	// A transaction's key keeps this result, and a repeat returns it.
 	ErrDeclined error = errorKind("declined")
-	// ErrInvalid means that the call was refused, because its input is malformed or too large. It did not use its key.
+	// ErrInvalid means that the call was refused, because its input is malformed, too large, or names a missing
+	// or closed account. It did not use its key.
 	ErrInvalid error = errorKind("invalid request")
 	// ErrIdentity means that a certificate or its key is missing or unusable.
 	ErrIdentity error = errorKind("unusable identity")
@@ -58,6 +59,7 @@ func (k errorKind) Error() string { return string(k) }
 type Error struct {
 	Kind       error  // One of the Err variables, but never ErrKeyConflict.
 	Reason     string // A stable code such as PERMISSION_DENIED or exceeds_credits; may be empty.
+	Cause      string // With ErrDeclined: as in [Result].
 	Message    string
 	Violations []Violation
 	References []string // With ErrUnknownOutcome or ErrArchived: the ids, keys or names of the call's items.

@@ -174,7 +174,7 @@ func classifyHTTP(response *http.Response, body []byte) *failure {
 		return nil
 	}
 	// The response of a load balancer may have no problem details.
-	var problem struct{ Code, Detail string }
+	var problem struct{ Code, Detail, Cause string }
 	_ = json.Unmarshal(body, &problem)
 	f := &failure{Error: Error{Kind: ErrRefused, Reason: strings.ToUpper(problem.Code), Message: cmp.Or(problem.Detail, response.Status)}}
 	if seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16); err == nil {
@@ -186,7 +186,7 @@ func classifyHTTP(response *http.Response, body []byte) *failure {
 			f.retryable, f.doubt = true, true
 		} else {
 			f.Error = *declined(problem.Code)
-			f.Message = cmp.Or(f.Message, problem.Detail)
+			f.Message, f.Cause = cmp.Or(f.Message, problem.Detail), problem.Cause
 		}
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:
 		f.Kind = ErrInvalid

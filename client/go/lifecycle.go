@@ -12,7 +12,7 @@ type AccountAction int32
 
 // The actions on an account. Their numbers are those of the wire format.
 const (
-	FreezeAccount AccountAction = iota + 1 // Stops new debits and credits.
+	FreezeAccount AccountAction = iota + 1 // Stops money from leaving, and pauses streams and unsent payouts.
 	UnfreezeAccount
 	CloseAccount // Declined while it has holds, unfinished streams, or funds and no SweepTo.
 	ReopenAccount
@@ -35,6 +35,7 @@ type TransactionRefund struct {
 	OriginalKey string // The transaction's key, instead of Original. See [Leg].
 	Description string
 	Metadata    map[string]string
+	Incurred    bool // As in [Leg], for every refund. A recipient who was already paid goes into debt.
 }
 
 // StatementQuery selects an account's statement.
@@ -72,7 +73,7 @@ func (c *Client) ChangeAccountState(ctx context.Context, change AccountStateChan
 func (c *Client) RefundTransaction(ctx context.Context, refund TransactionRefund) (TransactionResult, error) {
 	request := &wire.TransactionRefund{
 		Key: refund.Key, OriginalId: refund.Original.orEmpty(), OriginalKey: refund.OriginalKey,
-		Description: refund.Description, Metadata: refund.Metadata,
+		Description: refund.Description, Metadata: refund.Metadata, Incurred: refund.Incurred,
 	}
 	return single(write(ctx, c, "Lifecycle/RefundTransaction", request, (*decoder).transactionResults, refund.Key))
 }

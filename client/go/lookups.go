@@ -12,7 +12,7 @@ type TransactionView struct {
 	ID          ID
 	Status      string // "ok", or why it was declined.
 	Timestamp   uint64
-	Key, Client string // Shown to the sender, and with the support permission.
+	Key, Client string // Shown within the sender's key space, and with the support permission.
 	Description string
 	Metadata    map[string]string
 	Legs        []*TransferView // Those that the caller may read, in order.
@@ -27,9 +27,9 @@ type KeyQuery struct {
 	Client string
 }
 
-// FoundTransactions has the uses of a key. Only the client that sent a key can safely send it again.
+// FoundTransactions has the uses of a key. Only a client in the sender's key space can safely send it again.
 type FoundTransactions struct {
-	Transactions []TransactionView // Several clients can use the same key.
+	Transactions []TransactionView // Several key spaces can use the same key.
 	Searched     string            // A sentence that says whose keys were searched. Not stable.
 }
 
@@ -46,6 +46,7 @@ type DeclineView struct {
 	Timestamp     uint64
 	Status        string // As in [Result].
 	Reason        string // The status in words. Not stable.
+	Cause         string // As in [Result].
 	Key, Client   string
 	Description   string
 	Spender       string
@@ -71,7 +72,7 @@ func (c *Client) FindTransaction(ctx context.Context, id ID) (*TransactionView, 
 	return &found.Transactions[0], nil
 }
 
-// FindByKey returns the transactions that used a key. Other clients' keys need the support permission.
+// FindByKey returns the transactions that used a key. Other key spaces need the support permission.
 func (c *Client) FindByKey(ctx context.Context, q KeyQuery) (FoundTransactions, error) {
 	return c.findTransactions(ctx, &wire.FindTransactionsRequest{Key: q.Key, Client: q.Client, Consistency: c.consistency})
 }
@@ -110,7 +111,7 @@ func (d *decoder) transactionView(v *wire.TransactionView) TransactionView {
 
 func (d *decoder) declineView(v *wire.DeclineView) DeclineView {
 	view := DeclineView{
-		TransactionID: d.id(v.TransactionId), Timestamp: v.Timestamp, Status: v.Status, Reason: v.Reason,
+		TransactionID: d.id(v.TransactionId), Timestamp: v.Timestamp, Status: v.Status, Reason: v.Reason, Cause: v.Cause,
 		Key: v.Key, Client: v.Client, Description: v.Description, Spender: v.Spender,
 		Amount: d.decimal(v.Amount), Currency: v.Currency, Debit: d.id(v.DebitAccountId), Credit: d.id(v.CreditAccountId),
 		DebitName: v.DebitAccountName, CreditName: v.CreditAccountName, ExceededLimit: d.exceededLimit(v.ExceededLimit),

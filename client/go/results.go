@@ -15,6 +15,9 @@ type Result struct {
 	Replayed bool // The result is that of an earlier request, which may be a lost attempt of this call.
 	LogIndex uint64
 	Refusal  *Refusal // With "refused".
+	// Cause explains the decline of a [TransactionResult]: "funds", "unusable_credit", "limit", "freeze" or "closure".
+	// It is empty if Status says it all.
+	Cause string
 }
 
 // Refusal says why this request did not use an item's key. With ARCHIVED, an earlier one applied it.
@@ -35,7 +38,9 @@ func (r Result) Err() error {
 	case r.Status == "ok":
 		return nil
 	}
-	return declined(r.Status)
+	err := declined(r.Status)
+	err.Cause = r.Cause
+	return err
 }
 
 // refused reports whether the node refused the item before it checked the key.
@@ -46,12 +51,14 @@ func (r Result) refused() bool {
 // TransactionResult is the result of one transaction.
 type TransactionResult struct {
 	Result
-	TransferIDs []ID    // With "ok": one per leg, each followed by those of its fallbacks or its overrun. A refund of sold credit has two.
+	// TransferIDs has, with "ok", one id per leg, each followed by those of its fallbacks or shares.
+	// A refund follows the shares that it takes back. A refund of sold credit has two.
+	TransferIDs []ID
 	FailedLeg   *uint32 // The index of the declined leg, if any.
 	Timestamp   uint64
 
 	Balances      []AccountBalance // With IncludeBalances: the readable accounts, as the transaction left them.
-	Movements     []Movement       // With IncludeBalances, Fallbacks, OnShortfall, Settle, Incurred or SuspenseAccount: one per transfer.
+	Movements     []Movement       // With IncludeBalances, Fallbacks, OnShortfall, Settle, Incurred, SuspenseAccount or Shares: one per transfer.
 	ExceededLimit *SpendingLimit   // The limit that caused "exceeds_credits", if one did.
 	IsEdgePayment bool             // A lookup found an edge payment with this key. No transaction has used the key.
 }
@@ -72,6 +79,7 @@ type Movement struct {
 	Grants     GrantParts // The grants of Draw.CreditAmount. Empty unless the caller may read the wallet.
 	Spender    string     // The label that it was spent under. Empty unless the caller may read the wallet.
 	Suspended  bool       // It went to the suspense account.
+	IsShare    bool       // It pays a share, or takes one back.
 }
 
 // GrantPart is the part of a transfer's credit that belongs to one grant.
@@ -157,11 +165,11 @@ func (d *decoder) transactionResults(reply *wire.TransactionResults) []Transacti
 		for _, m := range r.Movements {
 			result.Movements = append(result.Movements, Movement{
 				TransferID: d.id(m.TransferId), Amount: d.total(m.Amount), Draw: d.draw(m.Draw),
-				Grants: d.grantParts(m.Draw), Spender: m.Spender, Suspended: m.Suspended,
+				Grants: d.grantParts(m.Draw), Spender: m.Spender, Suspended: m.Suspended, IsShare: m.IsShare,
 			})
 		}
 		result.ExceededLimit = d.exceededLimit(r.ExceededLimit)
-		result.IsEdgePayment = r.IsEdgePayment
+		result.IsEdgePayment, result.Cause = r.IsEdgePayment, r.Cause
 	}
 	return results
 }

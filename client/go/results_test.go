@@ -45,7 +45,7 @@ func TestAmbiguousWalletChangesAreNotSent(t *testing.T) {
 	for _, change := range []WalletChange{
 		{}, {Grant: &NewGrant{}, Revoke: ID{1}}, {Alert: &Alert{}},
 		{Limit: &LimitChange{Period: PerDay}}, {Limit: &LimitChange{Amount: MustDecimal("1"), Remove: true}},
-		{Revoke: ID{1}, RemainderTo: "a"}, {Revoke: ID{1}, SuspenseAccount: "a"}, {Grant: &NewGrant{}, IgnoreHolds: true},
+		{Revoke: ID{1}, RemainderTo: "a"}, {Revoke: ID{1}, SuspenseAccount: "a"},
 	} {
 		_, err := c.ChangeWallet(t.Context(), change)
 		is(t, err, ErrInvalid)

@@ -15,7 +15,7 @@ const (
 	LegHold                    // Reserves Amount.
 	LegCapture                 // Captures at most the hold Original, and releases the rest. With Settle, it settles the hold.
 	LegVoid                    // Releases the hold Original.
-	LegRefund                  // Returns money that the transfer or capture Original moved.
+	LegRefund                  // Returns money of the payment Original: its charge, hold or settlement.
 )
 
 var legKinds = namesOf(wire.LegKind_name, "LEG_KIND_")
@@ -28,10 +28,18 @@ type Shortfall int32
 
 // The shortfall policies. Their numbers are those of the wire format.
 const (
-	ShortfallDecline Shortfall = iota // Books nothing.
+	ShortfallDecline Shortfall = iota // Books nothing. A settlement collects instead.
 	ShortfallCollect                  // Moves as much as it can, possibly zero.
 	ShortfallDebt                     // Takes the account below zero. Only for a settlement or refund.
 )
+
+// Share is a part of what a leg collects, which its payee passes on. It has exactly one of Percent and Amount.
+// Shares are paid in order, each from what the earlier ones have left.
+type Share struct {
+	Account string  // The recipient's name or id.
+	Percent Decimal // From 0 to 100, with up to six decimals. The share is rounded down.
+	Amount  Decimal // The share is at most this amount.
+}
 
 // Leg is one transfer of a transaction.
 type Leg struct {
@@ -60,12 +68,18 @@ type Leg struct {
 	// and books nothing. A key that was used before keeps its first result.
 	RiskDecline string
 
+	// Shares divide what a transfer, capture or settlement collects: up to 16, and not with Fallbacks or SuspenseAccount.
+	// Each adds a transfer and counts as a leg. The pointer keeps Leg comparable.
+	Shares *[]Share
+	// PayeeBears makes the payee pay all of a refund. By default, the payment's shares come back in proportion.
+	PayeeBears bool
+
 	// Incurred marks a transfer, settlement or refund that records what has already happened. It is booked in full
 	// despite spending limits, freezes and closures, as debt if necessary. It needs the record_debt permission.
 	Incurred bool
 	// SuspenseAccount receives a transfer that Credit cannot take. Its [Movement] is then Suspended.
 	SuspenseAccount string
-	// OriginalKey replaces Original with the key of an earlier transaction of the same principal.
+	// OriginalKey replaces Original with the key of an earlier transaction in the same key space.
 	// An unknown key is refused with [ErrInvalid], and leaves the key of this transaction unused.
 	OriginalKey string
 	// OriginalIndex is a position in the TransferIDs of OriginalKey. It is required if that transaction
@@ -98,6 +112,14 @@ func (c *Client) CreateTransactions(ctx context.Context, transactions ...Transac
 			leg := &t.Legs[j]
 			if leg.Fallbacks != nil {
 				items += len(*leg.Fallbacks)
+			}
+			if leg.Shares != nil {
+				items += len(*leg.Shares)
+				for _, share := range *leg.Shares {
+					if share.Percent.IsSet() == share.Amount.IsSet() {
+						return nil, invalid("transaction %d, leg %d: a share needs either Percent or Amount", i, j)
+					}
+				}
 			}
 			if leg.Settle {
 				items++
@@ -148,10 +170,13 @@ func (l Leg) toWire() *wire.Leg {
 		UserData_128: l.UserData128.orEmpty(), UserData_64: l.UserData64, UserData_32: l.UserData32,
 		OnShortfall: wire.OnShortfall(l.OnShortfall), Spender: l.Spender, CashOnly: l.CashOnly, Settle: l.Settle,
 		IncludeBalances: l.IncludeBalances, Incurred: l.Incurred, SuspenseAccount: l.SuspenseAccount,
-		OriginalKey: l.OriginalKey, OriginalIndex: l.OriginalIndex,
+		OriginalKey: l.OriginalKey, OriginalIndex: l.OriginalIndex, PayeeBears: l.PayeeBears,
 	}
 	if l.Fallbacks != nil {
 		leg.FallbackAccounts = *l.Fallbacks
+	}
+	if l.Shares != nil {
+		leg.Shares = convert(*l.Shares, Share.toWire)
 	}
 	if l.RiskDecline != "" {
 		leg.Amount, leg.RiskDecline = nil, &wire.RiskDecline{Status: l.RiskDecline, Amount: l.Amount.String()}
@@ -160,6 +185,13 @@ func (l Leg) toWire() *wire.Leg {
 		leg.CreditAccount, leg.ControllingPayee = "", l.Credit
 	}
 	return leg
+}
+
+func (s Share) toWire() *wire.Share {
+	if s.Percent.IsSet() {
+		return &wire.Share{Account: s.Account, Size: &wire.Share_Percent{Percent: s.Percent.String()}}
+	}
+	return &wire.Share{Account: s.Account, Size: &wire.Share_Amount{Amount: s.Amount.String()}}
 }
 
 func (c *Client) sendTransactions(ctx context.Context, node *route, data []byte) ([]TransactionResult, *failure) {

@@ -29,7 +29,7 @@ type TransferView struct {
 	Kind                  LegKind
 	Amount, Refunded      Decimal
 	DebitName, CreditName string
-	Key                   string // Shown only to the principal that sent it.
+	Key                   string // Shown only within the sender's key space.
 	Description           string
 	Metadata              map[string]string
 	Original              ID    // For a capture, void or refund.
@@ -45,6 +45,7 @@ type TransferView struct {
 	Label                   string // What Farthing booked it for, such as "Payout". Empty for an ordinary payment. Not stable.
 	DebitLabel, CreditLabel string // As in [AccountView].
 	PayoutID                ID     // The payout whose money it moves.
+	ShareOf                 ID     // For a share: the transfer that collected it.
 }
 
 // Hold is the current state of a hold.

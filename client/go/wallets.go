@@ -41,9 +41,6 @@ type WalletChange struct {
 	RemainderTo string
 	// SuspenseAccount receives the amount of Grant, as cash, if the wallet cannot take it.
 	SuspenseAccount string
-	// IgnoreHolds makes Alert count held funds, so that only posted charges cause an event.
-	// Alert.RearmAt then defaults to Alert.Below.
-	IgnoreHolds bool
 }
 
 // NewGrant gives a wallet credit, which it spends before cash.
@@ -53,7 +50,10 @@ type NewGrant struct {
 	ExpiresAt        *uint64 // A timestamp. Without this or ExpiresInSeconds, it never expires.
 	ExpiresInSeconds *uint32
 	Priority         *uint32 // From 0, which is spent first, to 100. The default is 50.
-	Payee            string  // The only account that it may pay; empty = any.
+	// Payee is what it may pay: an account, or a name prefix that ends with punctuation, such as "revenue:".
+	// This or Payees is required.
+	Payee  string
+	Payees []string // Further accounts and prefixes that it may pay; at most 8 with Payee.
 }
 
 // LimitChange sets or removes a spending limit.
@@ -69,10 +69,10 @@ type LimitChange struct {
 	ZonedAnchor time.Time
 }
 
-// Alert emits a wallet.low_balance event when a wallet's funds fall below a threshold.
+// Alert emits a wallet.low_balance event when a wallet's posted funds plus its overdraft limit fall below a threshold.
 type Alert struct {
 	Below   Decimal // "0" removes the alert.
-	RearmAt Decimal // Funds must reach this before the next event. The default is a fifth above Below.
+	RearmAt Decimal // Funds must reach this before the next event. The default is Below.
 	IsLow   bool    // In a Wallet: it waits to be re-armed.
 }
 
@@ -85,7 +85,6 @@ type Wallet struct {
 	Grants         []Grant         // Unexpired, in spending order.
 	Limits         []SpendingLimit // The account's own, then those of its spenders.
 	Alert          *Alert
-	IgnoreHolds    bool // Alert counts held funds.
 }
 
 // Grant is credit in a wallet.
@@ -94,8 +93,9 @@ type Grant struct {
 	Amount, Remaining, Held Decimal
 	ExpiresAt               uint64 // 0 = never.
 	Priority                uint32
-	Payee                   ID // Zero = any.
-	RemainderTo             ID // Zero if the remainder returns to the account that funded it.
+	Payee                   ID       // Zero unless it may pay exactly one account.
+	Payees                  []string // All that it may pay: account ids and name prefixes. None = any account.
+	RemainderTo             ID       // Zero if the remainder returns to the account that funded it.
 }
 
 // SpendingLimit is a limit in its current window.
@@ -126,8 +126,6 @@ func (c *Client) ChangeWallets(ctx context.Context, changes ...WalletChange) ([]
 			return nil, invalid("change %d: an alert needs Below", i)
 		case change.Grant == nil && (change.RemainderTo != "" || change.SuspenseAccount != ""):
 			return nil, invalid("change %d: RemainderTo and SuspenseAccount are only for a grant", i)
-		case change.Alert == nil && change.IgnoreHolds:
-			return nil, invalid("change %d: IgnoreHolds is only for an alert", i)
 		}
 		if change.Limit != nil && !change.Limit.ZonedAnchor.IsZero() {
 			if err := setZonedAnchor(converted.GetLimit(), change.Limit.ZonedAnchor); err != nil {
@@ -170,7 +168,7 @@ func (w WalletChange) toWire() (change *wire.WalletChange, actions int) {
 		actions++
 		change.Action = &wire.WalletChange_Grant{Grant: &wire.NewCreditGrant{
 			FromAccount: g.From, Amount: g.Amount.String(), ExpiresAt: g.ExpiresAt, ExpiresInS: g.ExpiresInSeconds,
-			Priority: g.Priority, Payee: g.Payee, RemainderTo: w.RemainderTo, SuspenseAccount: w.SuspenseAccount,
+			Priority: g.Priority, Payee: g.Payee, Payees: g.Payees, RemainderTo: w.RemainderTo, SuspenseAccount: w.SuspenseAccount,
 		}}
 	}
 	if w.Revoke != (ID{}) {
@@ -185,9 +183,7 @@ func (w WalletChange) toWire() (change *wire.WalletChange, actions int) {
 	}
 	if a := w.Alert; a != nil {
 		actions++
-		change.Action = &wire.WalletChange_Alert{Alert: &wire.LowBalanceAlert{
-			Below: a.Below.String(), RearmAt: a.RearmAt.String(), IgnoreHolds: w.IgnoreHolds,
-		}}
+		change.Action = &wire.WalletChange_Alert{Alert: &wire.LowBalanceAlert{Below: a.Below.String(), RearmAt: a.RearmAt.String()}}
 	}
 	return change, actions
 }
@@ -210,7 +206,7 @@ func setZonedAnchor(limit *wire.SpendingLimitChange, anchor time.Time) error {
 func (d *decoder) wallet(v *wire.WalletView) *Wallet {
 	wallet := &Wallet{
 		ID: d.id(v.AccountId), Name: v.Name, Currency: v.Currency, Cash: d.total(v.Cash), Credit: d.total(v.Credit),
-		Grants: convert(v.Grants, d.grant), Limits: convert(v.Limits, d.spendingLimit), IgnoreHolds: v.Alert.GetIgnoreHolds(),
+		Grants: convert(v.Grants, d.grant), Limits: convert(v.Limits, d.spendingLimit),
 	}
 	if a := v.Alert; a != nil {
 		wallet.Alert = &Alert{d.decimal(a.Below), d.decimal(a.RearmAt), a.IsLow}
@@ -221,7 +217,7 @@ func (d *decoder) wallet(v *wire.WalletView) *Wallet {
 func (d *decoder) grant(g *wire.CreditGrant) Grant {
 	return Grant{
 		ID: d.id(g.Id), Amount: d.total(g.Amount), Remaining: d.total(g.Remaining), Held: d.total(g.Held),
-		ExpiresAt: g.ExpiresAt, Priority: g.Priority, Payee: d.id(g.PayeeId), RemainderTo: d.id(g.RemainderToId),
+		ExpiresAt: g.ExpiresAt, Priority: g.Priority, Payee: d.id(g.PayeeId), Payees: g.Payees, RemainderTo: d.id(g.RemainderToId),
 	}
 }
 

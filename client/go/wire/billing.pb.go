@@ -864,6 +864,96 @@ func (x *RiskDecline) GetAmount() string {
 	return ""
 }
 
+type Share struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// Types that are valid to be assigned to Size:
+	//
+	//	*Share_Percent
+	//	*Share_Amount
+	Size          isShare_Size `protobuf_oneof:"size"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Share) Reset() {
+	*x = Share{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Share) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Share) ProtoMessage() {}
+
+func (x *Share) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Share.ProtoReflect.Descriptor instead.
+func (*Share) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Share) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *Share) GetSize() isShare_Size {
+	if x != nil {
+		return x.Size
+	}
+	return nil
+}
+
+func (x *Share) GetPercent() string {
+	if x != nil {
+		if x, ok := x.Size.(*Share_Percent); ok {
+			return x.Percent
+		}
+	}
+	return ""
+}
+
+func (x *Share) GetAmount() string {
+	if x != nil {
+		if x, ok := x.Size.(*Share_Amount); ok {
+			return x.Amount
+		}
+	}
+	return ""
+}
+
+type isShare_Size interface {
+	isShare_Size()
+}
+
+type Share_Percent struct {
+	Percent string `protobuf:"bytes,2,opt,name=percent,proto3,oneof"`
+}
+
+type Share_Amount struct {
+	Amount string `protobuf:"bytes,3,opt,name=amount,proto3,oneof"`
+}
+
+func (*Share_Percent) isShare_Size() {}
+
+func (*Share_Amount) isShare_Size() {}
+
 type Leg struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Kind             LegKind                `protobuf:"varint,1,opt,name=kind,proto3,enum=farthing.v1.LegKind" json:"kind,omitempty"`
@@ -889,13 +979,15 @@ type Leg struct {
 	SuspenseAccount  string                 `protobuf:"bytes,51,opt,name=suspense_account,json=suspenseAccount,proto3" json:"suspense_account,omitempty"`
 	OriginalKey      string                 `protobuf:"bytes,52,opt,name=original_key,json=originalKey,proto3" json:"original_key,omitempty"`
 	OriginalIndex    *uint32                `protobuf:"varint,53,opt,name=original_index,json=originalIndex,proto3,oneof" json:"original_index,omitempty"`
+	Shares           []*Share               `protobuf:"bytes,54,rep,name=shares,proto3" json:"shares,omitempty"`
+	PayeeBears       bool                   `protobuf:"varint,55,opt,name=payee_bears,json=payeeBears,proto3" json:"payee_bears,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Leg) Reset() {
 	*x = Leg{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[8]
+	mi := &file_farthing_v1_billing_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +999,7 @@ func (x *Leg) String() string {
 func (*Leg) ProtoMessage() {}
 
 func (x *Leg) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[8]
+	mi := &file_farthing_v1_billing_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +1012,7 @@ func (x *Leg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leg.ProtoReflect.Descriptor instead.
 func (*Leg) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{8}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Leg) GetKind() LegKind {
@@ -1084,6 +1176,20 @@ func (x *Leg) GetOriginalIndex() uint32 {
 	return 0
 }
 
+func (x *Leg) GetShares() []*Share {
+	if x != nil {
+		return x.Shares
+	}
+	return nil
+}
+
+func (x *Leg) GetPayeeBears() bool {
+	if x != nil {
+		return x.PayeeBears
+	}
+	return false
+}
+
 type Transaction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -1096,7 +1202,7 @@ type Transaction struct {
 
 func (x *Transaction) Reset() {
 	*x = Transaction{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[9]
+	mi := &file_farthing_v1_billing_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1214,7 @@ func (x *Transaction) String() string {
 func (*Transaction) ProtoMessage() {}
 
 func (x *Transaction) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[9]
+	mi := &file_farthing_v1_billing_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1227,7 @@ func (x *Transaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transaction.ProtoReflect.Descriptor instead.
 func (*Transaction) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{9}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Transaction) GetKey() string {
@@ -1162,7 +1268,7 @@ type CreateTransactionsRequest struct {
 
 func (x *CreateTransactionsRequest) Reset() {
 	*x = CreateTransactionsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[10]
+	mi := &file_farthing_v1_billing_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1280,7 @@ func (x *CreateTransactionsRequest) String() string {
 func (*CreateTransactionsRequest) ProtoMessage() {}
 
 func (x *CreateTransactionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[10]
+	mi := &file_farthing_v1_billing_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1293,7 @@ func (x *CreateTransactionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransactionsRequest.ProtoReflect.Descriptor instead.
 func (*CreateTransactionsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{10}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CreateTransactionsRequest) GetTransactions() []*Transaction {
@@ -1217,13 +1323,14 @@ type TransactionResult struct {
 	Movements     []*Movement            `protobuf:"bytes,31,rep,name=movements,proto3" json:"movements,omitempty"`
 	ExceededLimit *SpendingLimit         `protobuf:"bytes,32,opt,name=exceeded_limit,json=exceededLimit,proto3" json:"exceeded_limit,omitempty"`
 	IsEdgePayment bool                   `protobuf:"varint,33,opt,name=is_edge_payment,json=isEdgePayment,proto3" json:"is_edge_payment,omitempty"`
+	Cause         string                 `protobuf:"bytes,34,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TransactionResult) Reset() {
 	*x = TransactionResult{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[11]
+	mi := &file_farthing_v1_billing_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1342,7 @@ func (x *TransactionResult) String() string {
 func (*TransactionResult) ProtoMessage() {}
 
 func (x *TransactionResult) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[11]
+	mi := &file_farthing_v1_billing_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1355,7 @@ func (x *TransactionResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResult.ProtoReflect.Descriptor instead.
 func (*TransactionResult) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{11}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TransactionResult) GetStatus() string {
@@ -1328,6 +1435,13 @@ func (x *TransactionResult) GetIsEdgePayment() bool {
 	return false
 }
 
+func (x *TransactionResult) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 type AccountBalance struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AccountId     string                 `protobuf:"bytes,1,opt,name=account_id,json=accountId,proto3" json:"account_id,omitempty"`
@@ -1340,7 +1454,7 @@ type AccountBalance struct {
 
 func (x *AccountBalance) Reset() {
 	*x = AccountBalance{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	mi := &file_farthing_v1_billing_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1466,7 @@ func (x *AccountBalance) String() string {
 func (*AccountBalance) ProtoMessage() {}
 
 func (x *AccountBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	mi := &file_farthing_v1_billing_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1479,7 @@ func (x *AccountBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountBalance.ProtoReflect.Descriptor instead.
 func (*AccountBalance) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{12}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AccountBalance) GetAccountId() string {
@@ -1408,7 +1522,7 @@ type Draw struct {
 
 func (x *Draw) Reset() {
 	*x = Draw{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	mi := &file_farthing_v1_billing_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1420,7 +1534,7 @@ func (x *Draw) String() string {
 func (*Draw) ProtoMessage() {}
 
 func (x *Draw) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	mi := &file_farthing_v1_billing_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1433,7 +1547,7 @@ func (x *Draw) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draw.ProtoReflect.Descriptor instead.
 func (*Draw) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{13}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Draw) GetCreditAmount() string {
@@ -1474,7 +1588,7 @@ type GrantPart struct {
 
 func (x *GrantPart) Reset() {
 	*x = GrantPart{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	mi := &file_farthing_v1_billing_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1600,7 @@ func (x *GrantPart) String() string {
 func (*GrantPart) ProtoMessage() {}
 
 func (x *GrantPart) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	mi := &file_farthing_v1_billing_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1613,7 @@ func (x *GrantPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPart.ProtoReflect.Descriptor instead.
 func (*GrantPart) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{14}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GrantPart) GetGrantId() string {
@@ -1523,13 +1637,14 @@ type Movement struct {
 	Draw          *Draw                  `protobuf:"bytes,3,opt,name=draw,proto3" json:"draw,omitempty"`
 	Spender       string                 `protobuf:"bytes,4,opt,name=spender,proto3" json:"spender,omitempty"`
 	Suspended     bool                   `protobuf:"varint,5,opt,name=suspended,proto3" json:"suspended,omitempty"`
+	IsShare       bool                   `protobuf:"varint,6,opt,name=is_share,json=isShare,proto3" json:"is_share,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Movement) Reset() {
 	*x = Movement{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	mi := &file_farthing_v1_billing_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1541,7 +1656,7 @@ func (x *Movement) String() string {
 func (*Movement) ProtoMessage() {}
 
 func (x *Movement) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	mi := &file_farthing_v1_billing_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1554,7 +1669,7 @@ func (x *Movement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Movement.ProtoReflect.Descriptor instead.
 func (*Movement) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{15}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Movement) GetTransferId() string {
@@ -1592,6 +1707,13 @@ func (x *Movement) GetSuspended() bool {
 	return false
 }
 
+func (x *Movement) GetIsShare() bool {
+	if x != nil {
+		return x.IsShare
+	}
+	return false
+}
+
 type SpendingLimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spender       string                 `protobuf:"bytes,1,opt,name=spender,proto3" json:"spender,omitempty"`
@@ -1606,7 +1728,7 @@ type SpendingLimit struct {
 
 func (x *SpendingLimit) Reset() {
 	*x = SpendingLimit{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[16]
+	mi := &file_farthing_v1_billing_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1618,7 +1740,7 @@ func (x *SpendingLimit) String() string {
 func (*SpendingLimit) ProtoMessage() {}
 
 func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[16]
+	mi := &file_farthing_v1_billing_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1631,7 +1753,7 @@ func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendingLimit.ProtoReflect.Descriptor instead.
 func (*SpendingLimit) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{16}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SpendingLimit) GetSpender() string {
@@ -1686,7 +1808,7 @@ type TransactionResults struct {
 
 func (x *TransactionResults) Reset() {
 	*x = TransactionResults{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[17]
+	mi := &file_farthing_v1_billing_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +1820,7 @@ func (x *TransactionResults) String() string {
 func (*TransactionResults) ProtoMessage() {}
 
 func (x *TransactionResults) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[17]
+	mi := &file_farthing_v1_billing_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +1833,7 @@ func (x *TransactionResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResults.ProtoReflect.Descriptor instead.
 func (*TransactionResults) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{17}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TransactionResults) GetResults() []*TransactionResult {
@@ -1741,7 +1863,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[18]
+	mi := &file_farthing_v1_billing_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1875,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[18]
+	mi := &file_farthing_v1_billing_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1888,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{18}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Hold) GetState() HoldState {
@@ -1826,13 +1948,14 @@ type TransferView struct {
 	DebitAccountLabel  string                 `protobuf:"bytes,42,opt,name=debit_account_label,json=debitAccountLabel,proto3" json:"debit_account_label,omitempty"`
 	CreditAccountLabel string                 `protobuf:"bytes,43,opt,name=credit_account_label,json=creditAccountLabel,proto3" json:"credit_account_label,omitempty"`
 	PayoutId           string                 `protobuf:"bytes,44,opt,name=payout_id,json=payoutId,proto3" json:"payout_id,omitempty"`
+	ShareOf            string                 `protobuf:"bytes,45,opt,name=share_of,json=shareOf,proto3" json:"share_of,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *TransferView) Reset() {
 	*x = TransferView{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[19]
+	mi := &file_farthing_v1_billing_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1844,7 +1967,7 @@ func (x *TransferView) String() string {
 func (*TransferView) ProtoMessage() {}
 
 func (x *TransferView) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[19]
+	mi := &file_farthing_v1_billing_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1857,7 +1980,7 @@ func (x *TransferView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferView.ProtoReflect.Descriptor instead.
 func (*TransferView) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{19}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TransferView) GetTransfer() *Transfer {
@@ -2000,6 +2123,13 @@ func (x *TransferView) GetPayoutId() string {
 	return ""
 }
 
+func (x *TransferView) GetShareOf() string {
+	if x != nil {
+		return x.ShareOf
+	}
+	return ""
+}
+
 type GetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	References    []string               `protobuf:"bytes,1,rep,name=references,proto3" json:"references,omitempty"`
@@ -2010,7 +2140,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[20]
+	mi := &file_farthing_v1_billing_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2152,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[20]
+	mi := &file_farthing_v1_billing_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2165,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{20}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetRequest) GetReferences() []string {
@@ -2063,7 +2193,7 @@ type AccountPage struct {
 
 func (x *AccountPage) Reset() {
 	*x = AccountPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[21]
+	mi := &file_farthing_v1_billing_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2205,7 @@ func (x *AccountPage) String() string {
 func (*AccountPage) ProtoMessage() {}
 
 func (x *AccountPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[21]
+	mi := &file_farthing_v1_billing_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2218,7 @@ func (x *AccountPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountPage.ProtoReflect.Descriptor instead.
 func (*AccountPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{21}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AccountPage) GetAccounts() []*AccountView {
@@ -2123,7 +2253,7 @@ type TransferPage struct {
 
 func (x *TransferPage) Reset() {
 	*x = TransferPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[22]
+	mi := &file_farthing_v1_billing_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2265,7 @@ func (x *TransferPage) String() string {
 func (*TransferPage) ProtoMessage() {}
 
 func (x *TransferPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[22]
+	mi := &file_farthing_v1_billing_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2278,7 @@ func (x *TransferPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferPage.ProtoReflect.Descriptor instead.
 func (*TransferPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{22}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TransferPage) GetTransfers() []*TransferView {
@@ -2185,7 +2315,7 @@ type ListAccountsRequest struct {
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[23]
+	mi := &file_farthing_v1_billing_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2327,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[23]
+	mi := &file_farthing_v1_billing_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2340,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{23}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListAccountsRequest) GetFilter() *AccountFilter {
@@ -2261,7 +2391,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[24]
+	mi := &file_farthing_v1_billing_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2273,7 +2403,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[24]
+	mi := &file_farthing_v1_billing_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2286,7 +2416,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{24}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListTransfersRequest) GetFilter() *TransferFilter {
@@ -2335,7 +2465,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[25]
+	mi := &file_farthing_v1_billing_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2347,7 +2477,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[25]
+	mi := &file_farthing_v1_billing_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2360,7 +2490,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{25}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -2397,7 +2527,7 @@ type BalanceChange struct {
 
 func (x *BalanceChange) Reset() {
 	*x = BalanceChange{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[26]
+	mi := &file_farthing_v1_billing_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2409,7 +2539,7 @@ func (x *BalanceChange) String() string {
 func (*BalanceChange) ProtoMessage() {}
 
 func (x *BalanceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[26]
+	mi := &file_farthing_v1_billing_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2552,7 @@ func (x *BalanceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalanceChange.ProtoReflect.Descriptor instead.
 func (*BalanceChange) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{26}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BalanceChange) GetTimestamp() uint64 {
@@ -2476,7 +2606,7 @@ type ListTotalsRequest struct {
 
 func (x *ListTotalsRequest) Reset() {
 	*x = ListTotalsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[27]
+	mi := &file_farthing_v1_billing_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2618,7 @@ func (x *ListTotalsRequest) String() string {
 func (*ListTotalsRequest) ProtoMessage() {}
 
 func (x *ListTotalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[27]
+	mi := &file_farthing_v1_billing_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2631,7 @@ func (x *ListTotalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTotalsRequest.ProtoReflect.Descriptor instead.
 func (*ListTotalsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{27}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListTotalsRequest) GetLedger() uint32 {
@@ -2576,7 +2706,7 @@ type TotalsRow struct {
 
 func (x *TotalsRow) Reset() {
 	*x = TotalsRow{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[28]
+	mi := &file_farthing_v1_billing_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2588,7 +2718,7 @@ func (x *TotalsRow) String() string {
 func (*TotalsRow) ProtoMessage() {}
 
 func (x *TotalsRow) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[28]
+	mi := &file_farthing_v1_billing_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2601,7 +2731,7 @@ func (x *TotalsRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TotalsRow.ProtoReflect.Descriptor instead.
 func (*TotalsRow) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{28}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TotalsRow) GetLedger() uint32 {
@@ -2671,7 +2801,7 @@ type TotalsPage struct {
 
 func (x *TotalsPage) Reset() {
 	*x = TotalsPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[29]
+	mi := &file_farthing_v1_billing_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2683,7 +2813,7 @@ func (x *TotalsPage) String() string {
 func (*TotalsPage) ProtoMessage() {}
 
 func (x *TotalsPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[29]
+	mi := &file_farthing_v1_billing_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2696,7 +2826,7 @@ func (x *TotalsPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TotalsPage.ProtoReflect.Descriptor instead.
 func (*TotalsPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{29}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TotalsPage) GetRows() []*TotalsRow {
@@ -2733,7 +2863,7 @@ type PollEventsRequest struct {
 
 func (x *PollEventsRequest) Reset() {
 	*x = PollEventsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[30]
+	mi := &file_farthing_v1_billing_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2745,7 +2875,7 @@ func (x *PollEventsRequest) String() string {
 func (*PollEventsRequest) ProtoMessage() {}
 
 func (x *PollEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[30]
+	mi := &file_farthing_v1_billing_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2758,7 +2888,7 @@ func (x *PollEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollEventsRequest.ProtoReflect.Descriptor instead.
 func (*PollEventsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{30}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PollEventsRequest) GetAfterSequence() uint64 {
@@ -2813,7 +2943,7 @@ type BillingEvent struct {
 
 func (x *BillingEvent) Reset() {
 	*x = BillingEvent{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[31]
+	mi := &file_farthing_v1_billing_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2825,7 +2955,7 @@ func (x *BillingEvent) String() string {
 func (*BillingEvent) ProtoMessage() {}
 
 func (x *BillingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[31]
+	mi := &file_farthing_v1_billing_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2838,7 +2968,7 @@ func (x *BillingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BillingEvent.ProtoReflect.Descriptor instead.
 func (*BillingEvent) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{31}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BillingEvent) GetSequence() uint64 {
@@ -2937,7 +3067,7 @@ type EventPage struct {
 
 func (x *EventPage) Reset() {
 	*x = EventPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[32]
+	mi := &file_farthing_v1_billing_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2949,7 +3079,7 @@ func (x *EventPage) String() string {
 func (*EventPage) ProtoMessage() {}
 
 func (x *EventPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[32]
+	mi := &file_farthing_v1_billing_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2962,7 +3092,7 @@ func (x *EventPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPage.ProtoReflect.Descriptor instead.
 func (*EventPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{32}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EventPage) GetEvents() []*BillingEvent {
@@ -2994,7 +3124,7 @@ type IdentifyRequest struct {
 
 func (x *IdentifyRequest) Reset() {
 	*x = IdentifyRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[33]
+	mi := &file_farthing_v1_billing_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3006,7 +3136,7 @@ func (x *IdentifyRequest) String() string {
 func (*IdentifyRequest) ProtoMessage() {}
 
 func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[33]
+	mi := &file_farthing_v1_billing_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3019,19 +3149,20 @@ func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyRequest.ProtoReflect.Descriptor instead.
 func (*IdentifyRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{33}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{34}
 }
 
 type IdentifyReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Principal     string                 `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	KeySpace      string                 `protobuf:"bytes,2,opt,name=key_space,json=keySpace,proto3" json:"key_space,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *IdentifyReply) Reset() {
 	*x = IdentifyReply{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[34]
+	mi := &file_farthing_v1_billing_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3174,7 @@ func (x *IdentifyReply) String() string {
 func (*IdentifyReply) ProtoMessage() {}
 
 func (x *IdentifyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[34]
+	mi := &file_farthing_v1_billing_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,12 +3187,19 @@ func (x *IdentifyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyReply.ProtoReflect.Descriptor instead.
 func (*IdentifyReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{34}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *IdentifyReply) GetPrincipal() string {
 	if x != nil {
 		return x.Principal
+	}
+	return ""
+}
+
+func (x *IdentifyReply) GetKeySpace() string {
+	if x != nil {
+		return x.KeySpace
 	}
 	return ""
 }
@@ -3141,7 +3279,12 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x10_overdraft_limit\"=\n" +
 	"\vRiskDecline\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
-	"\x06amount\x18\x02 \x01(\tR\x06amount\"\xec\x06\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"_\n" +
+	"\x05Share\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1a\n" +
+	"\apercent\x18\x02 \x01(\tH\x00R\apercent\x12\x18\n" +
+	"\x06amount\x18\x03 \x01(\tH\x00R\x06amountB\x06\n" +
+	"\x04size\"\xb9\a\n" +
 	"\x03Leg\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12;\n" +
 	"\frisk_decline\x18( \x01(\v2\x18.farthing.v1.RiskDeclineR\vriskDecline\x12#\n" +
@@ -3169,7 +3312,10 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\bincurred\x182 \x01(\bR\bincurred\x12)\n" +
 	"\x10suspense_account\x183 \x01(\tR\x0fsuspenseAccount\x12!\n" +
 	"\foriginal_key\x184 \x01(\tR\voriginalKey\x12*\n" +
-	"\x0eoriginal_index\x185 \x01(\rH\x01R\roriginalIndex\x88\x01\x01B\t\n" +
+	"\x0eoriginal_index\x185 \x01(\rH\x01R\roriginalIndex\x88\x01\x01\x12*\n" +
+	"\x06shares\x186 \x03(\v2\x12.farthing.v1.ShareR\x06shares\x12\x1f\n" +
+	"\vpayee_bears\x187 \x01(\bR\n" +
+	"payeeBearsB\t\n" +
 	"\a_amountB\x11\n" +
 	"\x0f_original_index\"\xe8\x01\n" +
 	"\vTransaction\x12\x10\n" +
@@ -3182,7 +3328,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x86\x01\n" +
 	"\x19CreateTransactionsRequest\x12<\n" +
 	"\ftransactions\x18\x01 \x03(\v2\x18.farthing.v1.TransactionR\ftransactions\x12+\n" +
-	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\xf9\x03\n" +
+	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\x8f\x04\n" +
 	"\x11TransactionResult\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12.\n" +
@@ -3195,7 +3341,8 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\bbalances\x18\x1e \x03(\v2\x1b.farthing.v1.AccountBalanceR\bbalances\x123\n" +
 	"\tmovements\x18\x1f \x03(\v2\x15.farthing.v1.MovementR\tmovements\x12A\n" +
 	"\x0eexceeded_limit\x18  \x01(\v2\x1a.farthing.v1.SpendingLimitR\rexceededLimit\x12&\n" +
-	"\x0fis_edge_payment\x18! \x01(\bR\risEdgePaymentB\r\n" +
+	"\x0fis_edge_payment\x18! \x01(\bR\risEdgePayment\x12\x14\n" +
+	"\x05cause\x18\" \x01(\tR\x05causeB\r\n" +
 	"\v_failed_leg\"q\n" +
 	"\x0eAccountBalance\x12\x1d\n" +
 	"\n" +
@@ -3210,14 +3357,15 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x06grants\x18\x04 \x03(\v2\x16.farthing.v1.GrantPartR\x06grants\">\n" +
 	"\tGrantPart\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x16\n" +
-	"\x06amount\x18\x02 \x01(\tR\x06amount\"\xa2\x01\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"\xbd\x01\n" +
 	"\bMovement\x12\x1f\n" +
 	"\vtransfer_id\x18\x01 \x01(\tR\n" +
 	"transferId\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12%\n" +
 	"\x04draw\x18\x03 \x01(\v2\x11.farthing.v1.DrawR\x04draw\x12\x18\n" +
 	"\aspender\x18\x04 \x01(\tR\aspender\x12\x1c\n" +
-	"\tsuspended\x18\x05 \x01(\bR\tsuspended\"\xaa\x01\n" +
+	"\tsuspended\x18\x05 \x01(\bR\tsuspended\x12\x19\n" +
+	"\bis_share\x18\x06 \x01(\bR\aisShare\"\xaa\x01\n" +
 	"\rSpendingLimit\x12\x18\n" +
 	"\aspender\x18\x01 \x01(\tR\aspender\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\tR\x06period\x12\x16\n" +
@@ -3235,7 +3383,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\rposted_amount\x18\x03 \x01(\tR\fpostedAmount\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x04 \x01(\x04R\texpiresAt\x12%\n" +
-	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\xbc\x06\n" +
+	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\xd7\x06\n" +
 	"\fTransferView\x121\n" +
 	"\btransfer\x18\x01 \x01(\v2\x15.farthing.v1.TransferR\btransfer\x12(\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12,\n" +
@@ -3258,7 +3406,8 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x05label\x18) \x01(\tR\x05label\x12.\n" +
 	"\x13debit_account_label\x18* \x01(\tR\x11debitAccountLabel\x120\n" +
 	"\x14credit_account_label\x18+ \x01(\tR\x12creditAccountLabel\x12\x1b\n" +
-	"\tpayout_id\x18, \x01(\tR\bpayoutId\x1a;\n" +
+	"\tpayout_id\x18, \x01(\tR\bpayoutId\x12\x19\n" +
+	"\bshare_of\x18- \x01(\tR\ashareOf\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
@@ -3350,9 +3499,10 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x06events\x18\x01 \x03(\v2\x19.farthing.v1.BillingEventR\x06events\x12#\n" +
 	"\rlast_sequence\x18\x02 \x01(\x04R\flastSequence\x12'\n" +
 	"\x0fnewest_sequence\x18\x03 \x01(\x04R\x0enewestSequence\"\x11\n" +
-	"\x0fIdentifyRequest\"-\n" +
+	"\x0fIdentifyRequest\"J\n" +
 	"\rIdentifyReply\x12\x1c\n" +
-	"\tprincipal\x18\x01 \x01(\tR\tprincipal*q\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x1b\n" +
+	"\tkey_space\x18\x02 \x01(\tR\bkeySpace*q\n" +
 	"\aLegKind\x12\x15\n" +
 	"\x11LEG_KIND_TRANSFER\x10\x00\x12\x11\n" +
 	"\rLEG_KIND_HOLD\x10\x01\x12\x14\n" +
@@ -3403,7 +3553,7 @@ func file_farthing_v1_billing_proto_rawDescGZIP() []byte {
 }
 
 var file_farthing_v1_billing_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_farthing_v1_billing_proto_goTypes = []any{
 	(LegKind)(0),                      // 0: farthing.v1.LegKind
 	(OnShortfall)(0),                  // 1: farthing.v1.OnShortfall
@@ -3417,135 +3567,137 @@ var file_farthing_v1_billing_proto_goTypes = []any{
 	(*AccountResults)(nil),            // 9: farthing.v1.AccountResults
 	(*AccountView)(nil),               // 10: farthing.v1.AccountView
 	(*RiskDecline)(nil),               // 11: farthing.v1.RiskDecline
-	(*Leg)(nil),                       // 12: farthing.v1.Leg
-	(*Transaction)(nil),               // 13: farthing.v1.Transaction
-	(*CreateTransactionsRequest)(nil), // 14: farthing.v1.CreateTransactionsRequest
-	(*TransactionResult)(nil),         // 15: farthing.v1.TransactionResult
-	(*AccountBalance)(nil),            // 16: farthing.v1.AccountBalance
-	(*Draw)(nil),                      // 17: farthing.v1.Draw
-	(*GrantPart)(nil),                 // 18: farthing.v1.GrantPart
-	(*Movement)(nil),                  // 19: farthing.v1.Movement
-	(*SpendingLimit)(nil),             // 20: farthing.v1.SpendingLimit
-	(*TransactionResults)(nil),        // 21: farthing.v1.TransactionResults
-	(*Hold)(nil),                      // 22: farthing.v1.Hold
-	(*TransferView)(nil),              // 23: farthing.v1.TransferView
-	(*GetRequest)(nil),                // 24: farthing.v1.GetRequest
-	(*AccountPage)(nil),               // 25: farthing.v1.AccountPage
-	(*TransferPage)(nil),              // 26: farthing.v1.TransferPage
-	(*ListAccountsRequest)(nil),       // 27: farthing.v1.ListAccountsRequest
-	(*ListTransfersRequest)(nil),      // 28: farthing.v1.ListTransfersRequest
-	(*ListHoldsRequest)(nil),          // 29: farthing.v1.ListHoldsRequest
-	(*BalanceChange)(nil),             // 30: farthing.v1.BalanceChange
-	(*ListTotalsRequest)(nil),         // 31: farthing.v1.ListTotalsRequest
-	(*TotalsRow)(nil),                 // 32: farthing.v1.TotalsRow
-	(*TotalsPage)(nil),                // 33: farthing.v1.TotalsPage
-	(*PollEventsRequest)(nil),         // 34: farthing.v1.PollEventsRequest
-	(*BillingEvent)(nil),              // 35: farthing.v1.BillingEvent
-	(*EventPage)(nil),                 // 36: farthing.v1.EventPage
-	(*IdentifyRequest)(nil),           // 37: farthing.v1.IdentifyRequest
-	(*IdentifyReply)(nil),             // 38: farthing.v1.IdentifyReply
-	nil,                               // 39: farthing.v1.NewAccount.MetadataEntry
-	nil,                               // 40: farthing.v1.AccountUpdate.MetadataEntry
-	nil,                               // 41: farthing.v1.AccountView.MetadataEntry
-	nil,                               // 42: farthing.v1.Transaction.MetadataEntry
-	nil,                               // 43: farthing.v1.TransferView.MetadataEntry
-	nil,                               // 44: farthing.v1.ListAccountsRequest.MetadataEntry
-	nil,                               // 45: farthing.v1.ListTransfersRequest.MetadataEntry
-	(AccountFlag)(0),                  // 46: farthing.v1.AccountFlag
-	(*Refusal)(nil),                   // 47: farthing.v1.Refusal
-	(*Account)(nil),                   // 48: farthing.v1.Account
-	(*Transfer)(nil),                  // 49: farthing.v1.Transfer
-	(*Consistency)(nil),               // 50: farthing.v1.Consistency
-	(*AccountFilter)(nil),             // 51: farthing.v1.AccountFilter
-	(*PageRequest)(nil),               // 52: farthing.v1.PageRequest
-	(*TransferFilter)(nil),            // 53: farthing.v1.TransferFilter
-	(*BalanceAmounts)(nil),            // 54: farthing.v1.BalanceAmounts
+	(*Share)(nil),                     // 12: farthing.v1.Share
+	(*Leg)(nil),                       // 13: farthing.v1.Leg
+	(*Transaction)(nil),               // 14: farthing.v1.Transaction
+	(*CreateTransactionsRequest)(nil), // 15: farthing.v1.CreateTransactionsRequest
+	(*TransactionResult)(nil),         // 16: farthing.v1.TransactionResult
+	(*AccountBalance)(nil),            // 17: farthing.v1.AccountBalance
+	(*Draw)(nil),                      // 18: farthing.v1.Draw
+	(*GrantPart)(nil),                 // 19: farthing.v1.GrantPart
+	(*Movement)(nil),                  // 20: farthing.v1.Movement
+	(*SpendingLimit)(nil),             // 21: farthing.v1.SpendingLimit
+	(*TransactionResults)(nil),        // 22: farthing.v1.TransactionResults
+	(*Hold)(nil),                      // 23: farthing.v1.Hold
+	(*TransferView)(nil),              // 24: farthing.v1.TransferView
+	(*GetRequest)(nil),                // 25: farthing.v1.GetRequest
+	(*AccountPage)(nil),               // 26: farthing.v1.AccountPage
+	(*TransferPage)(nil),              // 27: farthing.v1.TransferPage
+	(*ListAccountsRequest)(nil),       // 28: farthing.v1.ListAccountsRequest
+	(*ListTransfersRequest)(nil),      // 29: farthing.v1.ListTransfersRequest
+	(*ListHoldsRequest)(nil),          // 30: farthing.v1.ListHoldsRequest
+	(*BalanceChange)(nil),             // 31: farthing.v1.BalanceChange
+	(*ListTotalsRequest)(nil),         // 32: farthing.v1.ListTotalsRequest
+	(*TotalsRow)(nil),                 // 33: farthing.v1.TotalsRow
+	(*TotalsPage)(nil),                // 34: farthing.v1.TotalsPage
+	(*PollEventsRequest)(nil),         // 35: farthing.v1.PollEventsRequest
+	(*BillingEvent)(nil),              // 36: farthing.v1.BillingEvent
+	(*EventPage)(nil),                 // 37: farthing.v1.EventPage
+	(*IdentifyRequest)(nil),           // 38: farthing.v1.IdentifyRequest
+	(*IdentifyReply)(nil),             // 39: farthing.v1.IdentifyReply
+	nil,                               // 40: farthing.v1.NewAccount.MetadataEntry
+	nil,                               // 41: farthing.v1.AccountUpdate.MetadataEntry
+	nil,                               // 42: farthing.v1.AccountView.MetadataEntry
+	nil,                               // 43: farthing.v1.Transaction.MetadataEntry
+	nil,                               // 44: farthing.v1.TransferView.MetadataEntry
+	nil,                               // 45: farthing.v1.ListAccountsRequest.MetadataEntry
+	nil,                               // 46: farthing.v1.ListTransfersRequest.MetadataEntry
+	(AccountFlag)(0),                  // 47: farthing.v1.AccountFlag
+	(*Refusal)(nil),                   // 48: farthing.v1.Refusal
+	(*Account)(nil),                   // 49: farthing.v1.Account
+	(*Transfer)(nil),                  // 50: farthing.v1.Transfer
+	(*Consistency)(nil),               // 51: farthing.v1.Consistency
+	(*AccountFilter)(nil),             // 52: farthing.v1.AccountFilter
+	(*PageRequest)(nil),               // 53: farthing.v1.PageRequest
+	(*TransferFilter)(nil),            // 54: farthing.v1.TransferFilter
+	(*BalanceAmounts)(nil),            // 55: farthing.v1.BalanceAmounts
 }
 var file_farthing_v1_billing_proto_depIdxs = []int32{
-	46, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
-	39, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
+	47, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
+	40, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
 	4,  // 2: farthing.v1.OpenAccountsRequest.accounts:type_name -> farthing.v1.NewAccount
-	40, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
+	41, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
 	6,  // 4: farthing.v1.UpdateAccountsRequest.updates:type_name -> farthing.v1.AccountUpdate
-	47, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
+	48, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
 	10, // 6: farthing.v1.AccountResult.account:type_name -> farthing.v1.AccountView
 	8,  // 7: farthing.v1.AccountResults.results:type_name -> farthing.v1.AccountResult
-	48, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
-	41, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
+	49, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
+	42, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
 	0,  // 10: farthing.v1.Leg.kind:type_name -> farthing.v1.LegKind
 	11, // 11: farthing.v1.Leg.risk_decline:type_name -> farthing.v1.RiskDecline
 	1,  // 12: farthing.v1.Leg.on_shortfall:type_name -> farthing.v1.OnShortfall
-	12, // 13: farthing.v1.Transaction.legs:type_name -> farthing.v1.Leg
-	42, // 14: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
-	13, // 15: farthing.v1.CreateTransactionsRequest.transactions:type_name -> farthing.v1.Transaction
-	47, // 16: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
-	49, // 17: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
-	16, // 18: farthing.v1.TransactionResult.balances:type_name -> farthing.v1.AccountBalance
-	19, // 19: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
-	20, // 20: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
-	18, // 21: farthing.v1.Draw.grants:type_name -> farthing.v1.GrantPart
-	17, // 22: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
-	15, // 23: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
-	2,  // 24: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
-	49, // 25: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
-	0,  // 26: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
-	43, // 27: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
-	22, // 28: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
-	17, // 29: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
-	50, // 30: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
-	10, // 31: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
-	23, // 32: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
-	51, // 33: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
-	44, // 34: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
-	52, // 35: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
-	50, // 36: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
-	53, // 37: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
-	45, // 38: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
-	52, // 39: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
-	50, // 40: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
-	52, // 41: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
-	50, // 42: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
-	23, // 43: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
-	54, // 44: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
-	3,  // 45: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
-	52, // 46: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
-	50, // 47: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
-	54, // 48: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
-	32, // 49: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
-	23, // 50: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
-	23, // 51: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
-	10, // 52: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
-	10, // 53: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
-	35, // 54: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
-	5,  // 55: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
-	7,  // 56: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
-	14, // 57: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
-	24, // 58: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
-	24, // 59: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
-	24, // 60: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
-	27, // 61: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
-	28, // 62: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
-	29, // 63: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
-	31, // 64: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
-	34, // 65: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
-	37, // 66: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
-	9,  // 67: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
-	9,  // 68: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
-	21, // 69: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
-	21, // 70: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
-	25, // 71: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
-	26, // 72: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
-	25, // 73: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
-	26, // 74: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
-	26, // 75: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
-	33, // 76: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
-	36, // 77: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
-	38, // 78: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
-	67, // [67:79] is the sub-list for method output_type
-	55, // [55:67] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	12, // 13: farthing.v1.Leg.shares:type_name -> farthing.v1.Share
+	13, // 14: farthing.v1.Transaction.legs:type_name -> farthing.v1.Leg
+	43, // 15: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
+	14, // 16: farthing.v1.CreateTransactionsRequest.transactions:type_name -> farthing.v1.Transaction
+	48, // 17: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
+	50, // 18: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
+	17, // 19: farthing.v1.TransactionResult.balances:type_name -> farthing.v1.AccountBalance
+	20, // 20: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
+	21, // 21: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
+	19, // 22: farthing.v1.Draw.grants:type_name -> farthing.v1.GrantPart
+	18, // 23: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
+	16, // 24: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
+	2,  // 25: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
+	50, // 26: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
+	0,  // 27: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
+	44, // 28: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
+	23, // 29: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
+	18, // 30: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
+	51, // 31: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
+	10, // 32: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
+	24, // 33: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
+	52, // 34: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
+	45, // 35: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
+	53, // 36: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 37: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
+	54, // 38: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
+	46, // 39: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
+	53, // 40: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 41: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
+	53, // 42: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 43: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
+	24, // 44: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
+	55, // 45: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
+	3,  // 46: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
+	53, // 47: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
+	51, // 48: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
+	55, // 49: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
+	33, // 50: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
+	24, // 51: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
+	24, // 52: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
+	10, // 53: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
+	10, // 54: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
+	36, // 55: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
+	5,  // 56: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
+	7,  // 57: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
+	15, // 58: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
+	25, // 59: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
+	25, // 60: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
+	25, // 61: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
+	28, // 62: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
+	29, // 63: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
+	30, // 64: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
+	32, // 65: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
+	35, // 66: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
+	38, // 67: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
+	9,  // 68: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
+	9,  // 69: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
+	22, // 70: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
+	22, // 71: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
+	26, // 72: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
+	27, // 73: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
+	26, // 74: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
+	27, // 75: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
+	27, // 76: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
+	34, // 77: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
+	37, // 78: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
+	39, // 79: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
+	68, // [68:80] is the sub-list for method output_type
+	56, // [56:68] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_billing_proto_init() }
@@ -3560,10 +3712,14 @@ func file_farthing_v1_billing_proto_init() {
 	file_farthing_v1_billing_proto_msgTypes[0].OneofWrappers = []any{}
 	file_farthing_v1_billing_proto_msgTypes[2].OneofWrappers = []any{}
 	file_farthing_v1_billing_proto_msgTypes[6].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[8].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[11].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[19].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[31].OneofWrappers = []any{
+	file_farthing_v1_billing_proto_msgTypes[8].OneofWrappers = []any{
+		(*Share_Percent)(nil),
+		(*Share_Amount)(nil),
+	}
+	file_farthing_v1_billing_proto_msgTypes[9].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[12].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[20].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[32].OneofWrappers = []any{
 		(*BillingEvent_TransferCreated)(nil),
 		(*BillingEvent_HoldExpired)(nil),
 		(*BillingEvent_AccountCreated)(nil),
@@ -3575,7 +3731,7 @@ func file_farthing_v1_billing_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_billing_proto_rawDesc), len(file_farthing_v1_billing_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

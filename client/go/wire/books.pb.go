@@ -1597,6 +1597,422 @@ func (x *FoundTransactions) GetSearched() string {
 	return ""
 }
 
+type PaymentView struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Status        string                 `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"`
+	Key           string                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
+	Client        string                 `protobuf:"bytes,4,opt,name=client,proto3" json:"client,omitempty"`
+	Description   string                 `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
+	Metadata      map[string]string      `protobuf:"bytes,6,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	PayerId       string                 `protobuf:"bytes,7,opt,name=payer_id,json=payerId,proto3" json:"payer_id,omitempty"`
+	PayerName     string                 `protobuf:"bytes,8,opt,name=payer_name,json=payerName,proto3" json:"payer_name,omitempty"`
+	PayeeId       string                 `protobuf:"bytes,9,opt,name=payee_id,json=payeeId,proto3" json:"payee_id,omitempty"`
+	PayeeName     string                 `protobuf:"bytes,10,opt,name=payee_name,json=payeeName,proto3" json:"payee_name,omitempty"`
+	Currency      string                 `protobuf:"bytes,11,opt,name=currency,proto3" json:"currency,omitempty"`
+	Held          string                 `protobuf:"bytes,12,opt,name=held,proto3" json:"held,omitempty"`
+	Charged       string                 `protobuf:"bytes,13,opt,name=charged,proto3" json:"charged,omitempty"`
+	PaidByCredit  string                 `protobuf:"bytes,14,opt,name=paid_by_credit,json=paidByCredit,proto3" json:"paid_by_credit,omitempty"`
+	Shared        string                 `protobuf:"bytes,15,opt,name=shared,proto3" json:"shared,omitempty"`
+	Refunded      string                 `protobuf:"bytes,16,opt,name=refunded,proto3" json:"refunded,omitempty"`
+	Shortfall     string                 `protobuf:"bytes,17,opt,name=shortfall,proto3" json:"shortfall,omitempty"`
+	Debt          string                 `protobuf:"bytes,18,opt,name=debt,proto3" json:"debt,omitempty"`
+	Shares        []*PaymentShare        `protobuf:"bytes,19,rep,name=shares,proto3" json:"shares,omitempty"`
+	Timeline      []*PaymentStep         `protobuf:"bytes,20,rep,name=timeline,proto3" json:"timeline,omitempty"`
+	Decline       *DeclineView           `protobuf:"bytes,21,opt,name=decline,proto3" json:"decline,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PaymentView) Reset() {
+	*x = PaymentView{}
+	mi := &file_farthing_v1_books_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PaymentView) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PaymentView) ProtoMessage() {}
+
+func (x *PaymentView) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_books_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PaymentView.ProtoReflect.Descriptor instead.
+func (*PaymentView) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *PaymentView) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *PaymentView) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *PaymentView) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *PaymentView) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *PaymentView) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *PaymentView) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+func (x *PaymentView) GetPayerId() string {
+	if x != nil {
+		return x.PayerId
+	}
+	return ""
+}
+
+func (x *PaymentView) GetPayerName() string {
+	if x != nil {
+		return x.PayerName
+	}
+	return ""
+}
+
+func (x *PaymentView) GetPayeeId() string {
+	if x != nil {
+		return x.PayeeId
+	}
+	return ""
+}
+
+func (x *PaymentView) GetPayeeName() string {
+	if x != nil {
+		return x.PayeeName
+	}
+	return ""
+}
+
+func (x *PaymentView) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *PaymentView) GetHeld() string {
+	if x != nil {
+		return x.Held
+	}
+	return ""
+}
+
+func (x *PaymentView) GetCharged() string {
+	if x != nil {
+		return x.Charged
+	}
+	return ""
+}
+
+func (x *PaymentView) GetPaidByCredit() string {
+	if x != nil {
+		return x.PaidByCredit
+	}
+	return ""
+}
+
+func (x *PaymentView) GetShared() string {
+	if x != nil {
+		return x.Shared
+	}
+	return ""
+}
+
+func (x *PaymentView) GetRefunded() string {
+	if x != nil {
+		return x.Refunded
+	}
+	return ""
+}
+
+func (x *PaymentView) GetShortfall() string {
+	if x != nil {
+		return x.Shortfall
+	}
+	return ""
+}
+
+func (x *PaymentView) GetDebt() string {
+	if x != nil {
+		return x.Debt
+	}
+	return ""
+}
+
+func (x *PaymentView) GetShares() []*PaymentShare {
+	if x != nil {
+		return x.Shares
+	}
+	return nil
+}
+
+func (x *PaymentView) GetTimeline() []*PaymentStep {
+	if x != nil {
+		return x.Timeline
+	}
+	return nil
+}
+
+func (x *PaymentView) GetDecline() *DeclineView {
+	if x != nil {
+		return x.Decline
+	}
+	return nil
+}
+
+type PaymentShare struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AccountId     string                 `protobuf:"bytes,1,opt,name=account_id,json=accountId,proto3" json:"account_id,omitempty"`
+	AccountName   string                 `protobuf:"bytes,2,opt,name=account_name,json=accountName,proto3" json:"account_name,omitempty"`
+	Amount        string                 `protobuf:"bytes,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	Refunded      string                 `protobuf:"bytes,4,opt,name=refunded,proto3" json:"refunded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PaymentShare) Reset() {
+	*x = PaymentShare{}
+	mi := &file_farthing_v1_books_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PaymentShare) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PaymentShare) ProtoMessage() {}
+
+func (x *PaymentShare) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_books_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PaymentShare.ProtoReflect.Descriptor instead.
+func (*PaymentShare) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *PaymentShare) GetAccountId() string {
+	if x != nil {
+		return x.AccountId
+	}
+	return ""
+}
+
+func (x *PaymentShare) GetAccountName() string {
+	if x != nil {
+		return x.AccountName
+	}
+	return ""
+}
+
+func (x *PaymentShare) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *PaymentShare) GetRefunded() string {
+	if x != nil {
+		return x.Refunded
+	}
+	return ""
+}
+
+type PaymentStep struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Timestamp     uint64                 `protobuf:"varint,2,opt,name=timestamp,proto3" json:"timestamp,omitempty"`
+	Amount        string                 `protobuf:"bytes,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	TransferId    string                 `protobuf:"bytes,4,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	Key           string                 `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
+	Client        string                 `protobuf:"bytes,6,opt,name=client,proto3" json:"client,omitempty"`
+	Description   string                 `protobuf:"bytes,7,opt,name=description,proto3" json:"description,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PaymentStep) Reset() {
+	*x = PaymentStep{}
+	mi := &file_farthing_v1_books_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PaymentStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PaymentStep) ProtoMessage() {}
+
+func (x *PaymentStep) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_books_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PaymentStep.ProtoReflect.Descriptor instead.
+func (*PaymentStep) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *PaymentStep) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *PaymentStep) GetTimestamp() uint64 {
+	if x != nil {
+		return x.Timestamp
+	}
+	return 0
+}
+
+func (x *PaymentStep) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *PaymentStep) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+func (x *PaymentStep) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *PaymentStep) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *PaymentStep) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+type FoundPayments struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Payments      []*PaymentView         `protobuf:"bytes,1,rep,name=payments,proto3" json:"payments,omitempty"`
+	Searched      string                 `protobuf:"bytes,2,opt,name=searched,proto3" json:"searched,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FoundPayments) Reset() {
+	*x = FoundPayments{}
+	mi := &file_farthing_v1_books_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FoundPayments) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FoundPayments) ProtoMessage() {}
+
+func (x *FoundPayments) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_books_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FoundPayments.ProtoReflect.Descriptor instead.
+func (*FoundPayments) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *FoundPayments) GetPayments() []*PaymentView {
+	if x != nil {
+		return x.Payments
+	}
+	return nil
+}
+
+func (x *FoundPayments) GetSearched() string {
+	if x != nil {
+		return x.Searched
+	}
+	return ""
+}
+
 type ListDeclinesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -1609,7 +2025,7 @@ type ListDeclinesRequest struct {
 
 func (x *ListDeclinesRequest) Reset() {
 	*x = ListDeclinesRequest{}
-	mi := &file_farthing_v1_books_proto_msgTypes[18]
+	mi := &file_farthing_v1_books_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1621,7 +2037,7 @@ func (x *ListDeclinesRequest) String() string {
 func (*ListDeclinesRequest) ProtoMessage() {}
 
 func (x *ListDeclinesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_books_proto_msgTypes[18]
+	mi := &file_farthing_v1_books_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1634,7 +2050,7 @@ func (x *ListDeclinesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeclinesRequest.ProtoReflect.Descriptor instead.
 func (*ListDeclinesRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_books_proto_rawDescGZIP(), []int{18}
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListDeclinesRequest) GetAccount() string {
@@ -1683,13 +2099,14 @@ type DeclineView struct {
 	CreditAccountName string                 `protobuf:"bytes,14,opt,name=credit_account_name,json=creditAccountName,proto3" json:"credit_account_name,omitempty"`
 	Balance           *AccountBalance        `protobuf:"bytes,15,opt,name=balance,proto3" json:"balance,omitempty"`
 	ExceededLimit     *SpendingLimit         `protobuf:"bytes,16,opt,name=exceeded_limit,json=exceededLimit,proto3" json:"exceeded_limit,omitempty"`
+	Cause             string                 `protobuf:"bytes,17,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *DeclineView) Reset() {
 	*x = DeclineView{}
-	mi := &file_farthing_v1_books_proto_msgTypes[19]
+	mi := &file_farthing_v1_books_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1701,7 +2118,7 @@ func (x *DeclineView) String() string {
 func (*DeclineView) ProtoMessage() {}
 
 func (x *DeclineView) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_books_proto_msgTypes[19]
+	mi := &file_farthing_v1_books_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1714,7 +2131,7 @@ func (x *DeclineView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineView.ProtoReflect.Descriptor instead.
 func (*DeclineView) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_books_proto_rawDescGZIP(), []int{19}
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeclineView) GetTransactionId() string {
@@ -1829,6 +2246,13 @@ func (x *DeclineView) GetExceededLimit() *SpendingLimit {
 	return nil
 }
 
+func (x *DeclineView) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 type DeclinePage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Declines      []*DeclineView         `protobuf:"bytes,1,rep,name=declines,proto3" json:"declines,omitempty"`
@@ -1839,7 +2263,7 @@ type DeclinePage struct {
 
 func (x *DeclinePage) Reset() {
 	*x = DeclinePage{}
-	mi := &file_farthing_v1_books_proto_msgTypes[20]
+	mi := &file_farthing_v1_books_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1851,7 +2275,7 @@ func (x *DeclinePage) String() string {
 func (*DeclinePage) ProtoMessage() {}
 
 func (x *DeclinePage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_books_proto_msgTypes[20]
+	mi := &file_farthing_v1_books_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1864,7 +2288,7 @@ func (x *DeclinePage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclinePage.ProtoReflect.Descriptor instead.
 func (*DeclinePage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_books_proto_rawDescGZIP(), []int{20}
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeclinePage) GetDeclines() []*DeclineView {
@@ -1891,7 +2315,7 @@ type FindPayoutRequest struct {
 
 func (x *FindPayoutRequest) Reset() {
 	*x = FindPayoutRequest{}
-	mi := &file_farthing_v1_books_proto_msgTypes[21]
+	mi := &file_farthing_v1_books_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +2327,7 @@ func (x *FindPayoutRequest) String() string {
 func (*FindPayoutRequest) ProtoMessage() {}
 
 func (x *FindPayoutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_books_proto_msgTypes[21]
+	mi := &file_farthing_v1_books_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +2340,7 @@ func (x *FindPayoutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPayoutRequest.ProtoReflect.Descriptor instead.
 func (*FindPayoutRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_books_proto_rawDescGZIP(), []int{21}
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FindPayoutRequest) GetId() string {
@@ -1942,7 +2366,7 @@ type FoundPayout struct {
 
 func (x *FoundPayout) Reset() {
 	*x = FoundPayout{}
-	mi := &file_farthing_v1_books_proto_msgTypes[22]
+	mi := &file_farthing_v1_books_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2378,7 @@ func (x *FoundPayout) String() string {
 func (*FoundPayout) ProtoMessage() {}
 
 func (x *FoundPayout) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_books_proto_msgTypes[22]
+	mi := &file_farthing_v1_books_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2391,7 @@ func (x *FoundPayout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundPayout.ProtoReflect.Descriptor instead.
 func (*FoundPayout) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_books_proto_rawDescGZIP(), []int{22}
+	return file_farthing_v1_books_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FoundPayout) GetPayout() *PayoutView {
@@ -2133,12 +2557,58 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"q\n" +
 	"\x11FoundTransactions\x12@\n" +
 	"\ftransactions\x18\x01 \x03(\v2\x1c.farthing.v1.TransactionViewR\ftransactions\x12\x1a\n" +
+	"\bsearched\x18\x02 \x01(\tR\bsearched\"\xe9\x05\n" +
+	"\vPaymentView\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06status\x18\x02 \x01(\tR\x06status\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\x12\x16\n" +
+	"\x06client\x18\x04 \x01(\tR\x06client\x12 \n" +
+	"\vdescription\x18\x05 \x01(\tR\vdescription\x12B\n" +
+	"\bmetadata\x18\x06 \x03(\v2&.farthing.v1.PaymentView.MetadataEntryR\bmetadata\x12\x19\n" +
+	"\bpayer_id\x18\a \x01(\tR\apayerId\x12\x1d\n" +
+	"\n" +
+	"payer_name\x18\b \x01(\tR\tpayerName\x12\x19\n" +
+	"\bpayee_id\x18\t \x01(\tR\apayeeId\x12\x1d\n" +
+	"\n" +
+	"payee_name\x18\n" +
+	" \x01(\tR\tpayeeName\x12\x1a\n" +
+	"\bcurrency\x18\v \x01(\tR\bcurrency\x12\x12\n" +
+	"\x04held\x18\f \x01(\tR\x04held\x12\x18\n" +
+	"\acharged\x18\r \x01(\tR\acharged\x12$\n" +
+	"\x0epaid_by_credit\x18\x0e \x01(\tR\fpaidByCredit\x12\x16\n" +
+	"\x06shared\x18\x0f \x01(\tR\x06shared\x12\x1a\n" +
+	"\brefunded\x18\x10 \x01(\tR\brefunded\x12\x1c\n" +
+	"\tshortfall\x18\x11 \x01(\tR\tshortfall\x12\x12\n" +
+	"\x04debt\x18\x12 \x01(\tR\x04debt\x121\n" +
+	"\x06shares\x18\x13 \x03(\v2\x19.farthing.v1.PaymentShareR\x06shares\x124\n" +
+	"\btimeline\x18\x14 \x03(\v2\x18.farthing.v1.PaymentStepR\btimeline\x122\n" +
+	"\adecline\x18\x15 \x01(\v2\x18.farthing.v1.DeclineViewR\adecline\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x84\x01\n" +
+	"\fPaymentShare\x12\x1d\n" +
+	"\n" +
+	"account_id\x18\x01 \x01(\tR\taccountId\x12!\n" +
+	"\faccount_name\x18\x02 \x01(\tR\vaccountName\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\tR\x06amount\x12\x1a\n" +
+	"\brefunded\x18\x04 \x01(\tR\brefunded\"\xc4\x01\n" +
+	"\vPaymentStep\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
+	"\ttimestamp\x18\x02 \x01(\x04R\ttimestamp\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\tR\x06amount\x12\x1f\n" +
+	"\vtransfer_id\x18\x04 \x01(\tR\n" +
+	"transferId\x12\x10\n" +
+	"\x03key\x18\x05 \x01(\tR\x03key\x12\x16\n" +
+	"\x06client\x18\x06 \x01(\tR\x06client\x12 \n" +
+	"\vdescription\x18\a \x01(\tR\vdescription\"a\n" +
+	"\rFoundPayments\x124\n" +
+	"\bpayments\x18\x01 \x03(\v2\x18.farthing.v1.PaymentViewR\bpayments\x12\x1a\n" +
 	"\bsearched\x18\x02 \x01(\tR\bsearched\"\xc9\x01\n" +
 	"\x13ListDeclinesRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12.\n" +
 	"\x05range\x18\x02 \x01(\v2\x18.farthing.v1.ReportRangeR\x05range\x12,\n" +
 	"\x04page\x18\x03 \x01(\v2\x18.farthing.v1.PageRequestR\x04page\x12:\n" +
-	"\vconsistency\x18\x04 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xca\x04\n" +
+	"\vconsistency\x18\x04 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xe0\x04\n" +
 	"\vDeclineView\x12%\n" +
 	"\x0etransaction_id\x18\x01 \x01(\tR\rtransactionId\x12\x1c\n" +
 	"\ttimestamp\x18\x02 \x01(\x04R\ttimestamp\x12\x16\n" +
@@ -2156,7 +2626,8 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x11credit_account_id\x18\r \x01(\tR\x0fcreditAccountId\x12.\n" +
 	"\x13credit_account_name\x18\x0e \x01(\tR\x11creditAccountName\x125\n" +
 	"\abalance\x18\x0f \x01(\v2\x1b.farthing.v1.AccountBalanceR\abalance\x12A\n" +
-	"\x0eexceeded_limit\x18\x10 \x01(\v2\x1a.farthing.v1.SpendingLimitR\rexceededLimit\"k\n" +
+	"\x0eexceeded_limit\x18\x10 \x01(\v2\x1a.farthing.v1.SpendingLimitR\rexceededLimit\x12\x14\n" +
+	"\x05cause\x18\x11 \x01(\tR\x05cause\"k\n" +
 	"\vDeclinePage\x124\n" +
 	"\bdeclines\x18\x01 \x03(\v2\x18.farthing.v1.DeclineViewR\bdeclines\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"_\n" +
@@ -2164,13 +2635,14 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12:\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\">\n" +
 	"\vFoundPayout\x12/\n" +
-	"\x06payout\x18\x01 \x01(\v2\x17.farthing.v1.PayoutViewR\x06payout2\xa0\x04\n" +
+	"\x06payout\x18\x01 \x01(\v2\x17.farthing.v1.PayoutViewR\x06payout2\xf2\x04\n" +
 	"\x05Books\x12G\n" +
 	"\vListPeriods\x12\x1f.farthing.v1.ListPeriodsRequest\x1a\x17.farthing.v1.PeriodPage\x12R\n" +
 	"\x0fListLiabilities\x12#.farthing.v1.ListLiabilitiesRequest\x1a\x1a.farthing.v1.LiabilityPage\x12B\n" +
 	"\tListUsage\x12\x1d.farthing.v1.ListUsageRequest\x1a\x16.farthing.v1.UsagePage\x12H\n" +
 	"\vListJournal\x12\x1f.farthing.v1.ListJournalRequest\x1a\x18.farthing.v1.JournalPage\x12X\n" +
-	"\x10FindTransactions\x12$.farthing.v1.FindTransactionsRequest\x1a\x1e.farthing.v1.FoundTransactions\x12J\n" +
+	"\x10FindTransactions\x12$.farthing.v1.FindTransactionsRequest\x1a\x1e.farthing.v1.FoundTransactions\x12P\n" +
+	"\fFindPayments\x12$.farthing.v1.FindTransactionsRequest\x1a\x1a.farthing.v1.FoundPayments\x12J\n" +
 	"\fListDeclines\x12 .farthing.v1.ListDeclinesRequest\x1a\x18.farthing.v1.DeclinePage\x12F\n" +
 	"\n" +
 	"FindPayout\x12\x1e.farthing.v1.FindPayoutRequest\x1a\x18.farthing.v1.FoundPayoutb\x06proto3"
@@ -2187,7 +2659,7 @@ func file_farthing_v1_books_proto_rawDescGZIP() []byte {
 	return file_farthing_v1_books_proto_rawDescData
 }
 
-var file_farthing_v1_books_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_farthing_v1_books_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_farthing_v1_books_proto_goTypes = []any{
 	(*ReportAccounts)(nil),          // 0: farthing.v1.ReportAccounts
 	(*ReportRange)(nil),             // 1: farthing.v1.ReportRange
@@ -2207,79 +2679,91 @@ var file_farthing_v1_books_proto_goTypes = []any{
 	(*FindTransactionsRequest)(nil), // 15: farthing.v1.FindTransactionsRequest
 	(*TransactionView)(nil),         // 16: farthing.v1.TransactionView
 	(*FoundTransactions)(nil),       // 17: farthing.v1.FoundTransactions
-	(*ListDeclinesRequest)(nil),     // 18: farthing.v1.ListDeclinesRequest
-	(*DeclineView)(nil),             // 19: farthing.v1.DeclineView
-	(*DeclinePage)(nil),             // 20: farthing.v1.DeclinePage
-	(*FindPayoutRequest)(nil),       // 21: farthing.v1.FindPayoutRequest
-	(*FoundPayout)(nil),             // 22: farthing.v1.FoundPayout
-	nil,                             // 23: farthing.v1.UsageRow.MetadataEntry
-	nil,                             // 24: farthing.v1.TransactionView.MetadataEntry
-	(Grouping)(0),                   // 25: farthing.v1.Grouping
-	(*PageRequest)(nil),             // 26: farthing.v1.PageRequest
-	(*Consistency)(nil),             // 27: farthing.v1.Consistency
-	(*TransferView)(nil),            // 28: farthing.v1.TransferView
-	(*AccountBalance)(nil),          // 29: farthing.v1.AccountBalance
-	(*SpendingLimit)(nil),           // 30: farthing.v1.SpendingLimit
-	(*PayoutView)(nil),              // 31: farthing.v1.PayoutView
+	(*PaymentView)(nil),             // 18: farthing.v1.PaymentView
+	(*PaymentShare)(nil),            // 19: farthing.v1.PaymentShare
+	(*PaymentStep)(nil),             // 20: farthing.v1.PaymentStep
+	(*FoundPayments)(nil),           // 21: farthing.v1.FoundPayments
+	(*ListDeclinesRequest)(nil),     // 22: farthing.v1.ListDeclinesRequest
+	(*DeclineView)(nil),             // 23: farthing.v1.DeclineView
+	(*DeclinePage)(nil),             // 24: farthing.v1.DeclinePage
+	(*FindPayoutRequest)(nil),       // 25: farthing.v1.FindPayoutRequest
+	(*FoundPayout)(nil),             // 26: farthing.v1.FoundPayout
+	nil,                             // 27: farthing.v1.UsageRow.MetadataEntry
+	nil,                             // 28: farthing.v1.TransactionView.MetadataEntry
+	nil,                             // 29: farthing.v1.PaymentView.MetadataEntry
+	(Grouping)(0),                   // 30: farthing.v1.Grouping
+	(*PageRequest)(nil),             // 31: farthing.v1.PageRequest
+	(*Consistency)(nil),             // 32: farthing.v1.Consistency
+	(*TransferView)(nil),            // 33: farthing.v1.TransferView
+	(*AccountBalance)(nil),          // 34: farthing.v1.AccountBalance
+	(*SpendingLimit)(nil),           // 35: farthing.v1.SpendingLimit
+	(*PayoutView)(nil),              // 36: farthing.v1.PayoutView
 }
 var file_farthing_v1_books_proto_depIdxs = []int32{
-	25, // 0: farthing.v1.ReportAccounts.group_by:type_name -> farthing.v1.Grouping
+	30, // 0: farthing.v1.ReportAccounts.group_by:type_name -> farthing.v1.Grouping
 	0,  // 1: farthing.v1.ListPeriodsRequest.accounts:type_name -> farthing.v1.ReportAccounts
 	1,  // 2: farthing.v1.ListPeriodsRequest.range:type_name -> farthing.v1.ReportRange
-	26, // 3: farthing.v1.ListPeriodsRequest.page:type_name -> farthing.v1.PageRequest
-	27, // 4: farthing.v1.ListPeriodsRequest.consistency:type_name -> farthing.v1.Consistency
+	31, // 3: farthing.v1.ListPeriodsRequest.page:type_name -> farthing.v1.PageRequest
+	32, // 4: farthing.v1.ListPeriodsRequest.consistency:type_name -> farthing.v1.Consistency
 	4,  // 5: farthing.v1.PeriodPage.rows:type_name -> farthing.v1.PeriodRow
 	2,  // 6: farthing.v1.PeriodPage.progress:type_name -> farthing.v1.ReportProgress
 	0,  // 7: farthing.v1.ListLiabilitiesRequest.accounts:type_name -> farthing.v1.ReportAccounts
-	26, // 8: farthing.v1.ListLiabilitiesRequest.page:type_name -> farthing.v1.PageRequest
-	27, // 9: farthing.v1.ListLiabilitiesRequest.consistency:type_name -> farthing.v1.Consistency
+	31, // 8: farthing.v1.ListLiabilitiesRequest.page:type_name -> farthing.v1.PageRequest
+	32, // 9: farthing.v1.ListLiabilitiesRequest.consistency:type_name -> farthing.v1.Consistency
 	7,  // 10: farthing.v1.LiabilityPage.rows:type_name -> farthing.v1.LiabilityRow
 	2,  // 11: farthing.v1.LiabilityPage.progress:type_name -> farthing.v1.ReportProgress
 	0,  // 12: farthing.v1.ListUsageRequest.accounts:type_name -> farthing.v1.ReportAccounts
 	1,  // 13: farthing.v1.ListUsageRequest.range:type_name -> farthing.v1.ReportRange
-	26, // 14: farthing.v1.ListUsageRequest.page:type_name -> farthing.v1.PageRequest
-	27, // 15: farthing.v1.ListUsageRequest.consistency:type_name -> farthing.v1.Consistency
-	23, // 16: farthing.v1.UsageRow.metadata:type_name -> farthing.v1.UsageRow.MetadataEntry
+	31, // 14: farthing.v1.ListUsageRequest.page:type_name -> farthing.v1.PageRequest
+	32, // 15: farthing.v1.ListUsageRequest.consistency:type_name -> farthing.v1.Consistency
+	27, // 16: farthing.v1.UsageRow.metadata:type_name -> farthing.v1.UsageRow.MetadataEntry
 	10, // 17: farthing.v1.UsagePage.rows:type_name -> farthing.v1.UsageRow
 	2,  // 18: farthing.v1.UsagePage.progress:type_name -> farthing.v1.ReportProgress
 	0,  // 19: farthing.v1.ListJournalRequest.accounts:type_name -> farthing.v1.ReportAccounts
 	1,  // 20: farthing.v1.ListJournalRequest.range:type_name -> farthing.v1.ReportRange
-	26, // 21: farthing.v1.ListJournalRequest.page:type_name -> farthing.v1.PageRequest
-	27, // 22: farthing.v1.ListJournalRequest.consistency:type_name -> farthing.v1.Consistency
+	31, // 21: farthing.v1.ListJournalRequest.page:type_name -> farthing.v1.PageRequest
+	32, // 22: farthing.v1.ListJournalRequest.consistency:type_name -> farthing.v1.Consistency
 	13, // 23: farthing.v1.JournalPage.lines:type_name -> farthing.v1.JournalLine
 	2,  // 24: farthing.v1.JournalPage.progress:type_name -> farthing.v1.ReportProgress
-	27, // 25: farthing.v1.FindTransactionsRequest.consistency:type_name -> farthing.v1.Consistency
-	24, // 26: farthing.v1.TransactionView.metadata:type_name -> farthing.v1.TransactionView.MetadataEntry
-	28, // 27: farthing.v1.TransactionView.legs:type_name -> farthing.v1.TransferView
-	19, // 28: farthing.v1.TransactionView.decline:type_name -> farthing.v1.DeclineView
+	32, // 25: farthing.v1.FindTransactionsRequest.consistency:type_name -> farthing.v1.Consistency
+	28, // 26: farthing.v1.TransactionView.metadata:type_name -> farthing.v1.TransactionView.MetadataEntry
+	33, // 27: farthing.v1.TransactionView.legs:type_name -> farthing.v1.TransferView
+	23, // 28: farthing.v1.TransactionView.decline:type_name -> farthing.v1.DeclineView
 	16, // 29: farthing.v1.FoundTransactions.transactions:type_name -> farthing.v1.TransactionView
-	1,  // 30: farthing.v1.ListDeclinesRequest.range:type_name -> farthing.v1.ReportRange
-	26, // 31: farthing.v1.ListDeclinesRequest.page:type_name -> farthing.v1.PageRequest
-	27, // 32: farthing.v1.ListDeclinesRequest.consistency:type_name -> farthing.v1.Consistency
-	29, // 33: farthing.v1.DeclineView.balance:type_name -> farthing.v1.AccountBalance
-	30, // 34: farthing.v1.DeclineView.exceeded_limit:type_name -> farthing.v1.SpendingLimit
-	19, // 35: farthing.v1.DeclinePage.declines:type_name -> farthing.v1.DeclineView
-	27, // 36: farthing.v1.FindPayoutRequest.consistency:type_name -> farthing.v1.Consistency
-	31, // 37: farthing.v1.FoundPayout.payout:type_name -> farthing.v1.PayoutView
-	3,  // 38: farthing.v1.Books.ListPeriods:input_type -> farthing.v1.ListPeriodsRequest
-	6,  // 39: farthing.v1.Books.ListLiabilities:input_type -> farthing.v1.ListLiabilitiesRequest
-	9,  // 40: farthing.v1.Books.ListUsage:input_type -> farthing.v1.ListUsageRequest
-	12, // 41: farthing.v1.Books.ListJournal:input_type -> farthing.v1.ListJournalRequest
-	15, // 42: farthing.v1.Books.FindTransactions:input_type -> farthing.v1.FindTransactionsRequest
-	18, // 43: farthing.v1.Books.ListDeclines:input_type -> farthing.v1.ListDeclinesRequest
-	21, // 44: farthing.v1.Books.FindPayout:input_type -> farthing.v1.FindPayoutRequest
-	5,  // 45: farthing.v1.Books.ListPeriods:output_type -> farthing.v1.PeriodPage
-	8,  // 46: farthing.v1.Books.ListLiabilities:output_type -> farthing.v1.LiabilityPage
-	11, // 47: farthing.v1.Books.ListUsage:output_type -> farthing.v1.UsagePage
-	14, // 48: farthing.v1.Books.ListJournal:output_type -> farthing.v1.JournalPage
-	17, // 49: farthing.v1.Books.FindTransactions:output_type -> farthing.v1.FoundTransactions
-	20, // 50: farthing.v1.Books.ListDeclines:output_type -> farthing.v1.DeclinePage
-	22, // 51: farthing.v1.Books.FindPayout:output_type -> farthing.v1.FoundPayout
-	45, // [45:52] is the sub-list for method output_type
-	38, // [38:45] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	29, // 30: farthing.v1.PaymentView.metadata:type_name -> farthing.v1.PaymentView.MetadataEntry
+	19, // 31: farthing.v1.PaymentView.shares:type_name -> farthing.v1.PaymentShare
+	20, // 32: farthing.v1.PaymentView.timeline:type_name -> farthing.v1.PaymentStep
+	23, // 33: farthing.v1.PaymentView.decline:type_name -> farthing.v1.DeclineView
+	18, // 34: farthing.v1.FoundPayments.payments:type_name -> farthing.v1.PaymentView
+	1,  // 35: farthing.v1.ListDeclinesRequest.range:type_name -> farthing.v1.ReportRange
+	31, // 36: farthing.v1.ListDeclinesRequest.page:type_name -> farthing.v1.PageRequest
+	32, // 37: farthing.v1.ListDeclinesRequest.consistency:type_name -> farthing.v1.Consistency
+	34, // 38: farthing.v1.DeclineView.balance:type_name -> farthing.v1.AccountBalance
+	35, // 39: farthing.v1.DeclineView.exceeded_limit:type_name -> farthing.v1.SpendingLimit
+	23, // 40: farthing.v1.DeclinePage.declines:type_name -> farthing.v1.DeclineView
+	32, // 41: farthing.v1.FindPayoutRequest.consistency:type_name -> farthing.v1.Consistency
+	36, // 42: farthing.v1.FoundPayout.payout:type_name -> farthing.v1.PayoutView
+	3,  // 43: farthing.v1.Books.ListPeriods:input_type -> farthing.v1.ListPeriodsRequest
+	6,  // 44: farthing.v1.Books.ListLiabilities:input_type -> farthing.v1.ListLiabilitiesRequest
+	9,  // 45: farthing.v1.Books.ListUsage:input_type -> farthing.v1.ListUsageRequest
+	12, // 46: farthing.v1.Books.ListJournal:input_type -> farthing.v1.ListJournalRequest
+	15, // 47: farthing.v1.Books.FindTransactions:input_type -> farthing.v1.FindTransactionsRequest
+	15, // 48: farthing.v1.Books.FindPayments:input_type -> farthing.v1.FindTransactionsRequest
+	22, // 49: farthing.v1.Books.ListDeclines:input_type -> farthing.v1.ListDeclinesRequest
+	25, // 50: farthing.v1.Books.FindPayout:input_type -> farthing.v1.FindPayoutRequest
+	5,  // 51: farthing.v1.Books.ListPeriods:output_type -> farthing.v1.PeriodPage
+	8,  // 52: farthing.v1.Books.ListLiabilities:output_type -> farthing.v1.LiabilityPage
+	11, // 53: farthing.v1.Books.ListUsage:output_type -> farthing.v1.UsagePage
+	14, // 54: farthing.v1.Books.ListJournal:output_type -> farthing.v1.JournalPage
+	17, // 55: farthing.v1.Books.FindTransactions:output_type -> farthing.v1.FoundTransactions
+	21, // 56: farthing.v1.Books.FindPayments:output_type -> farthing.v1.FoundPayments
+	24, // 57: farthing.v1.Books.ListDeclines:output_type -> farthing.v1.DeclinePage
+	26, // 58: farthing.v1.Books.FindPayout:output_type -> farthing.v1.FoundPayout
+	51, // [51:59] is the sub-list for method output_type
+	43, // [43:51] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_books_proto_init() }
@@ -2298,7 +2782,7 @@ func file_farthing_v1_books_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_books_proto_rawDesc), len(file_farthing_v1_books_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -167,6 +167,7 @@ type TransactionRefund struct {
 	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
 	Metadata      map[string]string      `protobuf:"bytes,4,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	OriginalKey   string                 `protobuf:"bytes,5,opt,name=original_key,json=originalKey,proto3" json:"original_key,omitempty"`
+	Incurred      bool                   `protobuf:"varint,6,opt,name=incurred,proto3" json:"incurred,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -234,6 +235,13 @@ func (x *TransactionRefund) GetOriginalKey() string {
 		return x.OriginalKey
 	}
 	return ""
+}
+
+func (x *TransactionRefund) GetIncurred() bool {
+	if x != nil {
+		return x.Incurred
+	}
+	return false
 }
 
 type ListStatementRequest struct {
@@ -854,14 +862,15 @@ const file_farthing_v1_lifecycle_proto_rawDesc = "" +
 	"\bmetadata\x18\x06 \x03(\v2-.farthing.v1.AccountStateChange.MetadataEntryR\bmetadata\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x92\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xae\x02\n" +
 	"\x11TransactionRefund\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1f\n" +
 	"\voriginal_id\x18\x02 \x01(\tR\n" +
 	"originalId\x12 \n" +
 	"\vdescription\x18\x03 \x01(\tR\vdescription\x12H\n" +
 	"\bmetadata\x18\x04 \x03(\v2,.farthing.v1.TransactionRefund.MetadataEntryR\bmetadata\x12!\n" +
-	"\foriginal_key\x18\x05 \x01(\tR\voriginalKey\x1a;\n" +
+	"\foriginal_key\x18\x05 \x01(\tR\voriginalKey\x12\x1a\n" +
+	"\bincurred\x18\x06 \x01(\bR\bincurred\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x89\x02\n" +

@@ -222,6 +222,7 @@ type NewCreditGrant struct {
 	RemainderTo     string                 `protobuf:"bytes,7,opt,name=remainder_to,json=remainderTo,proto3" json:"remainder_to,omitempty"`
 	SuspenseAccount string                 `protobuf:"bytes,8,opt,name=suspense_account,json=suspenseAccount,proto3" json:"suspense_account,omitempty"`
 	PaidFrom        string                 `protobuf:"bytes,9,opt,name=paid_from,json=paidFrom,proto3" json:"paid_from,omitempty"`
+	Payees          []string               `protobuf:"bytes,10,rep,name=payees,proto3" json:"payees,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -319,6 +320,13 @@ func (x *NewCreditGrant) GetPaidFrom() string {
 	return ""
 }
 
+func (x *NewCreditGrant) GetPayees() []string {
+	if x != nil {
+		return x.Payees
+	}
+	return nil
+}
+
 type SpendingLimitChange struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Period           string                 `protobuf:"bytes,1,opt,name=period,proto3" json:"period,omitempty"`
@@ -400,7 +408,6 @@ type LowBalanceAlert struct {
 	Below         string                 `protobuf:"bytes,1,opt,name=below,proto3" json:"below,omitempty"`
 	RearmAt       string                 `protobuf:"bytes,2,opt,name=rearm_at,json=rearmAt,proto3" json:"rearm_at,omitempty"`
 	IsLow         bool                   `protobuf:"varint,3,opt,name=is_low,json=isLow,proto3" json:"is_low,omitempty"`
-	IgnoreHolds   bool                   `protobuf:"varint,4,opt,name=ignore_holds,json=ignoreHolds,proto3" json:"ignore_holds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -452,13 +459,6 @@ func (x *LowBalanceAlert) GetRearmAt() string {
 func (x *LowBalanceAlert) GetIsLow() bool {
 	if x != nil {
 		return x.IsLow
-	}
-	return false
-}
-
-func (x *LowBalanceAlert) GetIgnoreHolds() bool {
-	if x != nil {
-		return x.IgnoreHolds
 	}
 	return false
 }
@@ -693,6 +693,7 @@ type CreditGrant struct {
 	Priority      uint32                 `protobuf:"varint,6,opt,name=priority,proto3" json:"priority,omitempty"`
 	PayeeId       string                 `protobuf:"bytes,7,opt,name=payee_id,json=payeeId,proto3" json:"payee_id,omitempty"`
 	RemainderToId string                 `protobuf:"bytes,8,opt,name=remainder_to_id,json=remainderToId,proto3" json:"remainder_to_id,omitempty"`
+	Payees        []string               `protobuf:"bytes,9,rep,name=payees,proto3" json:"payees,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -783,6 +784,13 @@ func (x *CreditGrant) GetRemainderToId() string {
 	return ""
 }
 
+func (x *CreditGrant) GetPayees() []string {
+	if x != nil {
+		return x.Payees
+	}
+	return nil
+}
+
 var File_farthing_v1_wallets_proto protoreflect.FileDescriptor
 
 const file_farthing_v1_wallets_proto_rawDesc = "" +
@@ -802,7 +810,7 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\b\n" +
-	"\x06action\"\xe5\x02\n" +
+	"\x06action\"\xfd\x02\n" +
 	"\x0eNewCreditGrant\x12!\n" +
 	"\ffrom_account\x18\x01 \x01(\tR\vfromAccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\"\n" +
@@ -814,7 +822,9 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\x05payee\x18\x06 \x01(\tR\x05payee\x12!\n" +
 	"\fremainder_to\x18\a \x01(\tR\vremainderTo\x12)\n" +
 	"\x10suspense_account\x18\b \x01(\tR\x0fsuspenseAccount\x12\x1b\n" +
-	"\tpaid_from\x18\t \x01(\tR\bpaidFromB\r\n" +
+	"\tpaid_from\x18\t \x01(\tR\bpaidFrom\x12\x16\n" +
+	"\x06payees\x18\n" +
+	" \x03(\tR\x06payeesB\r\n" +
 	"\v_expires_atB\x0f\n" +
 	"\r_expires_in_sB\v\n" +
 	"\t_priority\"\xd1\x01\n" +
@@ -825,12 +835,11 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\x06anchor\x18\x04 \x01(\x04R\x06anchor\x121\n" +
 	"\x12utc_offset_minutes\x18\x05 \x01(\x11H\x01R\x10utcOffsetMinutes\x88\x01\x01B\t\n" +
 	"\a_amountB\x15\n" +
-	"\x13_utc_offset_minutes\"|\n" +
+	"\x13_utc_offset_minutes\"_\n" +
 	"\x0fLowBalanceAlert\x12\x14\n" +
 	"\x05below\x18\x01 \x01(\tR\x05below\x12\x19\n" +
 	"\brearm_at\x18\x02 \x01(\tR\arearmAt\x12\x15\n" +
-	"\x06is_low\x18\x03 \x01(\bR\x05isLow\x12!\n" +
-	"\fignore_holds\x18\x04 \x01(\bR\vignoreHolds\"\x8b\x01\n" +
+	"\x06is_low\x18\x03 \x01(\bR\x05isLowJ\x04\b\x04\x10\x05\"\x8b\x01\n" +
 	"\x10GetWalletRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12!\n" +
 	"\ffrom_spender\x18\x02 \x01(\tR\vfromSpender\x12:\n" +
@@ -849,7 +858,7 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\x06grants\x18\x06 \x03(\v2\x18.farthing.v1.CreditGrantR\x06grants\x122\n" +
 	"\x06limits\x18\a \x03(\v2\x1a.farthing.v1.SpendingLimitR\x06limits\x12!\n" +
 	"\fnext_spender\x18\b \x01(\tR\vnextSpender\x122\n" +
-	"\x05alert\x18\t \x01(\v2\x1c.farthing.v1.LowBalanceAlertR\x05alert\"\xe5\x01\n" +
+	"\x05alert\x18\t \x01(\v2\x1c.farthing.v1.LowBalanceAlertR\x05alert\"\xfd\x01\n" +
 	"\vCreditGrant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\x1c\n" +
@@ -859,7 +868,8 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"expires_at\x18\x05 \x01(\x04R\texpiresAt\x12\x1a\n" +
 	"\bpriority\x18\x06 \x01(\rR\bpriority\x12\x19\n" +
 	"\bpayee_id\x18\a \x01(\tR\apayeeId\x12&\n" +
-	"\x0fremainder_to_id\x18\b \x01(\tR\rremainderToId2\xa7\x01\n" +
+	"\x0fremainder_to_id\x18\b \x01(\tR\rremainderToId\x12\x16\n" +
+	"\x06payees\x18\t \x03(\tR\x06payees2\xa7\x01\n" +
 	"\aWallets\x12S\n" +
 	"\rChangeWallets\x12!.farthing.v1.ChangeWalletsRequest\x1a\x1f.farthing.v1.TransactionResults\x12G\n" +
 	"\tGetWallet\x12\x1d.farthing.v1.GetWalletRequest\x1a\x1b.farthing.v1.GetWalletReplyb\x06proto3"

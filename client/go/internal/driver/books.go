@@ -67,6 +67,11 @@ func (d *driver) books(ctx context.Context, r *request, b booksRequest) (any, er
 	case "find_by_key":
 		found, err := c.FindByKey(ctx, farthing.KeyQuery{Key: r.Key, Client: b.Client})
 		return object{"transactions": each(found.Transactions, transactionView), "searched": found.Searched}, err
+	case "get_payment":
+		if r.ID != (farthing.ID{}) {
+			return paymentView(c.GetPayment(ctx, r.ID))
+		}
+		return paymentView(c.GetPaymentByKey(ctx, farthing.KeyQuery{Key: r.Key, Client: b.Client}))
 	case "list_declines":
 		return rows(ctx, r, c.ListDeclines(farthing.DeclineQuery{Account: r.Account, Range: span}), declineView)
 	}
@@ -130,9 +135,33 @@ func transactionView(v farthing.TransactionView) any {
 	return view
 }
 
+func paymentView(v *farthing.PaymentView, err error) (any, error) {
+	if v == nil {
+		return nil, err
+	}
+	view := object{
+		"id": v.ID, "status": v.Status, "key": v.Key, "client": v.Client, "description": v.Description, "metadata": v.Metadata,
+		"payer_id": optional(v.Payer), "payer_name": v.PayerName, "payee_id": optional(v.Payee), "payee_name": v.PayeeName,
+		"currency": v.Currency, "held": v.Held, "charged": v.Charged, "paid_by_credit": v.PaidByCredit, "shared": v.Shared,
+		"refunded": v.Refunded, "shortfall": v.Shortfall, "debt": v.Debt,
+	}
+	view["shares"] = each(v.Shares, func(s farthing.PaymentShare) object {
+		return object{"account_id": s.Account, "account_name": s.AccountName, "amount": s.Amount, "refunded": s.Refunded}
+	})
+	view["timeline"] = each(v.Timeline, func(s farthing.PaymentStep) object {
+		return object{
+			"kind": s.Kind, "amount": s.Amount, "transfer_id": optional(s.TransferID), "key": s.Key, "client": s.Client, "description": s.Description,
+		}
+	})
+	if v.Decline != nil {
+		view["decline"] = declineView(*v.Decline)
+	}
+	return view, nil
+}
+
 func declineView(v farthing.DeclineView) any {
 	view := object{
-		"transaction_id": v.TransactionID, "status": v.Status, "reason": v.Reason, "key": v.Key, "client": v.Client,
+		"transaction_id": v.TransactionID, "status": v.Status, "reason": v.Reason, "cause": v.Cause, "key": v.Key, "client": v.Client,
 		"description": v.Description, "spender": v.Spender, "amount": v.Amount, "currency": v.Currency,
 		"debit_account_id": optional(v.Debit), "debit_account_name": v.DebitName,
 		"credit_account_id": optional(v.Credit), "credit_account_name": v.CreditName,

@@ -67,7 +67,7 @@ func (d *driver) prepare(line json.RawMessage) func() object {
 		value, err := d.run(ctx, &r)
 		if details, ok := errors.AsType[*farthing.Error](err); ok {
 			return object{
-				"error": errorKinds[details.Kind], "reason": details.Reason, "message": err.Error(),
+				"error": errorKinds[details.Kind], "reason": details.Reason, "cause": details.Cause, "message": err.Error(),
 				"key_conflict": errors.Is(err, farthing.ErrKeyConflict),
 			}
 		} else if err != nil {

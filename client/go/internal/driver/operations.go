@@ -115,13 +115,13 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 		change := farthing.AccountStateChange{Key: r.Key, Account: r.Account, Action: named(accountActions, r.Action), SweepTo: r.SweepTo}
 		return decided(c.ChangeAccountState(ctx, change))
 	case "refund_transaction":
-		return decided(c.RefundTransaction(ctx, farthing.TransactionRefund{Key: r.Key, Original: r.OriginalID, OriginalKey: r.OriginalKey}))
+		return decided(c.RefundTransaction(ctx, farthing.TransactionRefund{Key: r.Key, Original: r.OriginalID, OriginalKey: r.OriginalKey, Incurred: r.Incurred}))
 	case "list_statement":
 		return d.statement(ctx, r)
 	case "list_payouts":
 		return rows(ctx, r, c.ListPayoutViews(farthing.PayoutQuery{Account: r.Account, Status: r.Status}), unchanged)
 	case "list_periods", "list_liabilities", "list_usage", "list_journal", "export_journal",
-		"find_transaction", "find_by_key", "list_declines", "find_payout":
+		"find_transaction", "find_by_key", "get_payment", "list_declines", "find_payout":
 		return with(ctx, r, d.books)
 	case "pay", "pay_keyed", "assess", "observe", "report":
 		return with(ctx, r, d.atEdge)

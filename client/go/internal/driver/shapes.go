@@ -44,7 +44,7 @@ type request struct {
 	PEM                   *farthing.PEM
 	Numbers               []uint32
 	Transaction, Transfer item
-	Cancel                bool
+	Cancel, Incurred      bool
 
 	line json.RawMessage
 }
@@ -85,6 +85,8 @@ type leg struct {
 	SuspenseAccount  string  `json:"suspense_account"`
 	OriginalKey      string  `json:"original_key"`
 	OriginalIndex    *uint32 `json:"original_index"`
+	Shares           *[]farthing.Share
+	PayeeBears       bool `json:"payee_bears"`
 }
 
 var (
@@ -160,6 +162,7 @@ func (i item) transaction() farthing.Transaction {
 			TimeoutSeconds: l.TimeoutSeconds, Spender: l.Spender, Settle: l.Settle, Fallbacks: l.Fallbacks, CashOnly: l.CashOnly,
 			OnShortfall: named(shortfalls, l.OnShortfall), IncludeBalances: l.IncludeBalances, PayeeControls: l.ControllingPayee != "",
 			Incurred: l.Incurred, SuspenseAccount: l.SuspenseAccount, OriginalKey: l.OriginalKey, OriginalIndex: l.OriginalIndex,
+			Shares: l.Shares, PayeeBears: l.PayeeBears,
 		}
 		if l.Amount != nil {
 			leg.Amount = *l.Amount
@@ -188,12 +191,12 @@ func transactionResults(all []farthing.TransactionResult, err error) (any, error
 }
 
 func transactionResult(r farthing.TransactionResult) object {
-	result := object{"status": r.Status, "replayed": r.Replayed, "failed_leg": r.FailedLeg, "transfer_ids": r.TransferIDs}
+	result := object{"status": r.Status, "cause": r.Cause, "replayed": r.Replayed, "failed_leg": r.FailedLeg, "transfer_ids": r.TransferIDs}
 	result["balances"] = each(r.Balances, func(b farthing.AccountBalance) object {
 		return object{"name": b.Name, "balance": b.Balance, "held": b.Held}
 	})
 	result["movements"] = each(r.Movements, func(m farthing.Movement) object {
-		return object{"amount": m.Amount, "draw": draw(m.Draw, m.Grants), "spender": m.Spender, "suspended": m.Suspended}
+		return object{"amount": m.Amount, "draw": draw(m.Draw, m.Grants), "spender": m.Spender, "suspended": m.Suspended, "is_share": m.IsShare}
 	})
 	result["is_edge_payment"] = r.IsEdgePayment
 	if r.Refusal != nil {
@@ -255,7 +258,7 @@ func transferView(v *farthing.TransferView) any {
 		"id": v.ID, "kind": v.Kind.String(), "amount": v.Amount, "key": v.Key,
 		"description": v.Description, "metadata": v.Metadata, "refunded": v.Refunded, "spender": v.Spender,
 		"transaction_id": optional(v.TransactionID), "label": v.Label, "payout_id": optional(v.PayoutID),
-		"debit_account_label": v.DebitLabel, "credit_account_label": v.CreditLabel,
+		"debit_account_label": v.DebitLabel, "credit_account_label": v.CreditLabel, "share_of": optional(v.ShareOf),
 	}
 	if v.Draw != nil {
 		view["draw"] = draw(*v.Draw, v.Grants)

@@ -27,6 +27,7 @@ type grant struct {
 	ExpiresInSeconds *uint32 `json:"expires_in_s"`
 	Priority         *uint32
 	Payee            string
+	Payees           []string
 	RemainderTo      string `json:"remainder_to"`
 	SuspenseAccount  string `json:"suspense_account"`
 }
@@ -40,10 +41,9 @@ type limitChange struct {
 }
 
 type alert struct {
-	Below       farthing.Decimal `json:"below"`
-	RearmAt     farthing.Decimal `json:"rearm_at"`
-	IsLow       bool             `json:"is_low"`
-	IgnoreHolds bool             `json:"ignore_holds"`
+	Below   farthing.Decimal `json:"below"`
+	RearmAt farthing.Decimal `json:"rearm_at"`
+	IsLow   bool             `json:"is_low"`
 }
 
 type walletChange struct {
@@ -63,7 +63,8 @@ func (d *driver) changeWallet(ctx context.Context, r *request, w walletChange) (
 	change := farthing.WalletChange{Key: r.Key, Account: r.Account, Revoke: w.Revoke}
 	if g := w.Grant; g != nil {
 		change.Grant = &farthing.NewGrant{
-			From: g.From, Amount: g.Amount, ExpiresAt: g.ExpiresAt, ExpiresInSeconds: g.ExpiresInSeconds, Priority: g.Priority, Payee: g.Payee,
+			From: g.From, Amount: g.Amount, ExpiresAt: g.ExpiresAt, ExpiresInSeconds: g.ExpiresInSeconds, Priority: g.Priority,
+			Payee: g.Payee, Payees: g.Payees,
 		}
 		change.RemainderTo, change.SuspenseAccount = g.RemainderTo, g.SuspenseAccount
 	}
@@ -73,7 +74,7 @@ func (d *driver) changeWallet(ctx context.Context, r *request, w walletChange) (
 		}
 	}
 	if a := w.Alert; a != nil {
-		change.Alert, change.IgnoreHolds = &farthing.Alert{Below: a.Below, RearmAt: a.RearmAt}, a.IgnoreHolds
+		change.Alert = &farthing.Alert{Below: a.Below, RearmAt: a.RearmAt}
 	}
 	return decided(d.client.ChangeWallet(ctx, change))
 }
@@ -115,11 +116,14 @@ func wallet(w *farthing.Wallet) any {
 		return nil
 	}
 	grants := each(w.Grants, func(g farthing.Grant) object {
-		return object{"id": g.ID, "remaining": g.Remaining, "priority": g.Priority, "payee_id": optional(g.Payee), "remainder_to_id": optional(g.RemainderTo)}
+		return object{
+			"id": g.ID, "remaining": g.Remaining, "priority": g.Priority,
+			"payee_id": optional(g.Payee), "payees": g.Payees, "remainder_to_id": optional(g.RemainderTo),
+		}
 	})
 	shown := object{"cash": w.Cash, "credit": w.Credit, "grants": grants, "limits": each(w.Limits, limit)}
 	if a := w.Alert; a != nil {
-		shown["alert"] = alert{a.Below, a.RearmAt, a.IsLow, w.IgnoreHolds}
+		shown["alert"] = alert{a.Below, a.RearmAt, a.IsLow}
 	}
 	return shown
 }
