@@ -77,7 +77,7 @@ public final class Client implements AutoCloseable {
     return new Client(new Reads(reads.route(), reads.options(), consistency.build()), writes);
   }
 
-  /** Returns the caller's principal, such as "client/shop", which owns its idempotency keys. */
+  /** Returns the caller's principal, such as "client/shop". */
   public CompletableFuture<String> identify() {
     return reads.call(
         "Billing/Identify",
@@ -109,7 +109,7 @@ public final class Client implements AutoCloseable {
     return new Books(reads, progress -> {});
   }
 
-  /** Returns the lookups for support staff: transactions, keys, declines and payouts. */
+  /** Returns the lookups for support staff: payments, transactions, keys, declines and payouts. */
   public Lookups lookups() {
     return new Lookups(reads);
   }

@@ -4,10 +4,11 @@ import farthing.v1.WalletsOuterClass;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
 /**
- * The terms of a credit grant, which by default never expires. Each {@code with} method returns a
- * copy.
+ * The terms of a credit grant, which by default never expires. It needs {@link #withPayee} or
+ * {@link #withPayees}. Each {@code with} method returns a copy.
  */
 public final class CreditGrant {
   final WalletsOuterClass.NewCreditGrant wire;
@@ -38,9 +39,17 @@ public final class CreditGrant {
     return new CreditGrant(wire.toBuilder().setPriority(Check.unsigned32("priority", priority)));
   }
 
-  /** Sets the only account that the credit may pay. */
+  /**
+   * Sets what the credit may pay: an account, or a name prefix that ends with punctuation, such as
+   * "revenue:".
+   */
   public CreditGrant withPayee(String account) {
     return new CreditGrant(wire.toBuilder().setPayee(Check.account(account)));
+  }
+
+  /** Adds accounts and prefixes that the credit may pay, up to 8 in all. */
+  public CreditGrant withPayees(List<String> payees) {
+    return new CreditGrant(wire.toBuilder().addAllPayees(Decode.each(payees, Check::account)));
   }
 
   /**

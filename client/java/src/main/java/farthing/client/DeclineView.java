@@ -17,6 +17,7 @@ import java.util.UUID;
  * @param amount the amount. It is empty if the leg asked for all that remains
  * @param balance the balance of the debit account at that time
  * @param exceededLimit the spending limit that caused the decline, if one did
+ * @param cause as in {@link TransactionResult}
  */
 public record DeclineView(
     UUID transactionId,
@@ -39,7 +40,8 @@ public record DeclineView(
     @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
         Optional<AccountBalance> balance,
     @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
-        Optional<SpendingLimit> exceededLimit) {
+        Optional<SpendingLimit> exceededLimit,
+    String cause) {
   static DeclineView from(BooksOuterClass.DeclineView wire) {
     return new DeclineView(
         UUID.fromString(wire.getTransactionId()),
@@ -59,6 +61,7 @@ public record DeclineView(
         wire.hasBalance() ? Optional.of(AccountBalance.from(wire.getBalance())) : Optional.empty(),
         wire.hasExceededLimit()
             ? Optional.of(SpendingLimit.from(wire.getExceededLimit()))
-            : Optional.empty());
+            : Optional.empty(),
+        wire.getCause());
   }
 }

@@ -23,7 +23,8 @@ public sealed class FarthingException extends RuntimeException
      */
     DECLINED,
     /**
-     * The call was refused, because its input is malformed or too large. It did not use its key.
+     * The call was refused, because its input is malformed, too large, or names a missing or closed
+     * account. It did not use its key.
      */
     INVALID,
     /** A certificate file is missing or unusable. */
@@ -47,11 +48,17 @@ public sealed class FarthingException extends RuntimeException
 
   private final Kind kind;
   private final String reason;
+  private final String declineCause;
 
   FarthingException(Kind kind, String reason, String message) {
+    this(kind, reason, "", message);
+  }
+
+  FarthingException(Kind kind, String reason, String declineCause, String message) {
     super(message);
     this.kind = kind;
     this.reason = reason;
+    this.declineCause = declineCause;
   }
 
   public Kind kind() {
@@ -61,6 +68,11 @@ public sealed class FarthingException extends RuntimeException
   /** Returns a stable code such as PERMISSION_DENIED or exceeds_credits, or an empty string. */
   public String reason() {
     return reason;
+  }
+
+  /** Returns the {@link TransactionResult#cause} of a decline, or an empty string. */
+  public String declineCause() {
+    return declineCause;
   }
 
   /** Whether an item met archived history, so that a retry gets the same error. */
@@ -74,9 +86,13 @@ public sealed class FarthingException extends RuntimeException
   }
 
   static FarthingException declined(String status, String detail) {
+    return declined(status, "", detail);
+  }
+
+  static FarthingException declined(String status, String cause, String detail) {
     if (status.equals("key_conflict")) {
       return new KeyConflictException(status);
     }
-    return new FarthingException(Kind.DECLINED, status, "declined: " + status + detail);
+    return new FarthingException(Kind.DECLINED, status, cause, "declined: " + status + detail);
   }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** What one HTTP attempt gave. Exactly one component is set. A value or a decline ends doubt. */
-record GatewayReply<T>(T value, String decline, Failure failure) {
+record GatewayReply<T>(T value, FarthingException decline, Failure failure) {
   static <T> GatewayReply<T> failed(Failure failure) {
     return new GatewayReply<>(null, null, failure);
   }
@@ -22,7 +22,9 @@ record GatewayReply<T>(T value, String decline, Failure failure) {
     }
     JsonFields problem = problem(response.body());
     if (status == 409) {
-      return new GatewayReply<>(null, Decode.status(problem.text("code")), null);
+      String code = Decode.status(problem.text("code"));
+      return new GatewayReply<>(
+          null, FarthingException.declined(code, problem.textOrEmpty("cause"), ""), null);
     }
     String reason = problem.textOrEmpty("code").toUpperCase(Locale.ROOT);
     String message = ("HTTP " + status + " " + problem.textOrEmpty("detail")).strip();
@@ -51,7 +53,7 @@ record GatewayReply<T>(T value, String decline, Failure failure) {
 
   T orThrow() {
     if (decline != null) {
-      throw FarthingException.declined(decline, "");
+      throw decline;
     }
     return value;
   }

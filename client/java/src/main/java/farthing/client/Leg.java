@@ -10,8 +10,8 @@ import java.util.UUID;
  * One transfer of a transaction. Accounts are names or ids, and amounts are in the ledger's unit.
  * Each {@code with} method returns a copy.
  *
- * <p>The {@code ByKey} methods name the original by the key of an earlier transaction of the same
- * principal. An unknown key is refused, and leaves the key of the new transaction unused.
+ * <p>The {@code ByKey} methods name the original by the key of an earlier transaction in the same
+ * key space. An unknown key is refused, and leaves the key of the new transaction unused.
  */
 public final class Leg {
   /** What a leg does, in the order of the wire format. */
@@ -27,6 +27,7 @@ public final class Leg {
 
   /** What a leg does if funds or limits do not cover it, in the order of the wire format. */
   public enum OnShortfall {
+    /** The default. A settlement collects instead. */
     DECLINE,
     /** Moves as much as it can, possibly zero. */
     COLLECT,
@@ -55,7 +56,10 @@ public final class Leg {
         hold(debit, "", amount).wire.toBuilder().setControllingPayee(Check.account(payee)));
   }
 
-  /** Settles a hold at the actual cost, which may exceed it. The hold may have expired. */
+  /**
+   * Settles a hold at the actual cost, which may exceed it. The hold may have expired. It takes the
+   * hold, then free funds, and reports the rest as a shortfall.
+   */
   public static Leg settle(UUID hold, BigDecimal cost) {
     return new Leg(capture(hold, cost).wire.toBuilder().setSettle(true));
   }
@@ -73,12 +77,12 @@ public final class Leg {
     return new Leg(referring(Kind.VOID, hold));
   }
 
-  /** Refunds part of a transfer or capture. */
+  /** Refunds part of a payment, by the id of its charge, hold or settlement. */
   public static Leg refund(UUID original, BigDecimal amount) {
     return new Leg(referring(Kind.REFUND, original).setAmount(Amounts.format(amount)));
   }
 
-  /** Refunds all of a transfer or capture that has not been refunded yet. */
+  /** Refunds all of a payment that has not been refunded yet. */
   public static Leg refundRest(UUID original) {
     return new Leg(referring(Kind.REFUND, original));
   }
@@ -103,12 +107,12 @@ public final class Leg {
     return new Leg(referring(Kind.VOID, holdKey));
   }
 
-  /** Like {@link #refund}, with a transaction's key. The key of a hold means its capture. */
+  /** Like {@link #refund}, with the key of the charge, hold or settlement. */
   public static Leg refundByKey(String originalKey, BigDecimal amount) {
     return new Leg(referring(Kind.REFUND, originalKey).setAmount(Amounts.format(amount)));
   }
 
-  /** Like {@link #refundRest}, with a transaction's key. The key of a hold means its capture. */
+  /** Like {@link #refundRest}, with the key of the charge, hold or settlement. */
   public static Leg refundRestByKey(String originalKey) {
     return new Leg(referring(Kind.REFUND, originalKey));
   }
@@ -137,6 +141,19 @@ public final class Leg {
    */
   public Leg withSuspenseAccount(String account) {
     return new Leg(wire.toBuilder().setSuspenseAccount(Check.account(account)));
+  }
+
+  /**
+   * Adds up to 16 shares to a transfer, capture or settlement without fallback or suspense
+   * accounts. Each adds a transfer and counts as a leg.
+   */
+  public Leg withShares(List<Share> shares) {
+    return new Leg(wire.toBuilder().addAllShares(Decode.each(shares, share -> share.wire)));
+  }
+
+  /** Makes the payee pay all of a refund. By default, the shares come back in proportion. */
+  public Leg withPayeeBears() {
+    return new Leg(wire.toBuilder().setPayeeBears(true));
   }
 
   /** Sets when a hold expires, in whole seconds. The default, zero, means never. */

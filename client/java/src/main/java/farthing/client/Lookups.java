@@ -4,11 +4,14 @@ import farthing.v1.BooksOuterClass;
 import farthing.v1.BooksOuterClass.DeclinePage;
 import farthing.v1.BooksOuterClass.FindPayoutRequest;
 import farthing.v1.BooksOuterClass.FindTransactionsRequest;
+import farthing.v1.BooksOuterClass.FoundPayments;
 import farthing.v1.BooksOuterClass.FoundPayout;
 import farthing.v1.BooksOuterClass.ListDeclinesRequest;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Lookups for support staff, from {@link Client#lookups}. They show only what the caller may read.
@@ -18,6 +21,28 @@ public final class Lookups {
 
   Lookups(Reads reads) {
     this.reads = reads;
+  }
+
+  /** Returns a payment by the id of its charge, hold, settlement or refund. */
+  public CompletableFuture<Optional<PaymentView>> getPayment(UUID id) {
+    return payment(() -> FindTransactionsRequest.newBuilder().setId(id.toString()));
+  }
+
+  /**
+   * Returns a payment by any of its keys, searching like {@link #findByKey(String)}. A key with
+   * several payments fails with INVALID, and the message lists their ids.
+   */
+  public CompletableFuture<Optional<PaymentView>> getPaymentByKey(String key) {
+    return getPaymentByKey(key, "");
+  }
+
+  /** Searches the keys of one client, like {@link #findByKey(String, String)}. */
+  public CompletableFuture<Optional<PaymentView>> getPaymentByKey(String key, String client) {
+    return payment(
+        () ->
+            FindTransactionsRequest.newBuilder()
+                .setKey(Check.text(key))
+                .setClient(Check.text(client)));
   }
 
   /**
@@ -92,5 +117,25 @@ public final class Lookups {
             reply.hasPayout()
                 ? Optional.of(PayoutDetails.from(reply.getPayout()))
                 : Optional.empty());
+  }
+
+  private CompletableFuture<Optional<PaymentView>> payment(
+      Supplier<FindTransactionsRequest.Builder> request) {
+    return reads
+        .call(
+            "Books/FindPayments",
+            () -> request.get().setConsistency(reads.consistency()),
+            FoundPayments.parser(),
+            reply -> Decode.each(reply.getPaymentsList(), PaymentView::from))
+        .thenApply(Lookups::atMostOne);
+  }
+
+  private static Optional<PaymentView> atMostOne(List<PaymentView> found) {
+    if (found.size() > 1) {
+      throw Check.invalid(
+          "the key has several payments; get one by its id: "
+              + Decode.each(found, PaymentView::id));
+    }
+    return found.stream().findFirst();
   }
 }

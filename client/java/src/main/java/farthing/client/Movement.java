@@ -9,9 +9,15 @@ import java.util.UUID;
  *
  * @param spender the label that it was spent under; empty unless the caller may read the wallet
  * @param suspended it went to its suspense account
+ * @param isShare it pays a share, or takes one back
  */
 public record Movement(
-    UUID transferId, BigDecimal amount, Draw draw, String spender, boolean suspended) {
+    UUID transferId,
+    BigDecimal amount,
+    Draw draw,
+    String spender,
+    boolean suspended,
+    boolean isShare) {
 
   static Movement from(BillingOuterClass.Movement wire) {
     return new Movement(
@@ -19,6 +25,7 @@ public record Movement(
         Decode.decimal(wire.getAmount()),
         Draw.from(wire.getDraw()),
         wire.getSpender(),
-        wire.getSuspended());
+        wire.getSuspended(),
+        wire.getIsShare());
   }
 }

@@ -12,6 +12,7 @@ import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -57,13 +58,15 @@ final class ResultAdapters implements TypeAdapterFactory {
     return Units.ofMinor(new BigInteger(units));
   }
 
-  private record RefusalJson(Kind kind, String reason, String message) {
+  private record RefusalJson(Kind kind, String reason, String declineCause, String message) {
     static RefusalJson of(FarthingException error) {
-      return new RefusalJson(error.kind(), error.reason(), error.getMessage());
+      return new RefusalJson(
+          error.kind(), error.reason(), error.declineCause(), error.getMessage());
     }
 
     FarthingException restore() {
-      return new FarthingException(kind, reason, message);
+      return new FarthingException(
+          kind, reason, Objects.requireNonNullElse(declineCause, ""), message);
     }
   }
 

@@ -20,7 +20,7 @@ public final class TransactionRefund {
             .setOriginalId(original.toString()));
   }
 
-  /** Takes an idempotency key and the key of the transaction, which the same principal sent. */
+  /** Takes an idempotency key and the key of the transaction, in the same key space. */
   public static TransactionRefund byKey(String key, String originalKey) {
     return new TransactionRefund(
         LifecycleOuterClass.TransactionRefund.newBuilder()
@@ -30,6 +30,14 @@ public final class TransactionRefund {
 
   public String key() {
     return wire.getKey();
+  }
+
+  /**
+   * Applies {@link Leg#withIncurred} to every refund. A recipient who was already paid goes into
+   * debt.
+   */
+  public TransactionRefund withIncurred() {
+    return new TransactionRefund(wire.toBuilder().setIncurred(true));
   }
 
   public TransactionRefund withDescription(String description) {

@@ -15,14 +15,16 @@ import java.util.UUID;
  *     call
  * @param refusal with "refused": what is invalid, not permitted or archived
  * @param failedLeg the index of the declined leg
- * @param transferIds with "ok": one for each leg, followed by those of its fallback accounts or its
- *     overrun. A refund of sold credit has two
+ * @param transferIds with "ok": one for each leg, followed by those of its fallback accounts or
+ *     shares. A refund follows the shares that it takes back. A refund of sold credit has two
  * @param balances the balances after the transaction, if a leg has {@link Leg#withBalances}. A
  *     decline has the debit account of its leg
  * @param movements what each transfer moved, if a leg settles, is incurred, or has balances,
- *     fallbacks, a suspense account or a shortfall policy
+ *     fallbacks, shares, a suspense account or a shortfall policy
  * @param exceededLimit the spending limit that caused "exceeds_credits", if one did
  * @param isEdgePayment a lookup found an edge payment with this key, which no transaction has used
+ * @param cause with a decline: "funds", "unusable_credit", "limit", "freeze" or "closure"; empty if
+ *     the status says it all
  */
 public record TransactionResult(
     String status,
@@ -37,7 +39,8 @@ public record TransactionResult(
     List<Movement> movements,
     @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
         Optional<SpendingLimit> exceededLimit,
-    boolean isEdgePayment) {
+    boolean isEdgePayment,
+    String cause) {
   public boolean ok() {
     return status.equals("ok");
   }
@@ -46,7 +49,8 @@ public record TransactionResult(
   public TransactionResult orThrow() {
     if (!ok()) {
       String leg = failedLeg.isPresent() ? " in leg " + failedLeg.getAsInt() : "";
-      FarthingException error = refusal.orElseGet(() -> FarthingException.declined(status, leg));
+      FarthingException error =
+          refusal.orElseGet(() -> FarthingException.declined(status, cause, leg));
       // An archived key was applied, and any other kind would say that no money moved.
       throw error.reason().equals("ARCHIVED")
           ? UnknownOutcomeException.after(error, List.of())
@@ -87,6 +91,7 @@ public record TransactionResult(
                 wire.hasExceededLimit()
                     ? Optional.of(SpendingLimit.from(wire.getExceededLimit()))
                     : Optional.empty(),
-                wire.getIsEdgePayment()));
+                wire.getIsEdgePayment(),
+                wire.getCause()));
   }
 }

@@ -11,7 +11,8 @@ import java.util.UUID;
  * A booked or declined transaction. A plain transfer appears as a transaction with one leg.
  *
  * @param status "ok", or why it was declined
- * @param key its key. It is empty unless the caller sent it or has {@code support}
+ * @param key its key. It is empty outside the sender's key space, unless the caller has {@code
+ *     support}
  * @param client the principal that sent it, under the same condition as {@link #key}
  * @param legs the legs that the caller may read, in order
  * @param decline the details of its decline, unless the status is "ok"

@@ -11,7 +11,7 @@ import java.util.UUID;
 /**
  * A transfer with its billing details. Amounts have the ledger's scale.
  *
- * @param key the transaction's key; empty unless the caller's principal sent it
+ * @param key the transaction's key; empty outside the sender's key space
  * @param originalId what a capture, void or refund refers to
  * @param refunded the total of its refunds so far
  * @param draw its credit, shortfall and debt; empty if only cash moved, and in full
@@ -27,6 +27,7 @@ import java.util.UUID;
  *     or edge only if the caller may read the account
  * @param creditAccountLabel the same for the credit account
  * @param payoutId the payout whose money it moves
+ * @param shareOf for a share: the transfer that collected it
  */
 public record TransferView(
     Transfer transfer,
@@ -51,8 +52,9 @@ public record TransferView(
     String label,
     String debitAccountLabel,
     String creditAccountLabel,
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false) Optional<UUID> payoutId,
     @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
-        Optional<UUID> payoutId) {
+        Optional<UUID> shareOf) {
   /**
    * The current state of a hold.
    *
@@ -128,6 +130,7 @@ public record TransferView(
             wire.getLabel(),
             wire.getDebitAccountLabel(),
             wire.getCreditAccountLabel(),
-            Decode.optionalId(wire.getPayoutId())));
+            Decode.optionalId(wire.getPayoutId()),
+            Decode.optionalId(wire.getShareOf())));
   }
 }

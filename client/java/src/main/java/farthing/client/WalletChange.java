@@ -37,13 +37,13 @@ public final class WalletChange {
     return new WalletChange(of(key, account).setLimit(window.toWire()));
   }
 
-  /** Sets the low-balance threshold. Zero removes the alert. */
+  /** Sets the threshold for posted funds plus the overdraft limit. Zero removes the alert. */
   public static WalletChange alert(String key, String account, BigDecimal below) {
     return new WalletChange(
         of(key, account).setAlert(LowBalanceAlert.newBuilder().setBelow(Amounts.format(below))));
   }
 
-  /** Also sets what funds must reach before the next alert. */
+  /** Also sets what funds must reach before the next alert. The default is the threshold. */
   public static WalletChange alert(
       String key, String account, BigDecimal below, BigDecimal rearmAt) {
     return new WalletChange(
@@ -56,16 +56,6 @@ public final class WalletChange {
 
   public String key() {
     return wire.getKey();
-  }
-
-  /**
-   * Makes an alert count held funds, so that only posted charges cause an event. By default, it
-   * then re-arms at its threshold.
-   */
-  public WalletChange withIgnoreHolds() {
-    Check.that(wire.hasAlert(), "only an alert can ignore holds");
-    return new WalletChange(
-        wire.toBuilder().setAlert(wire.getAlert().toBuilder().setIgnoreHolds(true)));
   }
 
   public WalletChange withDescription(String description) {

@@ -13,7 +13,6 @@ import java.util.UUID;
  * @param cash the balance without credit and holds; negative in debt
  * @param credit neither held nor expired
  * @param grants in spending order
- * @param ignoreHolds it has an alert that counts held funds
  */
 public record WalletView(
     UUID accountId,
@@ -23,15 +22,15 @@ public record WalletView(
     BigDecimal credit,
     List<Grant> grants,
     List<SpendingLimit> limits,
-    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false) Optional<Alert> alert,
-    boolean ignoreHolds) {
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false) Optional<Alert> alert) {
 
   /**
    * An unexpired credit grant.
    *
    * @param expiresAt a timestamp, or 0 for never
-   * @param payeeId the only account that it may pay
+   * @param payeeId the account, if it may pay exactly one
    * @param remainderToId the account that receives its remainder; empty for the funding account
+   * @param payees all that it may pay: account ids and name prefixes; empty for any account
    */
   public record Grant(
       UUID id,
@@ -43,7 +42,8 @@ public record WalletView(
       @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
           Optional<UUID> payeeId,
       @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
-          Optional<UUID> remainderToId) {
+          Optional<UUID> remainderToId,
+      List<String> payees) {
 
     static Grant from(WalletsOuterClass.CreditGrant wire) {
       return new Grant(
@@ -54,7 +54,8 @@ public record WalletView(
           wire.getExpiresAt(),
           wire.getPriority(),
           Decode.optionalId(wire.getPayeeId()),
-          Decode.optionalId(wire.getRemainderToId()));
+          Decode.optionalId(wire.getRemainderToId()),
+          List.copyOf(wire.getPayeesList()));
     }
   }
 
@@ -81,7 +82,6 @@ public record WalletView(
         Decode.decimal(wire.getCredit()),
         Decode.each(wire.getGrantsList(), Grant::from),
         Decode.each(wire.getLimitsList(), SpendingLimit::from),
-        wire.hasAlert() ? Optional.of(Alert.from(wire.getAlert())) : Optional.empty(),
-        wire.getAlert().getIgnoreHolds());
+        wire.hasAlert() ? Optional.of(Alert.from(wire.getAlert())) : Optional.empty());
   }
 }

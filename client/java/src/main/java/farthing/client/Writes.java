@@ -83,7 +83,8 @@ final class Writes {
     for (Transaction transaction : given) {
       items++;
       for (var leg : transaction.wire.getLegsList()) {
-        items += 1 + leg.getFallbackAccountsCount() + (leg.getSettle() ? 1 : 0);
+        items +=
+            1 + leg.getFallbackAccountsCount() + leg.getSharesCount() + (leg.getSettle() ? 1 : 0);
       }
       Check.that(
           items <= Check.MAX_ITEMS, "a call has at most 8,189 transactions and legs together");

@@ -87,11 +87,12 @@ class JsonTest {
   void aWalletKeepsItsOptions() {
     var income = Ids.next();
     var wire = WalletsOuterClass.WalletView.newBuilder().setAccountId(ID);
-    wire.addGrantsBuilder().setId(ID).setRemainderToId(income.toString());
-    wire.getAlertBuilder().setIgnoreHolds(true);
+    wire.addGrantsBuilder().setId(ID).setRemainderToId(income.toString()).addPayees("revenue:");
+    wire.getAlertBuilder().setIsLow(true);
     var copy = roundTrip(WalletView.from(wire.build()), WalletView.class);
     assertEquals(Optional.of(income), copy.remainderToId(copy.grants().get(0)));
-    assertTrue(copy.ignoreHolds());
+    assertEquals(List.of("revenue:"), copy.grants().get(0).payees());
+    assertTrue(copy.alert().orElseThrow().isLow());
   }
 
   @Test

@@ -33,10 +33,4 @@ class WalletChangeTest {
         0, sent(MONTH.withUtcOffsetMinutes(0).withZonedAnchor(TOKYO)).getUtcOffsetMinutes());
     assertThrows(FarthingException.class, () -> sent(MONTH.withZonedAnchor(march("+00:01:30"))));
   }
-
-  @Test
-  void onlyAnAlertIgnoresHolds() {
-    var revoke = WalletChange.revoke("key", "wallet", Ids.next());
-    assertThrows(FarthingException.class, revoke::withIgnoreHolds);
-  }
 }

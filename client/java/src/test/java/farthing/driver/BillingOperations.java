@@ -58,13 +58,7 @@ final class BillingOperations {
       case "list_streams" -> Driver.rows(in, client.streams().list(streamQuery(in)), row -> row);
       case "change_account_state" ->
           client.changeAccountState(stateChange(in)).thenApply(Output::result);
-      case "refund_transaction" ->
-          client
-              .refundTransaction(
-                  in.has("original_key")
-                      ? TransactionRefund.byKey(in.text("key"), in.text("original_key"))
-                      : TransactionRefund.of(in.text("key"), in.id("original_id")))
-              .thenApply(Output::result);
+      case "refund_transaction" -> client.refundTransaction(refund(in)).thenApply(Output::result);
       case "list_statement" -> CompletableFuture.completedFuture(statement(client, in));
       case "list_payouts" ->
           Driver.rows(
@@ -102,6 +96,14 @@ final class BillingOperations {
         pages.stream().findFirst().map(StatementPage::summary));
   }
 
+  private static TransactionRefund refund(Input in) {
+    var refund =
+        in.has("original_key")
+            ? TransactionRefund.byKey(in.text("key"), in.text("original_key"))
+            : TransactionRefund.of(in.text("key"), in.id("original_id"));
+    return in.flag("incurred") ? refund.withIncurred() : refund;
+  }
+
   private static WalletChange walletChange(Input in) {
     String key = in.text("key");
     String account = in.text("account");
@@ -125,15 +127,15 @@ final class BillingOperations {
           : WalletChange.removeLimit(key, account, window);
     }
     Input alert = in.object("alert");
-    var change =
-        alert.has("rearm_at")
-            ? WalletChange.alert(key, account, alert.amount("below"), alert.amount("rearm_at"))
-            : WalletChange.alert(key, account, alert.amount("below"));
-    return alert.flag("ignore_holds") ? change.withIgnoreHolds() : change;
+    return alert.has("rearm_at")
+        ? WalletChange.alert(key, account, alert.amount("below"), alert.amount("rearm_at"))
+        : WalletChange.alert(key, account, alert.amount("below"));
   }
 
   private static CreditGrant grant(Input in) {
-    var grant = CreditGrant.of(in.text("from_account"), in.amount("amount"));
+    var grant =
+        CreditGrant.of(in.text("from_account"), in.amount("amount"))
+            .withPayees(in.texts("payees", payee -> payee));
     if (in.has("expires_in_s")) {
       grant = grant.withExpiresIn(Duration.ofSeconds(in.number("expires_in_s")));
     }

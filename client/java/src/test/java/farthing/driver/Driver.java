@@ -104,7 +104,7 @@ public final class Driver {
           PayoutOperations.run(in);
       case "list_periods", "list_liabilities", "list_usage", "list_journal", "export_journal" ->
           BookOperations.run(client.books(), in);
-      case "find_transaction", "find_by_key", "list_declines", "find_payout" ->
+      case "find_transaction", "find_by_key", "get_payment", "list_declines", "find_payout" ->
           LookupOperations.run(client.lookups(), in);
       default -> BillingOperations.run(client, in);
     };

@@ -10,6 +10,7 @@ import farthing.client.Ids;
 import farthing.client.Ledger;
 import farthing.client.Leg;
 import farthing.client.NewAccount;
+import farthing.client.Share;
 import farthing.client.TotalsQuery;
 import farthing.client.Transaction;
 import farthing.client.Transfer;
@@ -169,6 +170,15 @@ record Input(JsonObject json) {
     };
   }
 
+  private Share share() {
+    if (has("percent") == has("amount")) {
+      throw new IllegalArgumentException("a share needs either percent or amount");
+    }
+    return has("percent")
+        ? Share.percent(text("account"), amount("percent"))
+        : Share.amount(text("account"), amount());
+  }
+
   private Leg leg() {
     Leg leg = has("original_key") ? legByKey() : legById();
     leg = has("original_index") ? leg.withOriginalIndex(integer("original_index")) : leg;
@@ -181,7 +191,9 @@ record Input(JsonObject json) {
     }
     leg = flag("cash_only") ? leg.withCashOnly() : leg;
     leg = flag("include_balances") ? leg.withBalances() : leg;
+    leg = flag("payee_bears") ? leg.withPayeeBears() : leg;
     return leg.withSpender(text("spender"))
+        .withShares(objects("shares", Input::share))
         .withFallbackAccounts(texts("fallback_accounts", name -> name))
         .withTimeout(Duration.ofSeconds(number("timeout_s")));
   }

@@ -21,6 +21,10 @@ final class LookupOperations {
           lookups
               .findByKey(in.text("key"), in.text("client"))
               .thenApply(LookupOperations::transactions);
+      case "get_payment" ->
+          in.has("id")
+              ? lookups.getPayment(in.id("id"))
+              : lookups.getPaymentByKey(in.text("key"), in.text("client"));
       case "list_declines" ->
           Driver.rows(
               in, lookups.declines(in.text("account"), BookOperations.range(in)), row -> row);

@@ -50,6 +50,8 @@ final class Output {
           name(error.kind()),
           "reason",
           error.reason(),
+          "cause",
+          error.declineCause(),
           "message",
           error.getMessage(),
           "key_conflict",
@@ -105,6 +107,7 @@ final class Output {
             error ->
                 shown.put(
                     "refusal", Map.of("reason", error.reason(), "message", error.getMessage())));
+    shown.put("cause", it.cause());
     shown.put("is_edge_payment", it.isEdgePayment());
     shown.put("balances", it.balances());
     shown.put("movements", it.movements());
@@ -139,7 +142,8 @@ final class Output {
         Map.entry("label", it.label()),
         Map.entry("debit_account_label", it.debitAccountLabel()),
         Map.entry("credit_account_label", it.creditAccountLabel()),
-        Map.entry("payout_id", it.payoutId()));
+        Map.entry("payout_id", it.payoutId()),
+        Map.entry("share_of", it.shareOf()));
   }
 
   static Object total(Total it) {

@@ -24,7 +24,7 @@ final class WalletOutput {
         "credit", wallet.credit(),
         "grants", wallet.grants(),
         "limits", wallet.limits().stream().map(WalletOutput::limit).toList(),
-        "alert", wallet.alert().map(alert -> with(alert, "ignore_holds", wallet.ignoreHolds())));
+        "alert", wallet.alert());
   }
 
   private static JsonObject with(Record components, String name, Object value) {
