@@ -24,8 +24,9 @@ const transfer = (item: Json): sdk.TransferInput => ({
   userData128: item.user_data_128,
 });
 
-const leg = ({ debit, credit, controlling_payee, original, ...item }: Json) => ({
+const leg = ({ debit, credit, controlling_payee, original, settle, ...item }: Json) => ({
   ...camelCase(item),
+  ...(settle && (item.kind === "capture" ? { kind: "settle" } : { settle })),
   debitAccount: debit,
   creditAccount: controlling_payee ?? credit,
   payeeControls: controlling_payee !== undefined,
@@ -229,6 +230,7 @@ async function respond(request: Json): Promise<unknown> {
     return {
       error: error.kind === "cancelled" ? "deadline" : error.kind,
       reason: error.reason,
+      cause: error instanceof sdk.DeclinedError ? error.cause : undefined,
       message: error.message,
     };
   }

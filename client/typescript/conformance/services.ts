@@ -67,6 +67,8 @@ export async function runService(client: sdk.Client, request: Json, options: sdk
       const found = await client.findByKey(fields, options);
       return { ...found, transactions: found.transactions.map(transaction) };
     }
+    case "get_payment":
+      return client.getPayment(fields.id ?? fields, options);
     case "list_declines":
       return client.listDeclines(fields, options).toArray();
     case "find_payout":

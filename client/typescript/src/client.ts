@@ -54,7 +54,7 @@ const SUMS = ["balance", "debitsPending", "debitsPosted", "creditsPending", "cre
  * });
  * await client.transact({
  *   key: "call-1:cost",
- *   legs: [{ kind: "capture", settle: true, originalKey: "call-1", amount: "0.0032" }],
+ *   legs: [{ kind: "settle", originalKey: "call-1", amount: "0.0032" }],
  * });
  * ```
  *
@@ -103,7 +103,7 @@ export class Client extends BooksClient {
     }
     let weight = count;
     for (const { legs } of transactions) {
-      for (const leg of legs) weight += 1 + leg.fallbackAccounts.length + Number(leg.settle);
+      for (const leg of legs) weight += 1 + leg.fallbackAccounts.length + leg.shares.length + Number(leg.settle);
     }
     const bytes = CreateTransactionsRequest.encode({ transactions, includeTransfers: false }).finish();
     return await this.transport.call(methods.createTransactions, { bytes, count, weight, alone: false }, options);

@@ -1,4 +1,4 @@
-import type { TransactionResult } from "./billing/types.js";
+import type { DeclineCause, TransactionResult } from "./billing/types.js";
 
 /** Only after `unknown_outcome` or `archived` may money have moved. */
 export type ErrorKind =
@@ -69,12 +69,15 @@ export class ArchivedError extends FarthingError {
  */
 export class DeclinedError extends FarthingError {
   override name = "DeclinedError";
+  /** As in the result: unset if the status says it all. */
+  declare readonly cause?: DeclineCause;
 
   constructor(
     readonly result: TransactionResult,
     subject = "transaction",
   ) {
     super("declined", `${subject} declined: ${result.status}`, result.status);
+    if (result.cause) this.cause = result.cause;
   }
 }
 

@@ -73,6 +73,11 @@ test("only a payout or a decline ends doubt", async (t) => {
   }
 });
 
+test("a declined payout has the gateway's cause", async (t) => {
+  const { payouts } = await start(t, [409, { code: "exceeds_credits", cause: "funds" }]);
+  await assert.rejects(payouts.create(order), { reason: "exceeds_credits", cause: "funds" });
+});
+
 test("a redirect or a proxy's 404 is no result", async (t) => {
   const { payouts } = await start(t, [307], [404], [404, { code: "not_found" }]);
   await assert.rejects(payouts.get(1n), /redirect/);

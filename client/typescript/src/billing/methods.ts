@@ -28,12 +28,18 @@ function drawView({ grants, ...draw }: wire.Draw): Draw {
   return grants.length > 0 ? { ...draw, grants } : draw;
 }
 
-function movement({ draw, spender, suspended, ...moved }: wire.Movement) {
-  return { ...moved, draw: draw && drawView(draw), ...(spender && { spender }), ...(suspended && { suspended }) };
+function movement({ draw, spender, suspended, isShare, ...moved }: wire.Movement) {
+  return {
+    ...moved,
+    draw: draw && drawView(draw),
+    ...(spender && { spender }),
+    ...(suspended && { suspended }),
+    ...(isShare && { isShare }),
+  };
 }
 
 export function transferView({ transfer, metadata, kind, hold, ...fields }: wire.TransferView): types.TransferView {
-  const { spender, transactionId, label, debitAccountLabel, creditAccountLabel, payoutId, ...view } = fields;
+  const { spender, transactionId, label, debitAccountLabel, creditAccountLabel, payoutId, shareOf, ...view } = fields;
   const { all: _all, asMuchAsPossible: _most, pendingId: _original, ...stored } = present(transfer);
   return serialisable({
     ...stored,
@@ -50,6 +56,7 @@ export function transferView({ transfer, metadata, kind, hold, ...fields }: wire
     ...(debitAccountLabel && { debitAccountLabel }),
     ...(creditAccountLabel && { creditAccountLabel }),
     ...(payoutId && { payoutId }),
+    ...(shareOf && { shareOf }),
   });
 }
 
@@ -77,6 +84,7 @@ export function transactionResult(result: wire.TransactionResult, logIndex: bigi
     timestamp,
     logIndex,
   };
+  if (result.cause) converted.cause = result.cause as types.DeclineCause;
   if (result.isEdgePayment) converted.isEdgePayment = true;
   if (balances.length > 0) converted.balances = balances;
   if (movements.length > 0) converted.movements = movements.map(movement);

@@ -16,8 +16,27 @@ export function metadata(value: unknown, field: string): Map<string, string> {
   return new Map(pairs.map(([key, item]) => [text(key, "a metadata key"), text(item, "a metadata value")]));
 }
 
+function percent(value: unknown, field: string): string {
+  if (typeof value === "string" && /^\d{1,3}(\.\d{1,100})?$/.test(value)) return value;
+  throw invalid(`${field} must be a decimal string from 0 to 100, such as "70"`);
+}
+
+const shareFields = message(wire.Share, { account: reference, percent, amount: decimal });
+
+function share(value: unknown, field: string): wire.Share {
+  const built = shareFields(value, field);
+  // Of both, protobuf would silently keep the last.
+  if ((built.percent === undefined) === (built.amount === undefined)) {
+    throw invalid("a share needs exactly one of percent and amount");
+  }
+  return built;
+}
+
+const legKind = choice(["transfer", "hold", "capture", "void", "refund", "settle"]);
+
 const legFields = message(wire.Leg, {
-  kind: choice(["transfer", "hold", "capture", "void", "refund"]),
+  // On the wire, a settlement is a capture with a flag.
+  kind: (value, field) => (value === "settle" ? wire.LegKind.CAPTURE : legKind(value, field)),
   debitAccount: reference,
   creditAccount: reference,
   amount: (value, field) => (value === "all" ? value : decimal(value, field)),
@@ -26,6 +45,7 @@ const legFields = message(wire.Leg, {
   ledger,
   suspenseAccount: reference,
   fallbackAccounts: listOf(reference, ITEMS_MAX),
+  shares: listOf(share, ITEMS_MAX),
   riskDecline: (status, field) => ({ status: text(status, field), amount: "" }),
   onShortfall: choice(["decline", "collect", "debt"]),
   userData128: uuid,
@@ -40,6 +60,10 @@ function leg(value: unknown, field: string): wire.Leg {
       : hold;
   }
   const built = legFields(value, field);
+  if (object(value, field).kind === "settle") {
+    built.settle = true;
+    built.amount = decimal(built.amount, "a settlement's amount");
+  }
   if (built.kind === wire.LegKind.CAPTURE || built.kind === wire.LegKind.REFUND) {
     // The server takes a missing amount for everything, which an undefined variable must not trigger.
     if (built.amount === undefined) throw invalid('a capture or refund needs an amount, or "all"');

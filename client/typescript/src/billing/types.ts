@@ -58,13 +58,27 @@ export interface Movement {
   amount: Decimal;
 }
 
+/** A part of what a leg collects, which its payee passes on. Shares are paid in order, each from what is left. */
+export type Share = { account: AccountReference } & (
+  | {
+      /** From `"0"` to `"100"`, with up to six decimals. The share is rounded down. */
+      percent: Decimal;
+      amount?: never;
+    }
+  | {
+      /** The share is at most this amount. */
+      amount: Decimal;
+      percent?: never;
+    }
+);
+
 export interface LegOptions<L extends LedgerReference = number> extends UserData {
   code?: number;
   /** The leg fails on any other ledger. */
   ledger?: L;
   /** The label whose spending limits apply to the whole transaction. */
   spender?: string;
-  /** What happens if funds or limits do not cover the leg. Only a settlement or refund can record `debt`. */
+  /** What happens if funds or limits do not cover the leg. A settlement collects. Only it or a refund can record `debt`. */
   onShortfall?: "decline" | "collect" | "debt";
   /** For a transfer: accounts that pay, in order, what the debit account cannot. */
   fallbackAccounts?: readonly AccountReference[];
@@ -72,8 +86,10 @@ export interface LegOptions<L extends LedgerReference = number> extends UserData
   cashOnly?: boolean;
   /** For a hold: only the credit account's side can capture or void it. */
   payeeControls?: boolean;
-  /** Makes a capture a settlement: it books the actual cost, also above the hold or after the hold has expired. */
-  settle?: boolean;
+  /** For a transfer, capture or settlement: up to 16. Not with `fallbackAccounts` or `suspenseAccount`. */
+  shares?: readonly Share[];
+  /** For a refund: the payee pays all of it. By default, the payment's shares come back in proportion. */
+  payeeBears?: boolean;
   /** For a transfer, settlement or refund: book it in full despite limits, freezes and closures. Needs `record_debt`. */
   incurred?: boolean;
   /** For a transfer: the account that receives the amount if the credit account cannot. */
@@ -84,22 +100,30 @@ export interface LegOptions<L extends LedgerReference = number> extends UserData
   riskDecline?: "risk_denied" | "risk_review" | "risk_not_scored";
 }
 
-/** A capture releases the rest of its hold. */
+/** What a leg does to an earlier hold or payment. */
+export type FollowUp =
+  /** Books the actual cost, also above the hold or late: the hold, then free funds. The rest is a shortfall. */
+  | { kind: "settle"; amount: Decimal }
+  /** Takes at most the held amount, and releases the rest. With `settle`, it is a settlement. */
+  | { kind: "capture"; amount: Decimal | "all"; settle?: boolean }
+  /** Its original is the payment's charge, hold or settlement. */
+  | { kind: "refund"; amount: Decimal | "all" }
+  | { kind: "void" };
+
 export type Leg<L extends LedgerReference = number> = LegOptions<L> &
   (
     | ({ kind?: "transfer" } & Movement)
     | ({ kind: "hold"; timeoutS?: number } & Movement)
-    | { kind: "capture" | "refund"; originalId: Id; amount: Decimal | "all" }
-    | { kind: "void"; originalId: Id }
+    | ({ originalId: Id } & FollowUp)
   );
 
 /** A capture, settlement, void or refund that names its original by key. */
 export type LegByKey = LegOptions<LedgerReference> & {
-  /** The idempotency key of an earlier transaction of this client. */
+  /** The idempotency key of an earlier transaction in this client's key space. */
   originalKey: string;
   /** The position in that transaction's `transferIds`. Required if it has several holds or payments. */
   originalIndex?: number;
-} & ({ kind: "capture" | "refund"; amount: Decimal | "all" } | { kind: "void" });
+} & FollowUp;
 
 /** A transaction whose legs may name their originals by id or by key. */
 export interface TransactionInput extends Details {
@@ -114,7 +138,7 @@ export interface Result<Status> {
   status: "ok" | "refused" | "key_conflict" | Exclude<Status, "created" | "exists">;
   /** The result is that of an earlier request, which may be a lost attempt of this call. */
   replayed: boolean;
-  /** With the status `refused`: the item is invalid or not permitted, and its key is unused. */
+  /** With the status `refused`: the item is invalid, not permitted or names a missing or closed account. Its key is unused. */
   refusal: { reason: string; message: string } | undefined;
   logIndex: bigint;
 }
@@ -160,15 +184,23 @@ export type TransactionStatus =
   | "risk_review"
   | "risk_not_scored";
 
+/** Why the payer could not pay. `unusable_credit` is granted credit that this payment may not spend. */
+export type DeclineCause = "funds" | "unusable_credit" | "limit" | "freeze" | "closure";
+
 export interface TransactionResult extends Result<TransactionStatus> {
+  /** With a decline, unless the status says it all. */
+  cause?: DeclineCause;
   /** The index of the declined leg. */
   failedLeg: number | undefined;
-  /** If `ok`: one per leg, each followed by those of its fallback accounts or its overrun. A refund of sold credit has two. */
+  /**
+   * If `ok`: one per leg, each followed by those of its fallback accounts or shares.
+   * A refund follows the shares that it takes back. A refund of sold credit has two.
+   */
   transferIds: string[];
   timestamp: bigint;
   /** With `includeBalances`: the readable accounts, as the transaction left them. */
   balances?: AccountBalance[];
-  /** One per transfer, with `includeBalances`, `fallbackAccounts`, `onShortfall`, `settle`, `incurred` or `suspenseAccount`. */
+  /** One per transfer, with a settlement, `includeBalances`, `fallbackAccounts`, `onShortfall`, `incurred`, `suspenseAccount` or `shares`. */
   movements?: {
     transferId: string;
     amount: Decimal;
@@ -177,6 +209,8 @@ export interface TransactionResult extends Result<TransactionStatus> {
     spender?: string;
     /** Set if the amount went to the suspense account. */
     suspended?: boolean;
+    /** Set if it pays a share, or takes one back. */
+    isShare?: boolean;
   }[];
   /** The limit that caused `exceeds_credits`, if one did. */
   exceededLimit?: SpendingLimit;
@@ -228,14 +262,15 @@ export interface Hold {
 }
 
 export interface TransferView extends View {
-  kind: NonNullable<Leg["kind"]> | Unknown;
+  /** A settlement is stored as a capture. */
+  kind: "transfer" | "hold" | "capture" | "void" | "refund" | Unknown;
   flags: TransferFlag[];
   debitAccountId: string;
   debitAccountName: string;
   creditAccountId: string;
   creditAccountName: string;
   amount: Decimal;
-  /** Shown only to the principal that sent the transaction. */
+  /** Shown only within the sender's key space. */
   key: string;
   hold: Hold | undefined;
   timeoutS: number;
@@ -258,6 +293,8 @@ export interface TransferView extends View {
   creditAccountLabel?: string;
   /** The payout whose money it moves. */
   payoutId?: string;
+  /** For a share: the transfer that collected it. */
+  shareOf?: string;
 }
 
 export interface AccountQuery<L extends LedgerReference = number> extends AccountFilter<L> {

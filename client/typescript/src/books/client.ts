@@ -57,13 +57,27 @@ export class BooksClient extends LedgerClient {
     return (await this.#report(methods.exportJournal, request, options).toArray()).join("");
   }
 
+  /** Returns a payment by the id or key of its charge, hold, settlement or refund. A key with several is `invalid`. */
+  async getPayment(payment: Id | types.KeyQuery, options: ReadOptions = {}): Promise<types.PaymentView | undefined> {
+    const query =
+      typeof payment === "object"
+        ? requests.keyQuery(payment, "the query")
+        : { id: uuid(payment, "id"), key: "", client: "" };
+    const request = { ...query, consistency: consistencyOf(options) };
+    const found = await this.transport.request(methods.findPayments, request, options);
+    if (found.length > 1) {
+      throw invalid(`the key has several payments; get one by its id: ${found.map(({ id }) => id).join(", ")}`);
+    }
+    return found[0];
+  }
+
   /** Finds a transaction of any client, by its id or that of one of its transfers. */
   async findTransaction(id: Id, options: ReadOptions = {}): Promise<types.TransactionView | undefined> {
     const request = { id: uuid(id, "id"), key: "", client: "", consistency: consistencyOf(options) };
     return (await this.transport.request(methods.findTransactions, request, options)).transactions[0];
   }
 
-  /** Finds the transactions that used a key. Other clients' keys need the `support` permission. */
+  /** Finds the transactions that used a key. Other key spaces need the `support` permission. */
   async findByKey(query: types.KeyQuery, options: ReadOptions = {}): Promise<types.FoundTransactions> {
     const request = { ...requests.keyQuery(query, "the query"), consistency: consistencyOf(options) };
     return this.transport.request(methods.findTransactions, request, options);

@@ -1,6 +1,7 @@
 /** The remote calls of the Books service, and the decoding of their responses. */
 
 import { transferView } from "../billing/methods.js";
+import type { DeclineCause } from "../billing/types.js";
 import { serialisable } from "../json.js";
 import { payoutView } from "../lifecycle/methods.js";
 import { unary } from "../transport/transport.js";
@@ -19,9 +20,10 @@ function usageRow(row: wire.UsageRow): types.UsageRow {
   return serialisable({ ...row, metadata: Object.fromEntries(row.metadata), balance: row.balance || undefined });
 }
 
-function declineView(view: wire.DeclineView): types.DeclineView {
+function declineView({ cause, ...view }: wire.DeclineView): types.DeclineView {
   return serialisable({
     ...view,
+    ...(cause && { cause: cause as DeclineCause }),
     status: view.status as types.DeclineView["status"],
     amount: view.amount || undefined,
     exceededLimit: view.exceededLimit && serialisable(view.exceededLimit),
@@ -36,6 +38,16 @@ function transactionView(view: wire.TransactionView): types.TransactionView {
     legs: view.legs.map(transferView),
     decline: view.decline && declineView(view.decline),
   });
+}
+
+function paymentView(view: wire.PaymentView): types.PaymentView {
+  return {
+    ...view,
+    status: view.status as types.PaymentView["status"],
+    metadata: Object.fromEntries(view.metadata),
+    timeline: view.timeline.map((step) => serialisable({ ...step, kind: step.kind as types.PaymentStep["kind"] })),
+    decline: view.decline && declineView(view.decline),
+  };
 }
 
 export const listPeriods = unary("Books/ListPeriods", wire.ListPeriodsRequest, wire.PeriodPage, (page) =>
@@ -73,6 +85,10 @@ export const findTransactions = unary(
     transactions: found.transactions.map(transactionView),
     searched: found.searched,
   }),
+);
+
+export const findPayments = unary("Books/FindPayments", wire.FindTransactionsRequest, wire.FoundPayments, (found) =>
+  found.payments.map(paymentView),
 );
 
 export const listDeclines = unary("Books/ListDeclines", wire.ListDeclinesRequest, wire.DeclinePage, (page) => ({

@@ -1,7 +1,7 @@
 /** Reports for the month end, and lookups for support staff. Text that does not apply to a row is empty. */
 
 import type { Decimal } from "../amounts.js";
-import type { AccountReference, Metadata, TransactionResult, TransferView } from "../billing/types.js";
+import type { AccountReference, DeclineCause, Metadata, TransactionResult, TransferView } from "../billing/types.js";
 import type { LedgerReference } from "../ledger/types.js";
 import type { PageOptions } from "../options.js";
 import type { Page } from "../pages.js";
@@ -186,7 +186,7 @@ export interface TransactionView {
   id: string;
   status: TransactionResult["status"];
   timestamp: bigint;
-  /** Shown to the sender and with the `support` permission, as is `client`. */
+  /** Shown within the sender's key space and with the `support` permission, as is `client`. */
   key: string;
   client: string;
   description: string;
@@ -204,12 +204,69 @@ export interface KeyQuery {
   client?: string;
 }
 
-/** The uses of a key. Only the client that sent a key can safely send it again. */
+/** The uses of a key. Only a client in the sender's key space can safely send it again. */
 export interface FoundTransactions {
-  /** Several clients can use the same key. */
+  /** Several key spaces can use the same key. */
   transactions: TransactionView[];
   /** A sentence that says whose keys were searched. Not stable. */
   searched: string;
+}
+
+/** A charge or a hold, with all that followed it. Amounts have all the decimals of the ledger. */
+export interface PaymentView {
+  /** Of its first transfer: the charge or the hold. A refund can name it. */
+  id: string;
+  status: "held" | "paid" | "partly_refunded" | "refunded" | "voided" | "expired" | "declined";
+  /** Of its first step, as is `client`. Both are shown within the key space, and with the `support` permission. */
+  key: string;
+  client: string;
+  /** Of its charge or settlement, or else of its hold, as is `metadata`. */
+  description: string;
+  metadata: Metadata;
+  payerId: string;
+  payerName: string;
+  payeeId: string;
+  payeeName: string;
+  currency: string;
+  /** What its hold reserved, also once it has ended. */
+  held: Decimal;
+  /** What was collected, before refunds. */
+  charged: Decimal;
+  /** The part of `charged` that granted credit paid. */
+  paidByCredit: Decimal;
+  /** The part of `charged` that went to `shares`, before refunds. */
+  shared: Decimal;
+  refunded: Decimal;
+  /** The part of the cost that could not be collected. */
+  shortfall: Decimal;
+  /** The part of `charged` that became debt. */
+  debt: Decimal;
+  /** Those whose payee or recipient the caller may read. */
+  shares: PaymentShare[];
+  /** Oldest first, with at most 1,000 refunds. */
+  timeline: PaymentStep[];
+  /** If the status is `declined`. */
+  decline: DeclineView | undefined;
+}
+
+export interface PaymentShare {
+  accountId: string;
+  accountName: string;
+  amount: Decimal;
+  /** What refunds have taken back. */
+  refunded: Decimal;
+}
+
+export interface PaymentStep {
+  kind: "held" | "charged" | "voided" | "expired" | "refunded" | "declined";
+  timestamp: bigint;
+  amount: Decimal;
+  /** Empty for an expiry or a decline. */
+  transferId: string;
+  /** Shown as in {@link PaymentView}, as is `client`. */
+  key: string;
+  client: string;
+  description: string;
 }
 
 export interface DeclineQuery {
@@ -225,6 +282,8 @@ export interface DeclineView {
   status: TransactionResult["status"];
   /** The status in words. Not stable. */
   reason: string;
+  /** Unset if the status says it all. */
+  cause?: DeclineCause;
   key: string;
   client: string;
   description: string;

@@ -18,10 +18,12 @@ export interface TransactionRefund extends Details {
   key: string;
   /** Any transfer of the transaction. */
   originalId: Id;
+  /** As in a leg, for every refund. A recipient who was already paid goes into debt. */
+  incurred?: boolean;
 }
 
 export interface TransactionRefundByKey extends Omit<TransactionRefund, "originalId"> {
-  /** The idempotency key of an earlier transaction of this client. */
+  /** The idempotency key of an earlier transaction in this client's key space. */
   originalKey: string;
 }
 

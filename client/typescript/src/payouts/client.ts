@@ -37,7 +37,7 @@ export class Payouts {
     };
   }
 
-  /** Reserves the funds and starts a payout, once per key. The result of a `DeclinedError` has only a status. */
+  /** Reserves the funds and starts a payout, once per key. The result of a `DeclinedError` has only a status and a cause. */
   async create(payout: NewPayout, options: CallOptions = {}): Promise<Payout> {
     const { key, ...fields } = object(payout, "the payout");
     if (typeof key !== "string" || !/^[!-~]{1,255}$/.test(key)) {
@@ -48,7 +48,7 @@ export class Payouts {
     return this.#write({ method: "POST", path: "", headers, body, reference: key }, options);
   }
 
-  /** Returns a payout that this principal started. */
+  /** Returns a payout of this client's key space. */
   async get(id: Id, options: CallOptions = {}): Promise<Payout | undefined> {
     return this.#queues.get.call(part({ method: "GET", path: `/${formatId(id)}` }), options);
   }
@@ -59,7 +59,7 @@ export class Payouts {
     return this.#write({ method: "POST", path: `/${reference}/cancel`, reference }, options);
   }
 
-  /** Lists the payouts that this principal started, oldest first. A page has at most 250. */
+  /** Lists the payouts of this client's key space, oldest first. A page has at most 250. */
   list(query: PayoutQuery<LedgerReference> = {}, options: Omit<PageOptions, "consistency"> = {}): Pages<PayoutSummary> {
     const filter = methods.query(query, "the query");
     return new Pages(options, ({ page }) => {
@@ -82,6 +82,7 @@ export class Payouts {
     const result = await this.#queues.write.call(part(call), options);
     if ("id" in result) return result;
     if (result.declined === "key_conflict") throw new KeyConflictError();
-    throw new DeclinedError(transactionResult(TransactionResult.create({ status: result.declined }), 0n), "payout");
+    const decline = TransactionResult.create({ status: result.declined, cause: result.cause });
+    throw new DeclinedError(transactionResult(decline, 0n), "payout");
   }
 }

@@ -91,7 +91,7 @@ const callOf = (bytes: Uint8Array): Call => JSON.parse(Buffer.from(bytes).toStri
 /** `problems` converts the codes of those error statuses that are results. */
 function method<T>(
   convert: (body: Json) => T,
-  problems: Record<number, (code: string) => T> = {},
+  problems: Record<number, (code: string, body: Json) => T> = {},
 ): Method<T, T, Gateway> {
   return {
     async send(gateway, bytes, _, timeoutMs, headers) {
@@ -100,7 +100,7 @@ function method<T>(
       const body = parse(response.body);
       if (response.status < 300) return convert(body);
       const problem = problems[response.status];
-      if (problem && typeof body.code === "string") return problem(body.code);
+      if (problem && typeof body.code === "string") return problem(body.code, body);
       throw failureOf(response, body);
     },
     read: (result) => result,
@@ -113,7 +113,9 @@ function payout<T extends Payout | PayoutSummary = Payout>(body: Json): T {
 }
 
 export const write = {
-  ...method<Payout | { declined: string }>(payout, { 409: (declined) => ({ declined }) }),
+  ...method<Payout | { declined: string; cause: string }>(payout, {
+    409: (declined, { cause }) => ({ declined, cause: typeof cause === "string" ? cause : "" }),
+  }),
   references: (bytes: Uint8Array) => [callOf(bytes).reference ?? ""],
 };
 

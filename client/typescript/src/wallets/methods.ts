@@ -11,7 +11,7 @@ import { unary } from "../transport/transport.js";
 import { TransactionResults } from "../wire/farthing/v1/billing.js";
 import * as wire from "../wire/farthing/v1/wallets.js";
 import { zonedTime } from "./anchor.js";
-import type { Grant, Wallet } from "./types.js";
+import type { Grant } from "./types.js";
 
 const limitFields = message(wire.SpendingLimitChange, {
   amount: (value, field) => (value === "unlimited" ? value : decimal(value, field)),
@@ -49,6 +49,7 @@ const changeFields = message(wire.WalletChange, {
     expiresInS: integer,
     priority: integer,
     payee: reference,
+    payees: listOf(reference, BATCH_MAX),
     remainderTo: reference,
     suspenseAccount: reference,
   }),
@@ -75,12 +76,8 @@ export const change = write(
   (request) => request.changes.map(({ key }) => key),
 );
 
-function grantView({ remainderToId, ...grant }: wire.CreditGrant): Grant {
-  return serialisable({ ...grant, ...(remainderToId && { remainderToId }) });
-}
-
-function alertView({ ignoreHolds, ...alert }: wire.LowBalanceAlert): Wallet["alert"] {
-  return { ...alert, ...(ignoreHolds && { ignoreHolds }) };
+function grantView({ remainderToId, payees, ...grant }: wire.CreditGrant): Grant {
+  return serialisable({ ...grant, ...(remainderToId && { remainderToId }), ...(payees.length > 0 && { payees }) });
 }
 
 export const get = unary(
@@ -91,7 +88,6 @@ export const get = unary(
     wallet && {
       ...wallet,
       grants: wallet.grants.map(grantView),
-      alert: wallet.alert && alertView(wallet.alert),
       limits: wallet.limits.map(serialisable),
     },
 );

@@ -11,8 +11,10 @@ export interface NewGrant {
   expiresInS?: number;
   /** 0 to 100, and 50 by default. Lower numbers are spent first. */
   priority?: number;
-  /** The only account that it may pay. */
+  /** What it may pay: an account, or a name prefix that ends with punctuation, such as `revenue:`. This or `payees` is required. */
   payee?: AccountReference;
+  /** Further accounts and prefixes that it may pay: at most 8 with `payee`. */
+  payees?: readonly AccountReference[];
   /** For sold credit: the account that receives what expires or is revoked. Only such a grant can be refunded. */
   remainderTo?: AccountReference;
   /** It receives the amount, as cash, if the wallet cannot take the grant. */
@@ -33,13 +35,12 @@ export interface LimitChange {
   utcOffsetMinutes?: number;
 }
 
+/** An alert follows posted funds plus the overdraft limit, whatever holds reserve. */
 export interface AlertChange {
   /** `"0"` removes the alert. */
   below: Decimal;
-  /** Funds must reach this before the next event. The default is a fifth above the threshold. */
+  /** Funds must reach this before the next event. The default is the threshold. */
   rearmAt?: Decimal;
-  /** Count held funds too, so that a hold alone causes no event. `rearmAt` then defaults to `below`. */
-  ignoreHolds?: boolean;
 }
 
 /** One action under an idempotency key. A grant's id is the transfer id of its result. */
@@ -59,8 +60,10 @@ export interface Grant {
   /** Zero means never. */
   expiresAt: bigint;
   priority: number;
-  /** Empty if it may pay any account. */
+  /** Empty unless it may pay exactly one account. */
   payeeId: string;
+  /** All that it may pay: account ids and name prefixes. Unset if it may pay any account. */
+  payees?: string[];
   /** Unset if the remainder returns to the account that funded the grant. */
   remainderToId?: string;
 }
