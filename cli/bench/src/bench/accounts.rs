@@ -49,8 +49,9 @@ impl Accounts {
     }
 
     /// Ids ascend in irregular steps like the SDK's. Consecutive ids would compress unrealistically well.
+    /// Odd and even ids alternate.
     pub(super) fn id(&self, index: u64) -> AccountId {
-        AccountId(self.base + u128::from(index << 31 | hash(index) >> 33))
+        AccountId(self.base + u128::from(index << 31 | hash(index) >> 34 << 1 | index & 1))
     }
 
     pub(super) fn funding(&self) -> AccountId {

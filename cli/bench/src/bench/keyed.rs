@@ -23,10 +23,17 @@ pub(super) const GRANT: u128 = 1 << 48;
 /// The metadata value that all transactions share.
 const PRODUCT: &str = "metered-api/standard-plan/europe-west/monthly-billed";
 
+/// The name prefixes of even and odd ids. A grant cannot name a prefix of its own wallet, so each group pays the other.
+const GROUPS: [&str; 2] = ["bench:0:", "bench:1:"];
+
+const fn group(id: AccountId) -> usize {
+    (id.0 & 1) as usize
+}
+
 /// The low half of an id is enough to tell runs and accounts apart.
 fn name(id: AccountId) -> String {
-    let mut name = String::with_capacity(22);
-    name.push_str("bench:");
+    let mut name = String::with_capacity(24);
+    name.push_str(GROUPS[group(id)]);
     name.extend(
         (0..16)
             .rev()
@@ -62,6 +69,7 @@ pub(super) async fn equip_wallets(
         let wallet = name(accounts.id(index));
         let grant = |days: u32| {
             let terms = CreditGrant::new(name(accounts.funding()), amount.clone())
+                .payee(GROUPS[1 - group(accounts.id(index))])
                 .expires_in_s(days * 86_400);
             WalletChange::grant(format!("{wallet}:{days}"), &wallet, terms)
         };

@@ -180,6 +180,14 @@ impl Workload {
             // Only when all accounts are drawn from: the next one, round the end.
             credit = (credit + 1) % count;
         }
+        if self.accounts.are_wallets && self.accounts.use_keys && credit % 2 == debit % 2 {
+            // In the prepaid mix, a wallet's grants pay only the wallets of the other parity.
+            credit = if credit + 1 < count {
+                credit + 1
+            } else {
+                credit - 1
+            };
+        }
         (debit, credit)
     }
 }

@@ -121,7 +121,8 @@ impl Books {
             let deposit = Leg::transfer(self.account("bank"), &wallet, money(FUNDS));
             deposits.push(Transaction::new(key("deposit")).leg(deposit));
             if has_grant(index) {
-                let terms = CreditGrant::new(self.account("promotions"), money(FUNDS));
+                let terms = CreditGrant::new(self.account("promotions"), money(FUNDS))
+                    .payee(self.revenue());
                 grants.push(WalletChange::grant(key("grant"), &wallet, terms));
             }
             let monthly = SpendingLimit::per(Period::Month);
