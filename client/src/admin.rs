@@ -3,8 +3,8 @@
 use farthing_proto::v1::admin_client::AdminClient;
 use farthing_proto::v1::{
     CompactReply, CompactRequest, DigestRequest, RaiseFeatureLevelRequest, SnapshotRequest,
-    StatusReply, TransferLeaderReply, TransferLeaderRequest, VerifyProgress, VerifyReport,
-    VerifyRequest, verify_reply,
+    StatusReply, StatusRequest, TransferLeaderReply, TransferLeaderRequest, VerifyProgress,
+    VerifyReport, VerifyRequest, verify_reply,
 };
 use futures::future::join_all;
 use futures::stream::{Stream, StreamExt};
@@ -131,6 +131,19 @@ impl Client {
             TimeClient::new(channel).accept_time(request).await
         });
         Ok(reply.await?.step_ms)
+    }
+
+    /// The cluster's feature level.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn feature_level(&self) -> Result<u32, Error> {
+        let reply = self.ask_leader(
+            Repeat::Always,
+            StatusRequest {},
+            |channel, request| async move { AdminClient::new(channel).status(request).await },
+        );
+        Ok(reply.await?.feature_level)
     }
 
     /// Lets the log use what came with a newer version; the level now. Nodes that do not know it stop: see that every member's

@@ -165,7 +165,7 @@ impl Accounts {
         for row in &self.0 {
             let mut flags = row.flags.join(" ");
             if row.is_frozen() {
-                flags.push_str(" (frozen)");
+                flags = format!("{flags} (frozen)").trim_start().to_owned();
             }
             let mut cells = vec![row.id.clone(), row.ledger.to_string(), row.code.to_string()];
             cells.extend(totals_cells(&row.totals));
@@ -213,11 +213,13 @@ impl Report for Accounts {
         for row in &self.0 {
             let view = row.view.as_ref();
             let details = view.map_or(&none, |view| &view.details);
-            let flags = row.flags.iter().map(|flag| match *flag {
-                "debits_must_not_exceed_credits" => "wallet",
-                "closed" if row.is_frozen() => "frozen",
-                flag => flag,
+            let flags = row.flags.iter().filter_map(|flag| match *flag {
+                "debits_must_not_exceed_credits" => Some("wallet"),
+                // Below feature level 5, a frozen account has this flag.
+                "closed" if row.is_frozen() => None,
+                flag => Some(flag),
             });
+            let flags = flags.chain(row.is_frozen().then_some("frozen"));
             table.row(vec![
                 row.id.clone(),
                 or(&details.name, &cell(details.label.as_ref())),

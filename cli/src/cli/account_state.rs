@@ -3,8 +3,9 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use farthing_client::Client;
 use farthing_client::billing::wire::{AccountAction, AccountStateChange};
+use farthing_client::{Client, Error};
+use farthing_views::is_zero;
 
 use super::account_ref::{AccountRef, expand_bank};
 use super::account_rows::Accounts;
@@ -14,7 +15,7 @@ use crate::output::{Printer, tell};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum StateCommand {
-    /// Stop an account's new debits and credits, except incurred ones, and keep its balance.
+    /// Stop money from leaving an account, and pause its streams and unsent payouts. Money still arrives.
     Freeze(Target),
     /// Lift a freeze.
     Unfreeze(Target),
@@ -61,10 +62,11 @@ impl StateCommand {
             expand_bank(client, account).await?;
         }
         let sent = client.billing().change_account_state(change.clone()).await;
-        if sent
-            .map_err(|error| keyed_failure("change", &change.key, error))?
-            .replayed
-        {
+        let applied = match sent {
+            Ok(applied) => applied,
+            Err(error) => return Err(explain(client, &change, error).await),
+        };
+        if applied.replayed {
             printer.say("The change was already applied, so nothing was done.")?;
         }
         // The change is made, so a failed or forbidden lookup must not fail the command.
@@ -80,5 +82,27 @@ impl StateCommand {
         }
         printer.print(&Accounts::from_views(view)?)?;
         Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// A sweep moves only cash, so granted credit keeps an account from being empty.
+async fn explain(client: &Client, change: &AccountStateChange, error: Error) -> Failure {
+    // The account as it is now does not explain an earlier decline.
+    let has_funds = matches!(&error, Error::Declined { status, replayed: false, .. } if status == "account_not_empty");
+    let failure = keyed_failure("change", &change.key, error);
+    if !has_funds {
+        return failure;
+    }
+    let account = client.billing().account(&change.account).await;
+    match account.unwrap_or_default() {
+        Some(view) if !view.credit.is_empty() && !is_zero(&view.credit) => failure
+            .because(format!(
+                "the account has {} of granted credit, which --sweep-to does not move",
+                view.credit
+            ))
+            .advise(
+                "revoke the grants that `farthing credit list` shows, then close it with a new key",
+            ),
+        _ => failure,
     }
 }

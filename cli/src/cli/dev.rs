@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::globals::Globals;
 use super::grant::Granted;
+use super::member::assign;
 use super::{api_key, gateway};
 use crate::connect::connect;
 use crate::failure::{Code, Failure};
@@ -150,7 +151,7 @@ async fn create_key(client: &Client) -> Result<String, Failure> {
     granted.add_to(&mut role, client).await?;
     write(client, "role/dev", Some(&role.write())).await?;
     let member = Member::new(vec!["dev".to_owned()], None);
-    write(client, "client/dev", Some(&member.write())).await?;
+    assign(client, "client/dev", member, &role.grants).await?;
     Ok(api_key::create(client, "client/dev".to_owned()).await?.key)
 }
 

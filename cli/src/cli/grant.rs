@@ -1,5 +1,6 @@
 //! The text form of a role's grants.
 
+use std::collections::BTreeMap;
 use std::str::FromStr;
 
 use farthing_client::Client;
@@ -8,7 +9,9 @@ use farthing_ledger::billing::is_name;
 
 use super::account_ref::AccountRef;
 use super::values::id;
+use super::views::LOOKUP_MAX;
 use crate::failure::Failure;
+use crate::output::uuid;
 
 /// A grant as it is typed, and the named accounts that it still lacks.
 #[derive(Clone, Debug)]
@@ -118,13 +121,46 @@ fn name_prefixes(text: &str) -> Result<Vec<String>, String> {
         .collect()
 }
 
+/// The names of the single accounts in a role's limits, by id. It omits those that the caller cannot read.
+pub(super) async fn account_names(client: &Client, role: &Role) -> BTreeMap<u128, String> {
+    let ranges = role
+        .grants
+        .iter()
+        .flat_map(|grant| grant.accounts.iter().flatten());
+    let ids: Vec<u128> = ranges
+        .filter(|range| range.from == range.to)
+        .map(|range| range.from)
+        .collect();
+    let mut names = BTreeMap::new();
+    for ids in ids.chunks(LOOKUP_MAX) {
+        let references: Vec<String> = ids.iter().copied().map(uuid).collect();
+        let views = client
+            .billing()
+            .accounts(&references)
+            .await
+            .unwrap_or_default();
+        for (id, view) in ids.iter().zip(views) {
+            // A name with two dots would be read back as a range.
+            if let Some(view) =
+                view.filter(|view| !view.name.is_empty() && !view.name.contains(".."))
+            {
+                names.insert(*id, view.name);
+            }
+        }
+    }
+    names
+}
+
 /// Every grant of a role, as it is typed.
-pub(super) fn lines(role: &Role) -> Vec<String> {
-    role.grants.iter().cloned().map(words).collect()
+pub(super) fn lines(role: &Role, names: &BTreeMap<u128, String>) -> Vec<String> {
+    role.grants
+        .iter()
+        .map(|grant| words(grant.clone(), names))
+        .collect()
 }
 
 /// A grant as it is typed.
-fn words(mut grant: Grant) -> String {
+fn words(mut grant: Grant, names: &BTreeMap<u128, String>) -> String {
     let others = grant
         .flags_mut()
         .map(|(name, is_given)| is_given.then_some(name));
@@ -140,7 +176,11 @@ fn words(mut grant: Grant) -> String {
         text.push_str(&format!(" ledgers={}", ledgers.join(",")));
     }
     if let Some(ranges) = &grant.accounts {
-        let ranges: Vec<String> = ranges.iter().map(|range| String::from(*range)).collect();
+        let word = |range: &IdRange| match names.get(&range.from) {
+            Some(name) if range.from == range.to => name.clone(),
+            _ => String::from(*range),
+        };
+        let ranges: Vec<String> = ranges.iter().map(word).collect();
         text.push_str(&format!(" accounts={}", ranges.join(",")));
     }
     if let Some(most) = grant.amount_max {
@@ -171,7 +211,7 @@ mod tests {
             grant.accounts.as_ref().unwrap()[1],
             IdRange { from: 7, to: 7 }
         );
-        let Granted { grant: again, .. } = words(grant.clone()).parse().unwrap();
+        let Granted { grant: again, .. } = words(grant.clone(), &BTreeMap::new()).parse().unwrap();
         assert_eq!(again, grant);
         for wrong in [
             "",

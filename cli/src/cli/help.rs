@@ -14,6 +14,7 @@ const SECTIONS: [(&str, &[&str]); 7] = [
             "wallet",
             "transaction",
             "hold",
+            "payment",
             "payout",
             "report",
             "explain",

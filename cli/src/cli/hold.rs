@@ -12,6 +12,7 @@ use super::globals::Globals;
 use super::items::Freshness;
 use super::keyed::{Charge, Keyed};
 use super::original::Original;
+use super::share::Shares;
 use super::transaction::Labels;
 use super::transfer::timeout_s;
 use super::transfer_list::{Holds, closes_account};
@@ -24,7 +25,7 @@ use crate::output::{Printer, uuid};
 pub(super) enum HoldCommand {
     /// Reserve an amount, which the payer then cannot spend.
     Create(Box<Create>),
-    /// End a hold at its actual cost, also above it or after its expiry.
+    /// End a hold at its actual cost, also above it or after its expiry. What the payer cannot cover is a shortfall.
     Settle(Box<Settle>),
     /// Move the held amount, or part of it, and release the rest.
     Capture {
@@ -33,6 +34,8 @@ pub(super) enum HoldCommand {
         /// At most the held amount [default: all of it].
         #[arg(long, value_name = "AMOUNT")]
         amount: Option<String>,
+        #[command(flatten)]
+        shares: Shares,
     },
     /// Release a hold, and move nothing.
     Void(Target),
@@ -108,9 +111,9 @@ impl Target {
         match client.billing().transfer(&uuid(id)).await {
             Ok(Some(view)) if closes_account(&view) => Err(Failure::new(
                 Code::Usage,
-                "this hold is the freeze or closure of an account",
+                "this hold is the closure of an account",
             )
-            .advise("to lift it, use `farthing account unfreeze` or `farthing account reopen`")),
+            .advise("to lift it, use `farthing account reopen`")),
             _ => Ok(()),
         }
     }
@@ -144,9 +147,14 @@ impl HoldCommand {
                 create.keyed.transact(&client, printer, legs).await
             }
             Self::Settle(settle) => settle.run(&client, printer).await,
-            Self::Capture { target, amount } => {
-                let legs = vec![target.leg(LegKind::Capture, amount)];
-                target.keyed.transact(&client, printer, legs).await
+            Self::Capture {
+                target,
+                amount,
+                shares,
+            } => {
+                let mut leg = target.leg(LegKind::Capture, amount);
+                shares.add_to(&mut leg);
+                target.keyed.transact(&client, printer, vec![leg]).await
             }
             Self::Void(target) => {
                 target.refuse_closure(&client).await?;

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use farthing_client::billing::{Decision, ItemResult, TransactionResult, wire};
+use farthing_client::billing::{Decision, DeclineCause, ItemResult, TransactionResult, wire};
 use farthing_client::{Client, Error, Reason, ids};
 use farthing_views::{Draw, Plain};
 
@@ -56,6 +56,9 @@ impl Keyed {
                 &mut leg.controlling_payee,
             ] {
                 expand_bank(client, account).await?;
+            }
+            for share in &mut leg.shares {
+                expand_bank(client, &mut share.account).await?;
             }
         }
         let metadata = self.notes.metadata()?;
@@ -177,7 +180,7 @@ pub(super) async fn show_key(
         )),
         None => Err(Failure::new(
             Code::NotFound,
-            format!("key {key:?} not found among the keys of this client"),
+            format!("key {key:?} not found in this client's key space"),
         )
         .advise(NOT_FOUND_ADVICE)),
     }
@@ -240,11 +243,14 @@ pub(super) fn declined(what: &str, status: &str, failed_leg: Option<u32>) -> Fai
 pub(super) fn keyed_failure(what: &str, key: &str, error: Error) -> Failure {
     match error {
         Error::Declined { status, .. } if status == "key_conflict" => declined(what, &status, None),
-        Error::Declined { status, failed_leg, .. } => declined(what, &status, failed_leg).advise(format!(
-            "see `farthing explain {status}`; the key keeps this result, so a new attempt needs a new key"
-        )),
+        Error::Declined { status, failed_leg, cause: name, .. } => {
+            let stored = DeclineCause::stored(&name, None).map(|stored| stored.to_string());
+            cause::add(declined(what, &status, failed_leg), stored).advise(format!(
+                "see `farthing explain {status}`; the key keeps this result, so a new attempt needs a new key"
+            ))
+        }
         Error::UnknownOutcome { .. } => failure(error).advise(format!(
-            "run the command again with --key='{}'; with any other key or identity it could be applied twice",
+            "run the command again with --key='{}'; with any other key, or in another key space, it could be applied twice",
             output::printable(key).replace('\'', r"'\''")
         )),
         _ => write_failure(error),

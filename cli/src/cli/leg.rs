@@ -12,6 +12,7 @@ use super::ledger_ref::{LedgerRef, optional_ledger};
 use super::original::Original;
 use super::prompt::words;
 use super::refund::RefundTerms;
+use super::share::Shares;
 use super::transaction::Labels;
 use super::transfer::timeout_s;
 use super::values::duration;
@@ -47,6 +48,8 @@ struct Leg {
     labels: Labels,
     #[command(flatten)]
     sources: Sources,
+    #[command(flatten)]
+    shares: Shares,
 }
 
 impl Leg {
@@ -74,6 +77,7 @@ impl Leg {
             original.add_to(&mut leg);
         }
         self.sources.add_to(&mut leg);
+        self.shares.add_to(&mut leg);
         if self.payee_controls {
             leg.controlling_payee = std::mem::take(&mut leg.credit_account);
         }

@@ -41,11 +41,14 @@ mod ledger_ref;
 mod leg;
 mod listing;
 mod man;
+mod member;
 pub mod metrics;
 mod new_id;
 mod notes;
 mod original;
 mod past_rows;
+mod payment;
+mod payment_rows;
 mod prompt;
 mod rails;
 mod reconcile;
@@ -57,6 +60,7 @@ mod risk;
 mod role;
 mod rows;
 mod service;
+mod share;
 mod sink;
 mod statement;
 mod stream;
@@ -181,6 +185,9 @@ enum Everyday {
     /// Reserve funds, then settle, capture or void.
     #[command(subcommand)]
     Hold(hold::HoldCommand),
+    /// Show or refund a payment, by any of its keys or ids.
+    #[command(subcommand)]
+    Payment(payment::PaymentCommand),
     /// List transfers, and create plain ones with numeric ids.
     #[command(subcommand)]
     Transfer(transfer::TransferCommand),
@@ -281,6 +288,7 @@ impl Everyday {
             Self::Transfer(command) => command.run(globals, printer).await,
             Self::Transaction(command) => command.run(globals, printer).await,
             Self::Hold(command) => command.run(globals, printer).await,
+            Self::Payment(command) => command.run(globals, printer).await,
             Self::Wallet(command) => command.run(globals, printer).await,
             Self::Credit(command) => command.run(globals, printer).await,
             Self::Limit(command) => command.run(globals, printer).await,

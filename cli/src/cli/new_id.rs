@@ -50,12 +50,13 @@ pub(super) async fn id_of_key(
     scope: KeyScope,
     key: &str,
 ) -> Result<u128, Failure> {
-    let principal = client.billing().identify().await.map_err(failure)?;
-    Ok(match scope {
-        KeyScope::Payout => payout_id::derive(&principal, key),
+    let billing = client.billing();
+    let owner = match scope {
+        KeyScope::Payout => billing.key_space().await.map_err(failure)?,
         // No principal has this prefix.
-        KeyScope::Queue => payout_id::derive(&format!("queue/{principal}"), key),
-    })
+        KeyScope::Queue => format!("queue/{}", billing.identify().await.map_err(failure)?),
+    };
+    Ok(payout_id::derive(&owner, key))
 }
 
 /// The given id, or a new one that is printed before anything is sent, so that the command can be repeated with it.

@@ -15,7 +15,7 @@ use crate::output::Printer;
 
 #[derive(Debug, Args)]
 pub(super) struct Refund {
-    /// The payment: key:KEY, or an id. Every leg is refunded, unless --amount or --original-index selects one transfer.
+    /// The payment: key:KEY, or an id. Every leg is refunded, unless --amount or --original-index selects one payment.
     #[arg(value_parser = Original::parse, value_name = "ID")]
     original: Original,
     #[command(flatten)]
@@ -26,7 +26,7 @@ pub(super) struct Refund {
 
 #[derive(Debug, Args)]
 pub(super) struct RefundTerms {
-    /// Refund this decimal amount of one transfer, which can be a plain one [default: all that remains of every leg].
+    /// Refund this decimal amount of one payment, which can be a plain transfer [default: all that remains of every leg].
     #[arg(long, value_name = "AMOUNT")]
     amount: Option<String>,
     /// User-defined transfer type [default: that of the original].
@@ -36,6 +36,9 @@ pub(super) struct RefundTerms {
     user_data: UserData,
     #[command(flatten)]
     shortfall: Shortfall,
+    /// The payee pays all of it, and the recipients keep their shares.
+    #[arg(long)]
+    payee_bears: bool,
     /// With key:KEY, the original's position among that key's transfers, from 0. Required if several qualify.
     #[arg(long, value_name = "NUMBER")]
     original_index: Option<u32>,
@@ -48,6 +51,7 @@ impl RefundTerms {
             original_index: self.original_index,
             amount: self.amount.clone().filter(|amount| amount != "all"),
             code: self.code.map_or(0, u32::from),
+            payee_bears: self.payee_bears,
             ..self.user_data.leg()
         };
         original.add_to(&mut leg);
@@ -65,6 +69,7 @@ impl Refund {
         }
         let mut bare = wire::Leg {
             kind: LegKind::Refund.into(),
+            incurred: leg.incurred,
             ..wire::Leg::default()
         };
         self.original.add_to(&mut bare);
@@ -72,15 +77,16 @@ impl Refund {
         if leg != bare {
             return Err(Failure::new(
                 Code::Usage,
-                "--incurred, --on-shortfall, --code and --user-data-* apply to one transfer",
+                "--payee-bears, --on-shortfall, --code and --user-data-* apply to one payment",
             )
-            .advise("add --amount, or choose the transfer with --original-index"));
+            .advise("add --amount, or choose the payment with --original-index"));
         }
         let refund = wire::TransactionRefund {
             metadata: self.keyed.notes.metadata()?,
             key: self.keyed.chosen_key(),
             original_id: leg.original_id,
             original_key: leg.original_key,
+            incurred: leg.incurred,
             description: self.keyed.notes.description.unwrap_or_default(),
         };
         let sent = client.billing().refund_transaction(refund.clone()).await;

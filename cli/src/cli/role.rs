@@ -1,6 +1,6 @@
 //! `farthing role`: which client may do what.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use clap::Subcommand;
@@ -12,7 +12,8 @@ use farthing_tls::Principal;
 use serde::Serialize;
 
 use super::globals::Globals;
-use super::grant::Granted;
+use super::grant::{Granted, account_names};
+use super::member::assign;
 use crate::certificates::OPERATOR;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -42,6 +43,10 @@ pub(super) enum RoleCommand {
         /// Rate limit: items (such as transfers or accounts) written or read per second.
         #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
         items_per_s: Option<u32>,
+        /// The clients that it shares idempotency keys with: `company`, or a tenant's name. Only its first assignment can set this
+        /// [default: `company` for roles without a prefix, accounts or ledgers limit, otherwise all clients with the same limits].
+        #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+        key_space: Option<String>,
     },
     /// List all roles and role assignments.
     ///
@@ -76,6 +81,9 @@ struct Shown {
     role: Option<Role>,
     #[serde(skip_serializing_if = "Option::is_none")]
     member: Option<Member>,
+    /// The names of the single accounts in the role's limits.
+    #[serde(skip)]
+    account_names: BTreeMap<u128, String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -88,14 +96,18 @@ impl Report for All {
         for shown in &self.0 {
             let mut lines: Vec<String> = Vec::new();
             if let Some(role) = &shown.role {
-                lines.extend(super::grant::lines(role));
+                lines.extend(super::grant::lines(role, &shown.account_names));
             }
             if let Some(member) = &shown.member {
                 let rate = member.items_per_s;
                 let rate = rate.map(|rate| format!(", at most {rate} items per second"));
-                lines.push(match member.roles.as_slice() {
+                let roles = match member.roles.as_slice() {
                     [] => "no role".to_owned(),
                     roles => format!("{}{}", roles.join(", "), rate.unwrap_or_default()),
+                };
+                lines.push(match &member.key_space {
+                    Some(key_space) => format!("{roles}; key space: {key_space}"),
+                    None => roles,
                 });
             }
             for line in lines {
@@ -137,6 +149,7 @@ impl RoleCommand {
                 holder,
                 roles,
                 items_per_s,
+                key_space,
             } => {
                 if holder == Principal::Client(OPERATOR.to_owned()) {
                     let what = format!(
@@ -146,13 +159,13 @@ impl RoleCommand {
                         .advise("issue another certificate with `farthing cert client`"));
                 }
                 let holder = holder.to_string();
-                for role in &roles {
-                    if read(&client, &key(role)?).await?.is_none() {
-                        return Err(not_found(role));
-                    }
+                let mut grants = Vec::new();
+                for name in &roles {
+                    grants.extend(read_role(&client, name).await?.grants);
                 }
-                let member = Member::new(roles, items_per_s);
-                write(&client, &holder, Some(&member.write())).await?;
+                let mut member = Member::new(roles, items_per_s);
+                member.key_space = key_space;
+                assign(&client, &holder, member, &grants).await?;
                 vec![holder]
             }
             Self::List => {
@@ -253,30 +266,37 @@ fn not_found(name: &str) -> Failure {
         .advise("create it with `farthing role set`")
 }
 
+fn unreadable(name: &str, why: String) -> Failure {
+    Failure::new(
+        Code::RequestRefused,
+        format!("cannot read the permissions of {name}"),
+    )
+    .because(why)
+    .advise("set it again; until then it grants nothing")
+}
+
+async fn read_role(client: &Client, name: &str) -> Result<Role, Failure> {
+    let found = read(client, &key(name)?).await?;
+    let (_, text) = found.ok_or_else(|| not_found(name))?;
+    Role::read(&text).map_err(|why| unreadable(name, why))
+}
+
 async fn shown(client: &Client, name: String) -> Result<Shown, Failure> {
-    let wrong = |why: String| {
-        Failure::new(
-            Code::RequestRefused,
-            format!("cannot read the permissions of {name}"),
-        )
-        .because(why)
-        .advise("set it again; until then it grants nothing")
-    };
     if name.parse::<Principal>().is_ok() {
         let member = read(client, &name).await?;
         let member = member.map(|(_, text)| Member::read(&text)).transpose();
-        let member = member.map_err(wrong)?;
+        let member = member.map_err(|why| unreadable(&name, why))?;
         let none = || Member::new(Vec::new(), None);
         return Ok(Shown {
             member: Some(member.unwrap_or_else(none)),
             role: None,
+            account_names: BTreeMap::new(),
             name,
         });
     }
-    let found = read(client, &key(&name)?).await?;
-    let (_, text) = found.ok_or_else(|| not_found(&name))?;
-    let role = Role::read(&text).map_err(wrong)?;
+    let role = read_role(client, &name).await?;
     Ok(Shown {
+        account_names: account_names(client, &role).await,
         role: Some(role),
         member: None,
         name,

@@ -24,8 +24,8 @@ use crate::failure::{Code, Failure};
 use crate::output::Align::{Left, Right};
 use crate::output::{self, Printer, Report, Table, printable, uuid};
 
-/// Keys belong to their client, so the same key from anyone else is a new payment.
-pub(super) const NOT_FOUND_ADVICE: &str = "a request may still be in flight. Only the client that sent it can safely repeat it: from any other, it would be paid twice";
+/// The same key in another key space is a new payment.
+pub(super) const NOT_FOUND_ADVICE: &str = "a request may still be in flight. Only a client of the same key space can safely repeat it: from any other, it would be paid twice";
 
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("what").required(true).args(["id", "key"]))]
@@ -207,8 +207,9 @@ impl Row for DeclineView {
         ("client", Left, |row| row.client.clone()),
         ("key", Left, |row| row.key.clone()),
         ("description", Left, |row| row.description.clone()),
+        ("cause", Left, |row| row.cause.clone()),
     ];
-    const HIDDEN: &[&str] = &["transaction", "status"];
+    const HIDDEN: &[&str] = &["transaction", "status", "cause"];
 }
 
 impl Row for PayoutView {

@@ -11,6 +11,7 @@ use super::items::UserData;
 use super::keyed::Charge;
 use super::leg::parse_leg;
 use super::refund::Refund;
+use super::share::Shares;
 use super::support::Find;
 use super::wallet::Sources;
 use crate::failure::Failure;
@@ -24,7 +25,7 @@ pub(super) enum TransactionCommand {
                           farthing transaction create --key <KEY> --leg <LEG>..."
     )]
     Create(Box<Create>),
-    /// Refund a transaction, or with --amount part of one transfer. Refunds never add up to more than was paid.
+    /// Refund a transaction, or with --amount part of one payment. Refunds never add up to more than was paid.
     Refund(Box<Refund>),
     /// Show a transaction with all its legs, or why it was declined.
     Get(Find),
@@ -50,7 +51,7 @@ pub(super) struct Create {
         value_name = "LEG",
         conflicts_with_all = [
             "debit", "credit", "amount", "code", "fallback", "cash_only", "suspense", "on_shortfall", "incurred",
-            "user_data_128", "user_data_64", "user_data_32",
+            "share", "user_data_128", "user_data_64", "user_data_32",
         ]
     )]
     leg: Vec<String>,
@@ -58,6 +59,8 @@ pub(super) struct Create {
     keyed: Charge,
     #[command(flatten)]
     sources: Sources,
+    #[command(flatten)]
+    shares: Shares,
     #[command(flatten)]
     labels: Labels,
 }
@@ -103,6 +106,7 @@ impl TransactionCommand {
                         ..create.labels.leg(LegKind::Transfer)
                     };
                     create.sources.add_to(&mut leg);
+                    create.shares.add_to(&mut leg);
                     legs.push(leg);
                 }
                 create.keyed.transact(&client, printer, legs).await

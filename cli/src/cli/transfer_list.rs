@@ -112,7 +112,7 @@ pub(super) struct Holds {
     pub(super) extent: Extent,
 }
 
-/// A freeze or closure is stored as a hold, and voiding that hold lifts it.
+/// A closure is stored as a hold, and voiding that hold lifts it.
 pub(super) fn closes_account(view: &TransferView) -> bool {
     let mut flags = view.transfer.iter().flat_map(|transfer| transfer.flags());
     flags.any(|flag| {

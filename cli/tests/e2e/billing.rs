@@ -270,6 +270,13 @@ fn the_keyed_benchmark_verifies_its_balances() {
         ask(it, &format!("transfer list --metadata order={key}")),
         first
     );
+    // Its wallets have only credit, so every payment must go to a payee of their grants.
+    let prepaid = ask(
+        it,
+        "bench --mix prepaid --account-count 3 --transfer-count 50",
+    );
+    assert_eq!(prepaid["balances_ok"], true);
+    assert_eq!(prepaid["refused"], json!({}));
     fails(
         it,
         &format!("{bench} --transfer-batch-size 4095"),

@@ -179,12 +179,13 @@ fn the_console_explains_a_wallets_transfers() {
     let wallet = create("account create --ledger 840 wallet --overdraft-limit 0");
     let income = create("account create --ledger 840 income");
     create("account create --ledger 840 bank");
-    let grant = create("credit grant wallet --from bank --amount 5 --remainder-to income");
+    let grant =
+        create("credit grant wallet --from bank --amount 5 --payee bank --remainder-to income");
     let charge =
         create("transaction create --debit wallet --credit bank --amount 2 --spender agent");
     let top_up =
         create("transaction create --debit bank --credit nobody --amount 1 --suspense income");
-    cluster.ok("wallet alert wallet --below 1 --ignore-holds".split(' '));
+    cluster.ok("wallet alert wallet --below 1".split(' '));
 
     let console = Console::open(&cluster, &[]);
     for (path, expected) in [
@@ -198,7 +199,7 @@ fn the_console_explains_a_wallets_transfers() {
         ),
         (
             format!("/accounts/{wallet}"),
-            [income.as_str(), "ignoring holds"],
+            [income.as_str(), "Low-balance alert below"],
         ),
     ] {
         let page = console.page(&path);

@@ -181,6 +181,7 @@ fn an_ordinary_role_cannot_touch_the_holds_and_accounts_of_payouts() {
             .await
             .unwrap();
     });
+    cluster.ok("transfer create --debit 2 --credit 1 --amount 200.00".split(' '));
     let start =
         "payout create --id 9 --from 1 --amount 100.00 --currency EUR --to Payee --to-account 5";
     assert_eq!(run_as("payouts", start).0, 0);

@@ -102,7 +102,10 @@ async fn check_queries(billing: &Billing) {
         metadata: charge.metadata.clone(),
         ..Default::default()
     };
-    assert_eq!(billing.all(query).await.unwrap(), [charge]);
+    // The refund inherits the metadata of its payment.
+    let found = billing.all(query).await.unwrap();
+    assert_eq!(found.len(), 2);
+    assert!(found.contains(&charge));
 
     let query = ListTotalsRequest {
         group_by: Grouping::Name.into(),
@@ -151,6 +154,10 @@ async fn check_bad_items(billing: &Billing) {
         })
         .collect();
     assert_eq!(statuses, expected);
+    assert_eq!(
+        results[2].as_ref().unwrap_err().decline_cause(),
+        Some("funds")
+    );
     assert!(matches!(
         results[2],
         Err(Error::Declined {

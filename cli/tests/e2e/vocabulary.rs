@@ -69,9 +69,9 @@ fn a_hold_is_settled_and_refunded_by_key() {
     shop.ok("hold settle key:call --amount 0.012 --key cost");
     assert_eq!(shop.wallet(), "4.988000 0.000000 4.988000");
 
-    // The settlement has two transfers, and this would return only the first.
+    // This flag would apply to only one leg of a transaction.
     shop.fails(
-        "transaction refund key:call --incurred --key back",
+        "transaction refund key:call --payee-bears --key back",
         2,
         "add --amount",
     );
@@ -82,14 +82,107 @@ fn a_hold_is_settled_and_refunded_by_key() {
 }
 
 #[test]
+fn a_payment_is_shared_found_and_refunded() {
+    let shop = Shop::open();
+    shop.ok(&format!("hold create --key call {PAY} --amount 1"));
+    let settled =
+        shop.json("hold settle key:call --amount 2 --share fees=70% --share bank=0.1 --key cost");
+    let settlement = settled[0]["id"].as_str().unwrap();
+    assert_eq!(settled[1]["share_of"], settlement);
+
+    let payment = shop.json("payment get key:call");
+    assert_eq!(shop.json(&format!("payment get {settlement}")), payment);
+    assert_eq!(
+        ["status", "held", "charged", "shared"].map(|field| payment[field].as_str().unwrap()),
+        ["paid", "1.000000", "2.000000", "1.500000"]
+    );
+    let shown = shop.ok("payment get key:cost");
+    assert!(
+        shown.contains("1.400000") && shown.contains("charged") && !shown.contains("Shortfall"),
+        "{shown}"
+    );
+    shop.fails("payment get key:other", 2, "has no payment");
+    shop.fails(
+        &format!("payment get {settlement} --client client/shop"),
+        2,
+        "only to key:KEY",
+    );
+
+    let fees = || shop.json("account get fees")[0]["balance"].clone();
+    shop.ok("payment refund key:cost --amount 1 --key half");
+    assert_eq!(fees(), "0.700000");
+    shop.ok(&format!(
+        "payment refund {settlement} --payee-bears --key rest"
+    ));
+    assert_eq!(fees(), "0.700000");
+    assert_eq!(shop.json("payment get key:call")["status"], "refunded");
+    assert_eq!(shop.wallet(), "5.000000 0.000000 5.000000");
+
+    shop.ok("transaction create --key two --leg debit=users:1+credit=revenue+amount=1 --leg debit=users:1+credit=fees+amount=1");
+    shop.fails("payment refund key:two", 2, "several payments");
+}
+
+#[test]
+fn an_incurred_refund_leaves_debt() {
+    let shop = Shop::open();
+    shop.ok("transaction create --key more --debit bank --credit users:1 --amount 1");
+    shop.ok(&format!("transaction create {PAY} --amount 6"));
+    shop.fails("payment refund key:top-up", 1, "exceeds_credits");
+    shop.ok("payment refund key:top-up --incurred");
+    shop.ok("transaction refund key:more --incurred");
+    assert_eq!(shop.json("wallet get users:1")["balance"], "-6.000000");
+}
+
+#[test]
+fn a_key_space_is_set_once_and_staff_refund_in_any() {
+    let shop = Shop::open();
+    shop.ok("role set shop read,transfer");
+    shop.ok("role set till transfer+accounts=users:1");
+    shop.ok("role assign client/shop shop");
+    shop.ok("role assign client/till till --key-space acme");
+    shop.ok("role assign client/shop till");
+    shop.fails(
+        "role assign client/till till --key-space company",
+        2,
+        "cannot change",
+    );
+    let listed = shop.ok("role list");
+    for text in [
+        "transfer accounts=users:1",
+        "till; key space: company",
+        "till; key space: acme",
+    ] {
+        assert!(listed.contains(text), "{listed}");
+    }
+
+    let file = shop.0.path().join("key");
+    std::fs::write(&file, shop.ok("api-key create client/till")).unwrap();
+    shop.ok(&format!(
+        "--api-key-file {} transaction create --key sale {PAY} --amount 1",
+        file.display()
+    ));
+    assert_eq!(shop.wallet(), "4.000000 0.000000 4.000000");
+    shop.ok("payment refund key:sale --client client/till --key back");
+    assert_eq!(shop.wallet(), "5.000000 0.000000 5.000000");
+}
+
+#[test]
 fn a_charge_without_a_key_spends_credit() {
     let shop = Shop::open();
-    shop.ok("credit grant users:1 --from bank --amount 1");
+    let grant = "credit grant users:1 --from bank --amount 1";
+    shop.fails(grant, 2, "--payee");
+    shop.ok(&format!("{grant} --payee sellers: --payee revenue"));
+    assert!(shop.ok("credit list users:1").contains("sellers:"));
     shop.ok(&format!("transaction create {PAY} --amount 0.25"));
     let wallet = shop.json("wallet get users:1");
     assert_eq!(
         [&wallet["cash"], &wallet["credit"]],
         ["5.000000", "0.750000"]
+    );
+    shop.fails(
+        "account close users:1 --sweep-to bank",
+        1,
+        "of granted credit",
     );
 }
 
@@ -99,12 +192,12 @@ fn a_leg_repeats_the_transaction_of_its_command() {
     let pay = "debit=users:1+credit=revenue+amount=1";
     let spellings = [
         (
-            format!("transaction create {PAY} --amount 1 --code 3"),
-            format!("{pay}+code=3"),
+            format!("transaction create {PAY} --amount 1 --code 3 --share fees=10%"),
+            format!("{pay}+code=3+share=fees=10%"),
         ),
         (
-            "transaction refund key:0 --amount 0.5".into(),
-            "refund=key:0+amount=0.5".into(),
+            "transaction refund key:0 --amount 0.5 --payee-bears".into(),
+            "refund=key:0+amount=0.5+payee-bears".into(),
         ),
         (
             "transaction refund key:0 --original-index 0".into(),
@@ -115,8 +208,8 @@ fn a_leg_repeats_the_transaction_of_its_command() {
             format!("hold+{pay}+timeout=1h+payee-controls"),
         ),
         (
-            "hold capture key:3 --amount 0.25".into(),
-            "capture=key:3+amount=0.25".into(),
+            "hold capture key:3 --amount 0.25 --share fees=0.01".into(),
+            "capture=key:3+amount=0.25+share=fees=0.01".into(),
         ),
         (
             format!("hold create {PAY} --amount 1"),
@@ -153,7 +246,17 @@ fn a_decline_says_why_and_a_conflict_is_no_decline() {
     shop.fails(
         &format!("transaction create --key b {PAY} --amount 1"),
         1,
-        "frozen or closed",
+        "the debit account is frozen\n",
+    );
+    assert_eq!(shop.json("payment get key:b")["decline"]["cause"], "freeze");
+    assert!(
+        shop.ok("-o csv account declines users:1")
+            .contains(",freeze")
+    );
+    shop.fails(
+        "transaction create --key c --debit bank --credit users:2 --amount 1",
+        2,
+        "credit_account_not_found",
     );
     assert!(shop.ok("account get users:1").contains("wallet frozen"));
     let advice = shop.ok("explain exceeds_credits");
@@ -225,7 +328,7 @@ fn a_payout_has_a_key() {
     shop.fails(
         "payout get key:other",
         2,
-        "only the payouts that this client created",
+        "only the payouts of this client's key space",
     );
     shop.ok("payout cancel key:p");
     assert_eq!(shop.wallet(), "5.000000 0.000000 5.000000");
@@ -308,32 +411,43 @@ fn voiding_every_hold_does_not_lift_a_freeze() {
         shop.ok(&format!("hold void {}", hold["id"].as_str().unwrap()));
     }
     assert_eq!(shop.wallet(), "5.000000 0.000000 5.000000");
-    let history = shop.json("account history users:1");
-    let freeze = &history
-        .as_array()
-        .unwrap()
-        .iter()
-        .rfind(|row| row["hold"]["state"] == "open")
-        .unwrap()["id"];
-    shop.fails(
-        &format!("hold void {}", freeze.as_str().unwrap()),
-        2,
-        "account unfreeze",
-    );
     assert_eq!(shop.json("wallet get users:1")["state"], "frozen");
 
+    shop.ok("transaction create --debit bank --credit users:1 --amount 1");
+    assert_eq!(shop.wallet(), "6.000000 0.000000 6.000000");
+}
+
+#[test]
+fn a_payees_declines_omit_the_payers_balance() {
+    let shop = Shop::open();
+    shop.ok("account create full --ledger USD --credits-must-not-exceed-debits");
     shop.fails(
-        "transaction create --key late --debit bank --credit users:1 --amount 1",
+        "transaction create --key late --debit bank --credit full --amount 1",
         1,
-        "frozen",
+        "exceeds_debits",
     );
     assert!(shop.ok("account declines bank").contains("-5.000000"));
-    let declines = shop.ok("account declines users:1");
+    let declines = shop.ok("account declines full");
     assert!(
         declines.contains("late") && !declines.contains("-5.000000"),
         "{declines}"
     );
     assert!(shop.ok("transaction get key:late").contains("declined"));
+}
+
+#[test]
+fn a_closure_is_not_voided_as_a_hold() {
+    let shop = Shop::open();
+    shop.ok("account close fees");
+    assert_eq!(shop.ok("-o json hold list fees").trim(), "[]");
+    let history = shop.json("account history fees");
+    let mut rows = history.as_array().unwrap().iter();
+    let closure = rows.find(|row| row["hold"]["state"] == "open").unwrap();
+    shop.fails(
+        &format!("hold void {}", closure["id"].as_str().unwrap()),
+        2,
+        "account reopen",
+    );
 }
 
 #[test]

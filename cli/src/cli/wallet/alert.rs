@@ -16,15 +16,12 @@ pub(in crate::cli) struct Alert {
     /// The wallet's name or id.
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: AccountRef,
-    /// Emit one event when free cash and credit fall below this; 0 removes the alert.
+    /// Emit one event when posted cash, credit and the overdraft limit together fall below this; 0 removes the alert.
     #[arg(long, value_name = "AMOUNT")]
     below: Option<String>,
-    /// Funds must reach this before the next event [default: a fifth above the threshold, or the threshold with --ignore-holds].
+    /// Funds must reach this before the next event [default: the threshold].
     #[arg(long, requires = "below", value_name = "AMOUNT")]
     rearm_at: Option<String>,
-    /// Follow the posted balance, so that a hold causes no event.
-    #[arg(long, requires = "below")]
-    ignore_holds: bool,
     /// Idempotency key [default: generated, and printed before sending].
     #[arg(long, value_name = "KEY")]
     key: Option<String>,
@@ -35,7 +32,6 @@ struct Shown {
     below: Option<String>,
     rearm_at: Option<String>,
     is_low: bool,
-    ignore_holds: bool,
 }
 
 impl Alert {
@@ -51,7 +47,6 @@ impl Alert {
                     below,
                     rearm_at: self.rearm_at.unwrap_or_default(),
                     is_low: false,
-                    ignore_holds: self.ignore_holds,
                 };
                 set(
                     client,
@@ -67,7 +62,6 @@ impl Alert {
             below: Some(alert.below.0),
             rearm_at: Some(alert.rearm_at.0),
             is_low: alert.is_low,
-            ignore_holds: alert.ignore_holds,
         });
         printer.print(&shown.unwrap_or_default())?;
         Ok(ExitCode::SUCCESS)
@@ -81,14 +75,10 @@ impl Report for Shown {
             Some(_) if self.is_low => "low",
             Some(_) => "armed",
         };
-        Table::pairs(
-            [
-                ("state", state.to_owned()),
-                ("below", self.below.clone().unwrap_or_default()),
-                ("re-arm at", self.rearm_at.clone().unwrap_or_default()),
-            ]
-            .into_iter()
-            .chain(self.ignore_holds.then(|| ("holds", "ignored".to_owned()))),
-        )
+        Table::pairs([
+            ("state", state.to_owned()),
+            ("below", self.below.clone().unwrap_or_default()),
+            ("re-arm at", self.rearm_at.clone().unwrap_or_default()),
+        ])
     }
 }

@@ -1,4 +1,4 @@
-//! Says why a debit got `exceeds_credits`.
+//! Says why a debit was declined.
 
 use farthing_client::Client;
 use farthing_client::billing::{DeclineCause, TransactionResult};
@@ -47,7 +47,11 @@ pub(in crate::cli) fn of_transaction(
     first_amount: Option<&str>,
 ) -> Option<String> {
     let cause = DeclineCause::of(result, first_amount)?;
-    let (Some(balance), None) = (result.balances.first(), &result.exceeded_limit) else {
+    let is_funds = matches!(
+        cause,
+        DeclineCause::InsufficientFunds | DeclineCause::UnusableCredit
+    );
+    let Some(balance) = result.balances.first().filter(|_| is_funds) else {
         return Some(text(&cause));
     };
     let account = match balance.name.as_str() {

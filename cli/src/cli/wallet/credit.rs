@@ -54,9 +54,9 @@ pub(in crate::cli) struct NewGrant {
     /// 0 to 100; lower numbers are spent first [default: 50].
     #[arg(long, value_name = "NUMBER")]
     priority: Option<u32>,
-    /// The only account that it may pay [default: any].
-    #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
-    payee: Option<AccountRef>,
+    /// An account that it may pay, or a name prefix that ends with punctuation, such as revenue:. Repeatable, up to 8 times.
+    #[arg(long, required = true, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
+    payee: Vec<AccountRef>,
     /// For credit that was sold: this account receives what expires or is revoked, and the grant can be refunded.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     remainder_to: Option<AccountRef>,
@@ -104,13 +104,15 @@ impl CreditCommand {
                         .map(|account| account.to_string())
                         .unwrap_or_default()
                 };
+                let mut payees = new.payee.iter().map(ToString::to_string);
                 let grant = NewCreditGrant {
                     from_account: new.from.to_string(),
                     amount: new.amount,
                     expires_at: new.expires_at,
                     expires_in_s: new.expires_in,
                     priority: new.priority,
-                    payee: text(new.payee),
+                    payee: payees.next().unwrap_or_default(),
+                    payees: payees.collect(),
                     remainder_to: text(new.remainder_to),
                     suspense_account: text(new.suspense),
                     paid_from: String::new(),
@@ -161,7 +163,10 @@ impl Report for Grants {
                 grant.held.to_string(),
                 time_text(grant.expires_at),
                 grant.priority.to_string(),
-                grant.payee_id.clone().unwrap_or_default(),
+                grant
+                    .payee_id
+                    .clone()
+                    .unwrap_or_else(|| grant.payees.join(" ")),
                 grant.remainder_to_id.clone().unwrap_or_default(),
             ]);
         }

@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::AccountRef;
 use crate::cli::keyed::Keyed;
 use crate::cli::original::Original;
+use crate::cli::share::Shares;
 use crate::failure::Failure;
 use crate::output::{Align, Printer, Report, Table};
 
@@ -33,7 +34,8 @@ impl Policy {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Shortfall {
-    /// If funds or limits do not cover it: decline, collect what there is, or record debt (for a settlement or refund) [default: decline].
+    /// If funds or limits do not cover it: decline, collect what there is, or record debt (for a settlement or refund) [default: collect for a settlement,
+    /// otherwise decline].
     #[arg(long, value_name = "POLICY")]
     on_shortfall: Option<Policy>,
     /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.
@@ -56,7 +58,7 @@ pub(in crate::cli) struct Sources {
     /// Spend no granted credit.
     #[arg(long)]
     cash_only: bool,
-    /// Credit this account instead if the credit account cannot take the amount, for example if it is missing or frozen.
+    /// Credit this account instead if the credit account cannot take the amount, for example if it is missing or closed.
     #[arg(long, value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     suspense: Option<AccountRef>,
     #[command(flatten)]
@@ -94,6 +96,8 @@ pub(in crate::cli) struct SettleTerms {
     amount: String,
     #[command(flatten)]
     shortfall: Shortfall,
+    #[command(flatten)]
+    shares: Shares,
     /// With key:KEY, the hold's position among that key's transfers, from 0. Required if the key has several holds.
     #[arg(long, value_name = "NUMBER")]
     original_index: Option<u32>,
@@ -110,6 +114,7 @@ impl SettleTerms {
         };
         hold.add_to(&mut leg);
         self.shortfall.add_to(&mut leg);
+        self.shares.add_to(&mut leg);
         leg
     }
 }

@@ -62,7 +62,7 @@ pub(super) enum WorkflowCommand {
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Named {
-    /// The payout: its id, or key:KEY if this client created it.
+    /// The payout: its id, or key:KEY if it was created in this client's key space.
     #[arg(value_parser = Original::parse, value_name = "PAYOUT")]
     payout: Original,
 }
@@ -187,7 +187,7 @@ pub(super) fn refused(error: DeskError) -> Failure {
     match error {
         DeskError::Client(error) => failure(error),
         DeskError::NotFound => Failure::new(Code::NotFound, text).advise(
-            "key:KEY finds only the payouts that this client created; `farthing payout list --account ACCOUNT` lists the others",
+            "key:KEY finds only the payouts of this client's key space; `farthing payout list --account ACCOUNT` lists the others",
         ),
         DeskError::NoLedger(_) => Failure::new(Code::NotFound, text),
         DeskError::Refused(status) => Failure::new(Code::ItemRefused, format!("the payout was declined: {text}"))

@@ -30,7 +30,7 @@ use farthing_test_bank::files::formats::{self as reports, ACCOUNT as IBAN};
 
 use super::support::{self, Cluster};
 
-/// Name, currency and ledger. Account `ledger` is a wallet, and `ledger + 1` an internal account.
+/// Name, currency and ledger. Account `ledger` is a wallet, `ledger + 1` an internal account, and `ledger + 2` funds the wallet.
 type Lane = (&'static str, &'static str, u32);
 const SEPA: Lane = ("sepa", "EUR", 978);
 const ACH: Lane = ("ach", "USD", 840);
@@ -67,7 +67,11 @@ impl Site {
                 ..Account::default()
             };
             site.client
-                .create_accounts(vec![account(ledger, 10), account(ledger + 1, 1)])
+                .create_accounts(vec![
+                    account(ledger, 10),
+                    account(ledger + 1, 1),
+                    account(ledger + 2, 1),
+                ])
                 .await
                 .unwrap();
             site.desk.open_accounts(name, ledger, true).await.unwrap();
@@ -77,7 +81,20 @@ impl Site {
                 amount: FUNDS.unsigned_abs() * 10,
                 ..support::payment(ledger, ids::new())
             };
-            assert!(site.client.create_transfers(vec![funding]).await.unwrap()[0].is_success());
+            let top_up = Transfer {
+                debit_account_id: AccountId((ledger + 2).into()),
+                credit_account_id: AccountId(ledger.into()),
+                amount: FUNDS.unsigned_abs() * 10,
+                ..support::payment(ledger, ids::new())
+            };
+            for outcome in site
+                .client
+                .create_transfers(vec![funding, top_up])
+                .await
+                .unwrap()
+            {
+                assert!(outcome.is_success(), "{outcome:?}");
+            }
             for directory in ["out", "staging", "in", "taken"] {
                 fs::create_dir_all(site.dir(lane, directory)).unwrap();
             }
@@ -257,8 +274,9 @@ impl Site {
         (account.credits_posted as i128 - account.debits_posted as i128) / 10
     }
 
+    /// How the wallet's balance has changed.
     async fn wallet(&self, lane: Lane) -> i128 {
-        self.balance(AccountId(lane.2.into())).await
+        self.balance(AccountId(lane.2.into())).await - FUNDS
     }
 
     /// How our balance at the bank has changed, by the ledger.

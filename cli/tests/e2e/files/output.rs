@@ -21,7 +21,9 @@ fn column(csv: &[u8], name: &str) -> Vec<String> {
 #[test]
 fn text_is_escaped_in_csv_and_exact_in_raw_csv_and_json() {
     let cluster = empty_ledger();
-    cluster.ok("payout create --id 1 --from 1 --amount 12.50 --currency EUR --to =1+1 --to-account DE89370400440532013000".split(' '));
+    cluster.ok("account create --id 3 --ledger 978 --code 1".split(' '));
+    cluster.ok("transfer create --debit 2 --credit 3 --amount 12.50".split(' '));
+    cluster.ok("payout create --id 1 --from 3 --amount 12.50 --currency EUR --to =1+1 --to-account DE89370400440532013000".split(' '));
     let file = case("output-formulas.csv");
     let references = ["000123", "4000123456789012345", "12E4", "=2*21"];
     let descriptions = [

@@ -28,6 +28,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     let wallet = billing.wallet("users:42").await?.ok_or("no wallet")?;
     assert_eq!(wallet.cash, "4.996800");
+    let found = billing.payments_by_key("hold/1", None).await?;
+    assert_eq!(found.payments[0].status, "partly_refunded");
 
     let too_much = book("hold/2", Leg::hold("users:42", "revenue", money("100")?)).await;
     assert_eq!(too_much.unwrap_err().declined(), Some("exceeds_credits"));

@@ -64,13 +64,13 @@ fn a_bank_pays_refuses_and_gives_back() {
         );
         assert_eq!(refused.history[0].class, Class::InvalidDestination);
         assert_eq!(refused.history[0].code, "AC04");
-        assert_eq!(balance(&client, PAYER).await, 1_000 * 100);
+        assert_eq!(paid_out(&client).await, 1_000 * 100);
 
         let later = r#"{"behaviour": "return-later", "parameters": {"days": 3, "reason": "MD07"}}"#;
         bank.control("PATCH", "/_mock/accounts/ACME", later);
         let returned = pay(OPEN, 2_000).await;
         until(&desk, returned, "paid").await;
-        assert_eq!(balance(&client, PAYER).await, 3_000 * 100);
+        assert_eq!(paid_out(&client).await, 3_000 * 100);
         working.abort();
 
         bank.control("POST", "/_mock/advance?days=4", "");
@@ -78,11 +78,7 @@ fn a_bank_pays_refuses_and_gives_back() {
         let working = worker(&client, &bank, &clock);
         let found = until(&desk, returned, "returned").await;
         assert_eq!(found.history.last().unwrap().code, "MD07");
-        assert_eq!(
-            balance(&client, PAYER).await,
-            1_000 * 100,
-            "the money is back"
-        );
+        assert_eq!(paid_out(&client).await, 1_000 * 100, "the money is back");
         working.abort();
     });
 }

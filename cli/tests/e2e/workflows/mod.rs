@@ -26,6 +26,8 @@ use crate::e2e::support::Cluster;
 
 const LEDGER: u32 = 978;
 const PAYER: AccountId = AccountId(1);
+/// The payer's opening balance.
+const FUNDS: i128 = 10_000_000_000;
 /// So many seconds pass in one.
 const SPEED: u32 = 100;
 /// 2026-03-02, a Monday.
@@ -90,6 +92,18 @@ fn payment(amount: u64, deadline_s: u32) -> Payment {
     }
 }
 
+fn top_up() -> Transfer {
+    Transfer {
+        id: TransferId(ids::new()),
+        debit_account_id: AccountId(2),
+        credit_account_id: PAYER,
+        amount: FUNDS.unsigned_abs(),
+        ledger: LEDGER,
+        code: 1,
+        ..Transfer::default()
+    }
+}
+
 async fn prepare(client: &Client, desk: &Desk, rails: &[&str]) {
     // Four decimals: cents are a hundred units.
     let ledger = Ledger::new(LEDGER, "EUR", 4);
@@ -104,7 +118,7 @@ async fn prepare(client: &Client, desk: &Desk, rails: &[&str]) {
         .create_accounts(vec![account(PAYER), account(AccountId(2))])
         .await
         .unwrap();
-    let mut funds = Vec::new();
+    let mut funds = vec![top_up()];
     for rail in rails {
         desk.open_accounts(rail, LEDGER, true).await.unwrap();
         funds.push(Transfer {
@@ -175,6 +189,10 @@ async fn balance(client: &Client, id: AccountId) -> i128 {
         "money is still kept"
     );
     i128::try_from(account.debits_posted).unwrap() - i128::try_from(account.credits_posted).unwrap()
+}
+
+async fn paid_out(client: &Client) -> i128 {
+    FUNDS + balance(client, PAYER).await
 }
 
 #[test]
@@ -283,7 +301,7 @@ fn payments_are_made_once_while_workers_are_killed() {
             assert!(sum <= *amount);
             spent += i128::from(sum) * 100;
         }
-        assert_eq!(balance(&client, PAYER).await, spent);
+        assert_eq!(paid_out(&client).await, spent);
         assert_eq!(balance(&client, transit_account(LEDGER)).await, 0);
         let fees = balance(&client, fees_account(LEDGER)).await;
         let mut at_rails = 0;
@@ -338,7 +356,7 @@ fn a_payment_is_looked_at_called_back_and_tried_again() {
 
         let cancelled = desk.cancel(id, now).await.unwrap();
         assert_eq!(cancelled.workflow.phase, Phase::Cancelled { at: now });
-        assert_eq!(balance(&client, PAYER).await, 0, "the money is back");
+        assert_eq!(paid_out(&client).await, 0, "the money is back");
         assert!(desk.list(10).await.unwrap().is_empty());
         assert!(matches!(
             desk.retry(id, now).await,
@@ -362,10 +380,10 @@ fn a_payment_is_looked_at_called_back_and_tried_again() {
             1,
             "somebody has to see it"
         );
-        assert_eq!(balance(&client, PAYER).await, 0);
+        assert_eq!(paid_out(&client).await, 0);
         desk.retry(id, clock.now()).await.unwrap();
         until(&desk, id, "paid").await;
-        assert_eq!(balance(&client, PAYER).await, 50_000);
+        assert_eq!(paid_out(&client).await, 50_000);
         worker.abort();
     });
 }
@@ -433,7 +451,12 @@ fn the_first_payment_of_a_ledger_may_come_before_any_worker() {
             code: 1,
             ..Account::default()
         };
-        client.create_accounts(vec![payer]).await.unwrap();
+        let bank = Account {
+            id: AccountId(2),
+            ..payer
+        };
+        client.create_accounts(vec![payer, bank]).await.unwrap();
+        assert!(client.create_transfers(vec![top_up()]).await.unwrap()[0].is_success());
         let desk = Desk::new(&client);
         let started = desk.start(ids::new(), &payment(500, 60), START).await;
         assert!(started.unwrap());

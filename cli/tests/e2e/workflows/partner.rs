@@ -70,7 +70,7 @@ fn a_partner_is_paid_and_a_late_order_cannot_arrive() {
         let id = ids::new();
         desk.start(id, &paid, clock.now()).await.unwrap();
         until(&desk, id, "paid").await;
-        assert_eq!(balance(&client, PAYER).await, 4_000 * 100);
+        assert_eq!(paid_out(&client).await, 4_000 * 100);
         // 100.00 went there, and 40.00 came.
         assert_eq!(balance(&client, PAYEE).await, 10_000 - 4_000);
         working.abort();

@@ -23,6 +23,8 @@ use self::terms::{
 };
 
 const LEDGER: u32 = 978;
+/// The wallet's opening balance, which covers all payouts whenever the deposits arrive.
+const OPENING_CENTS: i64 = 100_000_000_000;
 const UNITS_PER_CENT: i128 = 10_000;
 /// The clock skips by multiples of this. It exceeds every timeout, so a slow machine cannot drift past a cut-off.
 const STEP: i64 = 10 * MINUTE;
@@ -50,6 +52,10 @@ impl Month {
         processes
             .host
             .ok("farthing account create --id 1 --ledger 978 --code 1");
+        processes.host.ok(&format!(
+            "farthing transfer create --debit 1 --credit {LEDGER} --amount {}",
+            OPENING_CENTS / 100
+        ));
         for account in ACCOUNTS {
             let euros = outside.banks[account].balance / 100;
             processes.host.ok(&format!(
@@ -301,7 +307,7 @@ impl Month {
         }
         assert_eq!(
             self.balance(&[AccountId(LEDGER.into())]).await,
-            i128::from(paid - self.deposited)
+            i128::from(paid - self.deposited - OPENING_CENTS)
         );
         for list in [
             "bank exceptions",
