@@ -159,7 +159,7 @@ def test_a_balance_is_drawn_as_steps(page, tmp_path):
 def test_a_wallet_shows_its_credit_limits_and_alert(ledger, page):
     for line in [
         "account create --ledger 840 promoted --overdraft-limit 0",
-        "credit grant promoted --from bank --amount 5 --key welcome",
+        "credit grant promoted --from bank --amount 5 --payee bank --key welcome",
         "limit set promoted --amount 9 --per lifetime --spender agent",
         "wallet alert promoted --below 1",
         "transaction create --debit promoted --credit bank --amount 2 --spender agent --key call",
@@ -169,3 +169,26 @@ def test_a_wallet_shows_its_credit_limits_and_alert(ledger, page):
     expect(page.get_by_text("of credit is spent before")).to_contain_text("3.00")
     expect(page.get_by_role("row").filter(has_text="agent")).to_contain_text("7.00")
     expect(page.get_by_text("Low-balance alert")).to_contain_text("armed")
+
+
+def test_a_hold_shows_what_was_charged_and_its_timeline(ledger, page):
+    for line in [
+        "hold create --key estimate --debit users:7 --credit shop:sales --amount 3",
+        "hold settle key:estimate --amount 9 --share shop:fees=10% --key cost",
+        "payment refund key:estimate --amount 2 --key goodwill",
+    ]:
+        ledger.run(*line.split())
+
+    def assert_shown() -> None:
+        expect(page.locator("dl div", has=page.get_by_text("Charged", exact=True))).to_contain_text("9.00 USD")
+        assert [row[1:4] for row in cells(page, ".timeline")] == [
+            ["held", "3.00 USD", "estimate"],
+            ["charged", "9.00 USD", "cost"],
+            ["refunded", "2.00 USD", "goodwill"],
+        ]
+        assert cells(page, ".shares") == [["shop:fees", "0.90 USD", "0.20 USD"]]
+
+    find(page, "estimate")
+    assert_shown()
+    follow(page, cells(page, ".timeline")[0][0])
+    assert_shown()

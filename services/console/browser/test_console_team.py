@@ -73,7 +73,7 @@ def team(tmp_path_factory):
             run(f"account create --ledger 978 {name} --overdraft-limit 0")
         anna, charge = "acme:users:anna", "transaction create --debit acme:users:anna --credit acme:revenue"
         run(f"transaction create --key top-up --debit acme:bank --credit {anna} --amount 100")
-        run(f"credit grant {anna} --from acme:promotions --amount 30 --key welcome")
+        run(f"credit grant {anna} --from acme:promotions --amount 30 --payee acme:revenue --key welcome")
         run(f"limit set {anna} --amount 9 --per lifetime --spender robot")
         sale = run(f"{charge} --key order-7 --amount 5 --spender robot --metadata order=7 --metadata product=news")
         team.sale = sale[0]["id"]
@@ -179,6 +179,7 @@ def test_support_answers_a_customer(team, sign_in, tmp_path):
     assert [row["Time"][-6:] for row in export(page, "Export declines")] == ["+05:30"] * 2
     page.locator("#declines a").first.click()
     assert (figure(page, "Status"), figure(page, "Spender")) == ("Declined", "robot")
+    assert figure(page, "Cause") == "limit"
 
     page.goto("accounts/acme:users:anna?by=transaction")
     assert table(page, "#statement", "Balance")[-1] == ("123.00",)
@@ -211,7 +212,8 @@ def test_support_finds_transactions_and_payouts(team, sign_in):
     follow(page, "Payouts")
     assert table(page, "#payouts", "To") == [("Zeta",), ("Bob Berg",)]
     find(page, "acme:users:carl")
-    expect(page.get_by_role("row").filter(has_text="Freezes and closures")).to_contain_text("Freeze, ")
+    assert figure(page, "State") == "frozen"
+    expect(page.get_by_role("cell", name="Freeze", exact=True)).to_have_count(1)
     find(page, "rail fees")
     assert table(page, "#accounts", "Account") == [("Rail fees",)] * 2
 

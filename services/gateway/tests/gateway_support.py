@@ -115,10 +115,11 @@ class Cluster:
         self.run("cert", "client", name)
         return Api(url, self.key(grant, name)), ["--identity", self.directory / f"certs/client-{name}"]
 
-    def key(self, grant: str = EVERYTHING, name: str = "") -> str:
+    def key(self, grant: str = EVERYTHING, name: str = "", key_space: str = "") -> str:
+        """An API key. The client has idempotency keys of its own, unless it joins a key space."""
         name = name or unique()
         self.run("role", "set", name, *grant.split(";"))
-        self.run("role", "assign", f"client/{name}", name)
+        self.run("role", "assign", f"client/{name}", name, "--key-space", key_space or name)
         return self.run("api-key", "create", f"client/{name}")
 
     def metrics(self) -> str:

@@ -56,7 +56,7 @@ class Run:
             self.allow(wallet, amount + 40)
 
     def pay_shop(self, wallet, amount):
-        wallet.take([None] * amount)
+        wallet.charge(amount)
         self.others["shop"] += amount
 
     def await_sweeps(self):
@@ -77,7 +77,7 @@ class Run:
         if len(wallet.grants) > 8:
             self.revoke(wallet, amount)
         priority = self.random.randrange(3)
-        flags = ["--from", "promotions", "--amount", amount, "--priority", priority]
+        flags = ["--from", "promotions", "--amount", amount, "--priority", priority, "--payee", "shop"]
         wallet.grants.append(
             Grant(self.cluster.json("credit", "grant", wallet.name, *flags)[0]["id"], priority, amount)
         )
@@ -136,9 +136,7 @@ class Run:
         assert total(receipt, "shortfall") == cost - len(kept + overrun)
         self.others["promotions"] += len(revoked[posted:])
         self.others["shop"] += len(kept + overrun)
-        self.charges += [
-            Payment(id, wallet, coins) for id, coins in zip(receipt["transfer_ids"], [kept, overrun], strict=False)
-        ]
+        self.charges.append(Payment(receipt["id"], wallet, sorted(kept + overrun, key=lambda coin: coin is None)))
 
     def refund(self, _, amount):
         if refundable := [charge for charge in self.charges if charge.coins]:
@@ -158,7 +156,7 @@ class Run:
 
     def expire(self, wallet, amount):
         """Credit and a hold of it both expire, and the hold is settled afterwards."""
-        grant = {"from_account": "promotions", "amount": "9", "priority": 0, "expires_in_s": 1}
+        grant = {"from_account": "promotions", "amount": "9", "priority": 0, "expires_in_s": 1, "payee": "shop"}
         self.post(f"accounts/{wallet.name}/grants", grant)
         hold = self.post("holds", books(wallet).charge("5", timeout_s=1, on_shortfall="collect"))["id"]
         wait_until(lambda: self.api.get(f"holds/{hold}")["hold"]["state"] == "expired")
@@ -174,7 +172,7 @@ class Run:
         self.others["shop"] += len(coins)
 
     def plain(self, wallet, amount):
-        fits = len(wallet.affordable(amount, cash_only=True)) == amount
+        fits = len(wallet.affordable(amount)) == amount
         self.cluster.run("transfer", "create", *payment(books(wallet), str(amount)), status=0 if fits else 1)
         self.pay_shop(wallet, amount if fits else 0)
 
@@ -194,7 +192,8 @@ class Run:
         self.post(f"accounts/{wallet.name}/close", {"sweep_to": "shop"}, 200)
         self.others["shop"] += wallet.cash
         wallet.cash = 0
-        self.post(f"accounts/{wallet.name}/grants", {"from_account": "promotions", "amount": "1"}, 409)
+        gift = {"from_account": "promotions", "amount": "1", "payee": "shop"}
+        self.api.post(f"accounts/{wallet.name}/grants", gift, 422)
         self.cluster.run("account", "reopen", wallet.name)
 
     def deposit(self, wallet, amount):

@@ -41,7 +41,7 @@ def test_every_transition(cluster: Cluster, api: Api, books: Books) -> None:
     ]:
         assert change(api, books.shop, action, 409 if decline else 200).get("code") == decline
         assert state(api, books.shop) == after
-        api.post("transfers", books.charge("0"), 201 if after == "open" else 409)
+        api.post("transfers", books.charge("0"), 422 if after == "closed" else 201)
     for action, after in [("freeze", "frozen"), ("unfreeze", "open"), ("close", "closed"), ("reopen", "open")]:
         assert cluster.json("account", action, books.shop)[0]["state"] == after
     change(api, unique(), "freeze", 404)
@@ -69,12 +69,11 @@ def test_closing_strands_no_funds(cluster: Cluster, api: Api, books: Books) -> N
     hold = api.post("holds", books.charge("10"))["id"]
     change(api, books.wallet, "freeze")
     assert change(api, books.wallet, "close", 409, sweep_to=books.shop)["code"] == "account_has_holds"
-    assert api.post(f"holds/{hold}/capture", {}, 409)["code"] == "debit_account_already_closed"
-    api.post(f"holds/{hold}/void", {})
+    api.post(f"holds/{hold}/capture", {"amount": "4"})
     assert change(api, books.wallet, "close", 409)["code"] == "account_not_empty"
-    assert change(api, books.wallet, "close", 409, sweep_to=unique())["code"] == "credit_account_not_found"
+    assert change(api, books.wallet, "close", 422, sweep_to=unique())["code"] == "credit_account_not_found"
     change(Api(api.url, cluster.key("read,open_accounts")), books.wallet, "close", 403, sweep_to=books.shop)
-    assert (state(api, books.wallet), api.funds(books.wallet)[0]) == ("frozen", "100.00")
+    assert (state(api, books.wallet), api.funds(books.wallet)[0]) == ("frozen", "96.00")
     change(api, books.wallet, "close", sweep_to=books.shop)
     assert (state(api, books.wallet), api.funds(books.shop)[0]) == ("closed", "100.00")
 
@@ -92,20 +91,21 @@ def test_a_tenant_cannot_lift_an_operators_closure(cluster: Cluster, api: Api, b
     tenant, identity = cluster.tenant(api.url, f"{TENANT} {limit.format(books.wallet)}")
 
     def assert_stays(expected: str, *actions: str) -> None:
-        (hold,) = tenant.rows(f"accounts/{books.wallet}/holds")
-        assert hold["hold"]["closes_account"]
-        tenant.post(f"holds/{hold['id']}/void", {}, 403)
-        void = ["--void", hold["id"], "--debit", hold["debit_account_id"], "--ledger", 978]
-        assert "another client" in cluster.run(*identity, "transfer", "create", *void, status=3)
         for action in actions:
             change(tenant, books.wallet, action, 403)
         assert state(api, books.wallet) == expected
 
     close_by_recipe(cluster, books)
+    (hold,) = tenant.rows(f"accounts/{books.wallet}/holds")
+    assert hold["hold"]["closes_account"]
+    tenant.post(f"holds/{hold['id']}/void", {}, 403)
+    void = ["--void", hold["id"], "--debit", hold["debit_account_id"], "--ledger", 978]
+    assert "another client" in cluster.run(*identity, "transfer", "create", *void, status=3)
     assert_stays("closed", "reopen", "close")
     change(api, books.wallet, "reopen")
     change(tenant, books.wallet, "freeze")
     change(api, books.wallet, "freeze")
+    assert tenant.rows(f"accounts/{books.wallet}/holds") == []
     assert_stays("frozen", "unfreeze", "freeze", "close")
 
 
@@ -122,14 +122,13 @@ def test_streams_and_payouts_of_a_frozen_account(api: Api, books: Books) -> None
     party = {"name": "Payee", "account": "12345678"}
     new_payout = {"debit_account": books.wallet, "amount": "20", "currency": "EUR", "payer": party, "payee": party}
     stream, payout = api.post("streams", new_stream)["id"], api.post("payouts", new_payout)["id"]
-    hold = change(api, books.wallet, "freeze")["id"]
-    for account in [stream, api.get(f"holds/{hold}")["debit_account_id"]]:
-        assert change(api, account, "reopen", 409)["code"] == "account_closed"
+    change(api, books.wallet, "freeze")
+    assert api.get(f"streams/{stream}")["state"] == "paused"
+    assert change(api, stream, "reopen", 409)["code"] == "account_closed"
     api.post("streams", new_stream, 409)
     api.post("payouts", new_payout, 409)
     assert change(api, books.wallet, "close", 409, sweep_to=books.bank)["code"] == "account_has_holds"
     api.post(f"payouts/{payout}/cancel", {}, 200)
-    assert api.post(f"streams/{stream}/close", {}, 200)["stream"]["remaining"] == "30.00"
+    assert api.post(f"streams/{stream}/close", {}, 200)["refunded"] == "30.00"
     change(api, books.wallet, "unfreeze")
-    api.post(f"streams/{stream}/settle", {}, 200)
     assert api.funds(books.wallet) == ("100.00", "100.00")

@@ -83,9 +83,11 @@ def test_the_audit_trail_says_who_changed_what(cluster):
         for line in cluster.run("-o", "json", "audit", "--who", "client/admin").splitlines()
         if "about" in line
     ]
-    assert [line["about"] for line in lines if name in line["about"] or key in line["about"]] == [
+    changes = [line["about"] for line in lines if name in line["about"] or key in line["about"]]
+    member = changes.pop(1).removeprefix(f"set client/{name} to ")
+    assert json.loads(member) == {"roles": [name], "key_space": name}
+    assert changes == [
         f'set role/{name} to {{"grants":[{{"verbs":["read"]}}]}}',
-        f'set client/{name} to {{"roles":["{name}"]}}',
         f"created API key {key} for client/{name}",
         f'set role/{name} to {{"grants":[{{"verbs":["follow"]}}]}}',
         f"revoked API key {key}",

@@ -48,7 +48,10 @@ def test_a_paid_payout_comes_back_once(cluster: Cluster, api: Api, books: Books,
 
 
 def test_request_payouts_honours_its_limits(cluster: Cluster, api: Api, books: Books) -> None:
-    other = api.post("payouts", payout(books, "1.00", debit_account=books.bank))["id"]
+    unfunded = payout(books, "1.00", debit_account=books.shop)
+    assert api.post("payouts", unfunded, 409)["code"] == "exceeds_credits"
+    api.post("transfers", books.charge("1.00", debit_account=books.bank))
+    other = api.post("payouts", unfunded)["id"]
     limited = Api(api.url, cluster.key(f"read,request_payouts accounts={books.wallet} amount-max=5000"))
     started = limited.post("payouts", payout(books, "50.00"), key="once")["id"]
     assert limited.post("payouts", payout(books, "50.00"), key="once")["id"] == started

@@ -9,13 +9,20 @@ from test_wallets import grant, limit
 
 
 @pytest.mark.parametrize(
-    ("amount", "cause"), [(60, "limit of 50.00 per lifetime"), (110, "include granted credit"), (130, "insufficient")]
+    ("amount", "name", "cause"),
+    [
+        (60, "limit", "limit of 50.00 per lifetime"),
+        (110, "unusable_credit", "include granted credit"),
+        (130, "funds", "insufficient"),
+    ],
 )
-def test_every_debit_names_its_cause(cluster: Cluster, api: Api, books: Books, amount: int, cause: str) -> None:
+def test_every_debit_names_its_cause(
+    cluster: Cluster, api: Api, books: Books, amount: int, name: str, cause: str
+) -> None:
     stream = {"payer": books.wallet, "payee": books.shop, "amount": "1", "rate": "0.00000001"}
     running, text = api.post("streams", stream)["id"], str(amount)
     grant(api, books, "20", payee=books.bank)
-    limit(api, books, "50")
+    limit(api, books, "50" if name == "limit" else "500")
     limit(api, books, "1", spender="someone-else")
     bulk = {"transactions": [{"key": unique(), "legs": [books.charge(text, kind="transfer")]}]}
     for problem in [
@@ -25,7 +32,7 @@ def test_every_debit_names_its_cause(cluster: Cluster, api: Api, books: Books, a
         api.post(f"streams/{running}/top-up", {"amount": text}, 409),
         api.post("payouts", payout(books, text), 409),
     ]:
-        assert cause in problem["detail"]
+        assert cause in problem["detail"] and problem["cause"] == name
         assert (problem["code"], "limit" in problem) == ("exceeds_credits", amount == 60)
     link = f"debit={books.wallet} credit={books.shop} amount="
     payee = ["--currency", "EUR", "--to", "Ann", "--to-account", "DE89370400440532013000"]
@@ -42,7 +49,7 @@ def test_every_debit_names_its_cause(cluster: Cluster, api: Api, books: Books, a
 def test_a_grant_and_a_whole_refund_name_the_limit(cluster: Cluster, api: Api, books: Books) -> None:
     top_up = api.rows("transfers", account=books.wallet)[0]["id"]
     limit(api, books, "5")
-    gift = {"from_account": books.wallet, "amount": "6"}
+    gift = {"from_account": books.wallet, "amount": "6", "payee": books.shop}
     api.post("accounts", {"name": books.prefix, "ledger": 978, "overdraft_limit": "0"})
     assert api.post(f"accounts/{books.prefix}/grants", gift, 409)["limit"]["amount"] == "5.00"
     assert api.post(f"transactions/{top_up}/refund", {}, 409)["limit"]["amount"] == "5.00"

@@ -125,14 +125,14 @@ def trade(cluster: Cluster, api: Api, books: Books) -> None:
     ]:
         api.post(f"streams/{stream}/{action}", body, 200)
     closing = "transfer create --debit yen:late --credit yen:pool --amount 0 --ledger 392 --pending --closing-debit"
-    cluster.run(*f"{closing} --id 70 --code 60021".split())
-    cluster.run(*"transfer create --void 70".split())
+    for action in ["freeze", "unfreeze"]:
+        cluster.run("account", action, "yen:late")
     cluster.run(*f"{closing} --code 1".split())
 
 
 def use_a_wallet(api: Api, books: Books) -> None:
     api.post("accounts", {"name": "promoted", "ledger": 978, "overdraft_limit": "0"})
-    grant = {"from_account": books.bank, "amount": "5"}
+    grant = {"from_account": books.bank, "amount": "5", "payee": books.shop}
     lasting = api.post("accounts/promoted/grants", grant)["id"]
     api.post("accounts/promoted/alert", {"below": "1"}, 200)
     api.post("accounts/promoted/limits", {"period": "day", "amount": "9"}, 200)

@@ -41,9 +41,9 @@ def test_a_receipt_is_refundable_although_a_decline_used_up_its_id(cluster, api,
     with Edge(cluster) as edge, Edge(cluster) as other:
         edge.allow(books)
         paid = edge.pay(books, "order", "5")["id"]
-        cluster.run("account", "freeze", books.shop)
+        cluster.run("account", "close", books.shop)
         other.pay(books, "order", "5", status=1)
-        cluster.run("account", "unfreeze", books.shop)
+        cluster.run("account", "reopen", books.shop)
         edge.run("edge", "release")
         assert other.pay(books, "order", "5")["id"] == paid
     assert api.get(f"transfers/{paid}")["amount"] == "5.00"

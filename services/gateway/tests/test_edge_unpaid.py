@@ -9,10 +9,10 @@ def listed(edge):
     return [(row["key"], row["reason"], bool(row["hold_id"]), row["next"]) for row in edge.run("edge", "unpaid")]
 
 
-def test_the_funds_for_a_frozen_payee_wait_in_suspense(cluster, api, books):
+def test_the_funds_for_a_closed_payee_wait_in_suspense(cluster, api, books):
     with Edge(cluster) as edge:
         edge.allow(books)
-        cluster.run("account", "freeze", books.shop)
+        cluster.run("account", "close", books.shop)
         kept, dropped = (edge.pay(books, key, "5", "--metadata=call=7")["id"] for key in ["kept", "dropped"])
         edge.run("edge", "settle")
         edge.restart()
@@ -28,7 +28,7 @@ def test_the_funds_for_a_frozen_payee_wait_in_suspense(cluster, api, books):
         assert "remain unpaid" in edge.run("edge", "resolve", kept, "--book", status=1)
         edge.run("edge", "resolve", dropped, "--cancel")
         assert "already resolved" in edge.run("edge", "resolve", dropped, "--book", status=2)
-        cluster.run("account", "unfreeze", books.shop)
+        cluster.run("account", "reopen", books.shop)
         wait_until(lambda: not listed(edge))
         assert api.funds(books.wallet) == ("95.00", "95.00")
         booked = api.get(f"transfers/{kept}")
@@ -104,7 +104,7 @@ def test_a_conflict_between_edges_waits_for_an_operator(cluster, api, books):
 def test_a_refused_payment_does_not_lock_the_wallet(cluster, api, books):
     with Edge(cluster) as edge:
         edge.run("edge", "allow", books.wallet, "--max=500", "--valid=1h")
-        cluster.run("account", "freeze", books.shop)
+        cluster.run("account", "close", books.shop)
         edge.pay(books, "suspended", "50")
         assert "credit_account_already_closed" in edge.pay(books, "refused", "50", status=1)
         wait_until(lambda: api.funds(books.wallet) == ("100.00", "37.50"))

@@ -66,9 +66,11 @@ def test_both_parties_list_their_streams(cluster: Cluster, api: Api, books: Book
 def test_a_requester_lists_its_own_payouts(cluster: Cluster, api: Api, books: Books) -> None:
     francs = f"{books.prefix}:francs"
     api.post("ledgers", {"number": 756, "currency": "CHF", "scale": 2})
-    for name in [francs, f"{francs}:other"]:
+    for name in [francs, f"{francs}:other", f"{francs}:bank"]:
         api.post("accounts", {"name": name, "ledger": 756})
-    foreign = [api.post("payouts", new)["id"] for new in [payout(books.bank), payout(f"{francs}:other", "CHF")]]
+    for source, name in [(books.bank, books.shop), (f"{francs}:bank", francs), (f"{francs}:bank", f"{francs}:other")]:
+        api.post("transfers", {"debit_account": source, "credit_account": name, "amount": "3"})
+    foreign = [api.post("payouts", new)["id"] for new in [payout(books.shop), payout(f"{francs}:other", "CHF")]]
     shop = Api(api.url, cluster.key(f"read,request_payouts accounts={books.wallet},{francs}"))
     ids = [
         shop.post("payouts", payout(francs, "CHF") if at in (1, 2, 3) else payout(books.wallet))["id"]

@@ -121,16 +121,17 @@ def test_a_payment_after_a_settlement_is_scored(is_late: bool, scored: Api, edge
         assert scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "phone"}})["risk"] == "allow"
         assert knows_device(scored, payer), cost
         has_overrun = float(cost) > 10
-        assert knows_device(scored, holder) == has_overrun, cost
+        # A late settlement finds only 3.00, which is less than its hold.
+        assert knows_device(scored, holder) == (has_overrun and not is_late), cost
         if has_overrun:
             legs[0] = settle | {"amount": "10"}
         denied = scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "stolen"}}, 409)
         assert (denied["code"], denied["failed_leg"]) == ("risk_denied", 1)
-    edge.await_replay(verdicts=7, labels=0)
+    edge.await_replay(verdicts=5 if is_late else 7, labels=0)
 
 
 def test_a_reversed_grant_and_an_incurred_cost_are_not_scored(scored: Api, edge: Edge, books: Books) -> None:
-    sale = {"from_account": books.bank, "amount": "5", "remainder_to": books.shop}
+    sale = {"from_account": books.bank, "amount": "5", "payee": books.shop, "remainder_to": books.shop}
     sold, payer = scored.post(f"accounts/{books.wallet}/grants", sale)["id"], open_books(scored)
     legs = [{"kind": "refund", "original_id": sold}, payer.charge("10", kind="transfer")]
     scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "phone"}})
@@ -170,7 +171,7 @@ def test_bad_input_books_nothing_even_if_outages_allow(cluster: Cluster, api: Ap
             assert "device_id" in allowing.post(path, charge(books, "é" * 200), 422)["detail"]
             assert "decimals" in allowing.post(path, charge(books, "phone", "1.001"), 422)["detail"]
             allowing.post(path, books.charge("1", risk_context={"device": "phone"}), 400)
-        unknown = allowing.post("transfers", charge(books, "phone", credit_account="nobody"), 409)
+        unknown = allowing.post("transfers", charge(books, "phone", credit_account="nobody"), 422)
         assert unknown["code"] == "credit_account_not_found"
         for body in [{}, {"key": "a", "transfer_id": "1" * 32}, {"transfer_id": "7"}]:
             allowing.post("risk/reports", body, 400)

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from edge_support import ACT, Edge
-from gateway_support import Api, Books, Cluster, open_books, unique
+from gateway_support import Api, Books, Cluster, open_books, unique, wait_until
 
 PHONE, STOLEN = ({"risk_context": {"device_id": device}} for device in ("phone", "stolen"))
 PARTY = {"name": "Payee", "account": "12345678"}
@@ -33,7 +33,7 @@ def leg(debit: str, credit: str, amount: str) -> dict[str, str]:
 
 def test_fee_splits_and_top_ups_are_one_purchase(cluster: Cluster, api: Api, edge: Edge, books: Books) -> None:
     bank, revenue, seller = books.bank, books.shop, open_books(api).shop
-    sale = {"from_account": bank, "amount": "5", "remainder_to": revenue}
+    sale = {"from_account": bank, "amount": "5", "payee": revenue, "remainder_to": revenue}
     originals = [api.post(f"accounts/{books.wallet}/grants", sale), api.post("transfers", leg_body(bank, seller))]
     refunds = [{"kind": "refund", "original_id": receipt["id"]} for receipt in originals]
     wallets = [open_books(api).wallet for _ in range(5)]
@@ -64,6 +64,32 @@ def test_fee_splits_and_top_ups_are_one_purchase(cluster: Cluster, api: Api, edg
     assert edge.replay()["equal"] >= len(wallets)
 
 
+def test_a_settlement_adds_only_its_overrun_and_a_share_nothing(
+    cluster: Cluster, api: Api, edge: Edge, books: Books
+) -> None:
+    shares, key = {"shares": [{"account": books.bank, "percent": "70"}]}, unique()
+    with edge.gateway() as url:
+        scored = Api(url, api.token)
+        booked = scored.post("transfers", books.charge("9") | shares | PHONE, key=key)["transfer_ids"]
+        booked += scored.post("holds", books.charge("10") | PHONE)["transfer_ids"]
+        booked += scored.post(f"holds/{booked[-1]}/settle", {"amount": "14"} | shares | PHONE)["transfer_ids"]
+
+        # A share gives away what the wallet received, so its next leg is no fee split.
+        income = leg(open_books(api).wallet, books.wallet, "10") | {
+            "shares": [{"account": books.bank, "percent": "100"}]
+        }
+        denied = scored.post("transactions", {"legs": [income, leg(books.wallet, books.shop, "10")]} | STOLEN, 409)
+        assert (denied["code"], denied["failed_leg"]) == ("risk_denied", 1)
+        assert scored.post("risk/reports", {"key": key})["transfer_ids"] == booked[:1]
+
+    def amounts() -> list[str]:
+        rows = csv.DictReader(cluster.run("risk", "export").splitlines())
+        return [row["amount"] for row in rows if row["transfer_id"] in booked]
+
+    wait_until(lambda: len(amounts()) >= 3)
+    assert amounts() == ["900", "1000", "400"]
+
+
 def leg_body(debit: str, credit: str) -> dict[str, str]:
     return {"debit_account": debit, "credit_account": credit, "amount": "10"}
 
@@ -85,7 +111,7 @@ def test_every_debit_of_a_customer_needs_a_score(api: Api, required: Api, books:
         ("streams", stream, 201),
         (f"streams/{running}/top-up", {"amount": "10"}, 200),
         ("payouts", payout, 201),
-        (f"accounts/{other.wallet}/grants", {"from_account": books.wallet, "amount": "10"}, 201),
+        (f"accounts/{other.wallet}/grants", {"from_account": books.wallet, "amount": "10", "payee": other.shop}, 201),
     ]
     for path, body, status in requests:
         key, before = unique(), api.funds(books.wallet)

@@ -79,18 +79,18 @@ def test_declines_are_listed_with_their_reasons(cluster, api, books, staff):
     cluster.run("verify")
 
 
-def test_a_decline_tells_frozen_from_closed_as_of_its_time(api, books, staff):
+def test_a_decline_keeps_its_cause_and_a_refusal_is_not_listed(api, books, staff):
     hold = api.post("holds", books.charge("4"))
     api.post(f"accounts/{books.wallet}/freeze", {}, 200)
     api.post(f"holds/{hold['id']}/void", {})
     api.post("transfers", books.charge("1"), 409)
     api.post(f"accounts/{books.wallet}/unfreeze", {}, 200)
     api.post(f"accounts/{books.wallet}/close", {"sweep_to": books.shop}, 200)
-    api.post("transfers", {"debit_account": books.shop, "credit_account": books.wallet, "amount": "1"}, 409)
+    api.post("transfers", {"debit_account": books.shop, "credit_account": books.wallet, "amount": "1"}, 422)
     api.post(f"accounts/{books.wallet}/reopen", {}, 200)
 
-    reasons = [it["reason"] for it in staff[0].rows(f"accounts/{books.wallet}/declines")]
-    assert reasons == ["The receiving account was closed", "The paying account was frozen"]
+    reasons = [(it["cause"], it["reason"]) for it in staff[0].rows(f"accounts/{books.wallet}/declines")]
+    assert reasons == [("freeze", "The paying account was frozen")]
 
 
 def test_payouts_grants_and_freezes_appear_in_words(cluster, api, books, staff):
@@ -138,12 +138,13 @@ def test_a_decline_shows_the_payers_details_only_to_its_readers(cluster, api, bo
     [split] = staff[0].rows(f"accounts/{empty}/declines")
     assert (split["debit_account_name"], split["balance"]) == (books.wallet, "100.00")
 
-    api.post(f"accounts/{books.shop}/freeze", {}, 200)
-    api.post("transfers", books.charge("1", spender="ann@example.com"), 409, key)
-    assert staff[0].rows(f"accounts/{books.shop}/declines")[0]["spender"] == "ann@example.com"
+    full = unique()
+    api.post("accounts", {"name": full, "ledger": 978, "credits_must_not_exceed_debits": True})
+    api.post("transfers", books.charge("1", credit_account=full, spender="ann@example.com"), 409, key)
+    assert staff[0].rows(f"accounts/{full}/declines")[0]["spender"] == "ann@example.com"
 
-    payee = Api(api.url, cluster.key(f"read,support accounts={books.shop}"))
-    listed = payee.rows(f"accounts/{books.shop}/declines")[0]
+    payee = Api(api.url, cluster.key(f"read,support accounts={full}"))
+    listed = payee.rows(f"accounts/{full}/declines")[0]
     assert [listed[name] for name in ["key", "spender", "balance", "debit_account_name"]] == [key, None, None, None]
     assert payee.get(f"lookup/keys/{key}")["data"][0]["decline"] == listed
 

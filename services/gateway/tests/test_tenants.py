@@ -147,8 +147,9 @@ def test_a_tenant_opens_only_prepaid_accounts_under_its_prefix(cluster, api, ten
     assert shown in cluster.run("role", "show", own.books.prefix)
 
 
-def test_a_settlement_cannot_pay_beyond_the_payees(api, tenants):
+def test_a_settlement_cannot_pay_beyond_the_payees(cluster, api, tenants):
     own, other = tenants
-    hold = api.post("holds", own.books.charge("1") | {"credit_account": other.books.shop})["id"]
+    placer = Api(api.url, cluster.key(key_space=own.books.prefix))
+    hold = placer.post("holds", own.books.charge("1") | {"credit_account": other.books.shop})["id"]
     own.api.post(f"holds/{hold}/settle", {"amount": "20"}, 403)
     own.api.post(f"holds/{hold}/capture", {})

@@ -122,7 +122,9 @@ def test_a_time_that_is_not_in_nanoseconds_is_refused(client, wrong, error, caus
         lambda: client.balance_at("shop", wrong),
         lambda: client.totals(as_of=wrong),
         lambda: client.change_wallet(SetLimit("limit", "shop", "1", "month", anchor=wrong)),
-        lambda: client.change_wallet(GrantCredit("grant", "shop", "1", from_account="ann", expires_at=wrong)),
+        lambda: client.change_wallet(
+            GrantCredit("grant", "shop", "1", from_account="ann", payee="ann", expires_at=wrong)
+        ),
     ]:
         with pytest.raises(error, match=cause):
             call()

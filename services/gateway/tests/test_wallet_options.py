@@ -78,13 +78,13 @@ def test_a_top_up_says_when_it_went_to_suspense(cluster: Cluster, api: Api, book
     body = {"debit_account": books.bank, "credit_account": books.wallet, "amount": "1", "suspense_account": books.shop}
     assert "suspense" not in warnings(cluster, *top_up, books.wallet)
     assert api.post("transfers", body)["movements"] == [{"amount": "1.00"}]
-    api.post(f"accounts/{books.wallet}/freeze", {}, 200)
+    api.post(f"accounts/{books.wallet}/close", {"sweep_to": books.bank}, 200)
     for receipt in [api.post("transfers", body), grant(api, books, "1", suspense_account=books.shop)]:
         assert receipt["movements"] == [{"amount": "1.00", "suspended": True}]
     for command in [
         [*top_up, unique()],
         [*top_up, books.wallet, "--key", books.prefix, "--balances"],
-        ["credit", "grant", books.wallet, "--from", books.bank, *terms],
+        ["credit", "grant", books.wallet, "--from", books.bank, "--payee", books.shop, *terms],
     ]:
         assert "went to the suspense account" in warnings(cluster, *command)
     assert api.funds(books.shop)[0] == "5.00"
@@ -93,6 +93,7 @@ def test_a_top_up_says_when_it_went_to_suspense(cluster: Cluster, api: Api, book
 def test_a_charge_shows_its_grants_and_spender(cluster: Cluster, api: Api, books: Books) -> None:
     first = grant(api, books, "1", remainder_to=books.shop)["id"]
     sale = ["credit", "grant", books.wallet, "--from", books.bank, "--amount", 5, "--remainder-to", books.shop]
+    sale += ["--payee", books.shop]
     second, shop = cluster.json(*sale)[0]["id"], api.get(f"accounts/{books.shop}")["id"]
     for wallet in [api.get(f"accounts/{books.wallet}/wallet"), cluster.json("credit", "list", books.wallet)]:
         assert [row["remainder_to_id"] for row in wallet["grants"]] == [shop, shop]
@@ -106,12 +107,12 @@ def test_a_charge_shows_its_grants_and_spender(cluster: Cluster, api: Api, books
         assert f"2.00 of grant {second}, spender agent" in cluster.run(*command)
 
 
-def test_an_alert_can_ignore_holds(cluster: Cluster, api: Api, books: Books) -> None:
+def test_an_alert_follows_the_posted_funds(cluster: Cluster, api: Api, books: Books) -> None:
     api.post("holds", books.charge("99"))
-    api.post(f"accounts/{books.wallet}/alert", {"below": "10", "ignore_holds": True}, 200)
-    expected = {"below": "10.00", "rearm_at": "10.00", "is_low": False, "ignore_holds": True}
+    api.post(f"accounts/{books.wallet}/alert", {"below": "10"}, 200)
+    expected = {"below": "10.00", "rearm_at": "10.00", "is_low": False}
     assert api.get(f"accounts/{books.wallet}/wallet")["alert"] == expected
-    assert cluster.json("wallet", "alert", books.wallet, "--below", 10, "--ignore-holds") == expected
+    assert cluster.json("wallet", "alert", books.wallet, "--below", 10) == expected
 
 
 def test_an_anchor_supplies_its_utc_offset(cluster: Cluster, api: Api, books: Books) -> None:

@@ -18,13 +18,15 @@ def test_an_incurred_leg_needs_record_debt_for_its_whole_cost_only(cluster, api,
     chargeback = {"kind": "refund", "original_id": top_up["id"], "incurred": True}
     for role in [
         "read,transfer,manage_wallets,open_accounts",
-        "transfer,record_debt",
         "read,transfer;record_debt prefix=others:",
         "read,transfer;record_debt ledgers=978 amount-max=50",
     ]:
         caller = Api(api.url, cluster.key(role))
         for leg in [settle, chargeback, books.charge("150", kind="transfer", incurred=True)]:
             caller.post("transactions", {"legs": [leg]}, 403)
+    blind = Api(api.url, cluster.key("transfer,record_debt"))
+    for leg in [chargeback, books.charge("150", kind="transfer", incurred=True)]:
+        blind.post("transactions", {"legs": [leg]}, 403)
     meter = Api(api.url, cluster.key(f"read,transfer;record_debt prefix={books.wallet}", books.prefix))
     # An owner who manages the wallet's limits could name the meter as a spender.
     limit(api, books, "0", spender=books.prefix)
@@ -35,11 +37,11 @@ def test_an_incurred_leg_needs_record_debt_for_its_whole_cost_only(cluster, api,
 
 def test_an_owner_cannot_escape_a_settlement_by_ending_the_hold(cluster, api, books):
     owner = Api(api.url, cluster.key(f"read,transfer prefix={books.wallet} payees={books.shop}"))
-    voided, controlled = (api.post("holds", books.charge("5", payee_controls=it))["id"] for it in [False, True])
-    owner.post(f"holds/{voided}/void", {})
+    ordinary, controlled = (api.post("holds", books.charge("5", payee_controls=it))["id"] for it in [False, True])
+    owner.post(f"holds/{ordinary}/void", {}, 403)
     owner.post(f"holds/{controlled}/capture", {"amount": "0"}, 403)
     api.post(f"accounts/{books.wallet}/freeze", {}, 200)
-    for hold in [voided, controlled]:
+    for hold in [ordinary, controlled]:
         settled = api.post(f"holds/{hold}/settle", {"amount": "6", "incurred": True})
         assert api.get(f"holds/{hold}")["hold"]["resolved_by"] == settled["id"]
     assert funds(api, books)[0] == "88.00"
@@ -73,22 +75,20 @@ def test_a_stream_keeps_both_parties_open_and_a_limit_does_not(api, books):
     sweep = {"sweep_to": books.bank}
     for party in [books.wallet, books.shop]:
         assert api.post(f"accounts/{party}/close", sweep, 409)["code"] == "account_has_streams"
-    api.post(f"accounts/{books.wallet}/freeze", {}, 200)
     api.post(f"streams/{stream}/close", {}, 200)
-    assert api.post(f"accounts/{books.wallet}/close", sweep, 409)["code"] == "account_has_streams"
-    api.post(f"accounts/{books.wallet}/unfreeze", {}, 200)
-    api.post(f"streams/{stream}/settle", {}, 200)
     assert api.get(f"accounts/{books.wallet}/wallet")["limits"][0]["remaining"] == "60.00"
     api.post(f"accounts/{books.wallet}/close", sweep, 200)
     assert api.funds(books.bank)[0] == "0.00"
 
 
-def test_a_capture_of_a_plain_hold_spends_no_credit(cluster, api, books):
+def test_plain_transfers_spend_credit_only_on_its_payee(cluster, api, books):
     grant(api, books, "10")
     pay = ["--debit", books.wallet, "--credit", books.bank, "--amount", 1]
     [hold] = cluster.json("transfer", "create", *pay, "--pending")
     api.post(f"holds/{hold['id']}/capture", {})
     assert funds(api, books) == ("99.00", "10.00")
+    cluster.run("transfer", "create", "--debit", books.wallet, "--credit", books.shop, "--amount", 1)
+    assert funds(api, books) == ("99.00", "9.00")
 
 
 def test_only_readers_of_the_wallet_see_its_grants_and_spender(cluster, api, books):
@@ -144,16 +144,15 @@ def test_a_key_is_private_and_names_one_transfer(cluster, api, books):
 
 
 @pytest.mark.parametrize("expires", [False, True])
-def test_an_owner_who_settles_for_less_still_pays_the_cost_once(cluster, api, books, expires):
+def test_an_owner_cannot_settle_for_less(cluster, api, books, expires):
     owner = Api(api.url, cluster.key(f"read,transfer prefix={books.wallet} payees={books.shop}"))
     hold = api.post("holds", books.charge("5", timeout_s=1 if expires else 3600), key=books.prefix)["id"]
     if expires:
         wait_for(api, account=books.wallet, kind="hold.expired")
     path, key, cost = f"holds/{hold}/settle", unique(), {"amount": "8", "incurred": True}
-    owner.post(path, {"amount": "1"})
-    Api(api.url, cluster.key()).post(path, cost, 409)
+    owner.post(path, {"amount": "1"}, 403)
     for _ in range(2):
-        assert api.post(path, cost, key=key)["movements"] == [{"amount": "7.00"}]
+        assert api.post(path, cost, key=key)["movements"] == [{"amount": "8.00"}]
     for amount in ["8", "9"]:
         assert api.post(path, cost | {"amount": amount}, 409)["code"] == "pending_transfer_already_posted"
     assert funds(api, books)[0] == "92.00"

@@ -12,7 +12,8 @@ from test_custody import payout
 
 
 def grant(api, books, amount, status=201, **more):
-    return api.post(f"accounts/{books.wallet}/grants", {"from_account": books.bank, "amount": amount, **more}, status)
+    body = {"from_account": books.bank, "amount": amount, "payee": books.shop, **more}
+    return api.post(f"accounts/{books.wallet}/grants", body, status)
 
 
 def limit(api, books, amount, status=200, **more):
@@ -47,11 +48,11 @@ def test_a_replay_has_the_original_balances(cluster, api, books):
     assert "was 60.00, with 5.00 held" in cluster.run(*pay, 56, "--key", unique(), status=1)
 
 
-def test_credit_leaves_only_through_charges(cluster, api, books):
+def test_credit_leaves_only_to_its_payee(cluster, api, books):
     given = grant(api, books, "50")["id"]
     api.post("payouts", payout(books, "100.01"), 409)
     api.post("transfers", books.charge("100.01", cash_only=True), 409)
-    api.post("streams", {"payer": books.wallet, "payee": books.shop, "amount": "100.01", "rate": "1"}, 409)
+    api.post("streams", {"payer": books.wallet, "payee": books.bank, "amount": "100.01", "rate": "1"}, 409)
     api.post(f"accounts/{books.wallet}/close", {"sweep_to": books.bank}, 409)
     assert api.post(f"transfers/{given}/refund", {}, 409)["code"] == "not_refundable"
     charge = api.post("transfers", books.charge("60"))["id"]
@@ -119,10 +120,10 @@ def test_a_settlement_works_once_and_leaves_other_holds(api, books, expires):
     hold = api.post("holds", books.charge("10", timeout_s=1 if expires else 3600))["id"]
     if expires:
         wait_for(api, account=books.wallet, kind="hold.expired")
-    api.post(f"holds/{hold}/settle", {"amount": "55"}, 409)
-    settled = api.post(f"holds/{hold}/settle", {"amount": "55", "on_shortfall": "collect"})
-    assert settled["movements"] == [{"amount": "10.00"}, {"amount": "30.00", "shortfall": "15.00"}]
-    assert {api.get(f"transfers/{leg}")["original_id"] for leg in settled["transfer_ids"]} == {hold}
+    settled = api.post(f"holds/{hold}/settle", {"amount": "55"})
+    assert settled["movements"] == [{"amount": "40.00", "shortfall": "15.00"}]
+    capture = api.get(f"transfers/{settled['id']}")
+    assert (capture["kind"], capture["original_id"]) == ("capture", hold)
     assert api.get(f"holds/{hold}")["hold"]["resolved_by"] == settled["id"]
     assert api.get(f"holds/{hold}")["hold"]["state"] == "posted"
     again = api.post(f"holds/{hold}/settle", {"amount": "1", "on_shortfall": "debt"}, 409)
@@ -191,7 +192,7 @@ def test_a_webhook_gets_only_the_low_balance_events(cluster, api, books, tmp_pat
         filters = ["--kind", "wallet.low_balance", "--name-prefix", books.prefix, "--until", newest(api)]
         sink(cluster, "webhook", *flags, *filters)
         server.shutdown()
-    assert [event["data"]["wallet"]["alert"]["funds"] for event in received] == ["40.00", "45.00"]
+    assert [event["data"]["wallet"]["alert"]["funds"] for event in received] == ["45.00", "45.00"]
 
 
 def test_wallets_survive_compaction_and_a_restart(tmp_path):
@@ -210,7 +211,7 @@ def test_wallets_survive_compaction_and_a_restart(tmp_path):
         cluster.run("verify")
 
 
-def test_a_plain_hold_is_settled_in_cash(cluster, api, books):
+def test_a_plain_hold_for_another_payee_is_settled_in_cash(cluster, api, books):
     grant(api, books, "10")
     hold = cluster.json(
         "transfer", "create", "--debit", books.wallet, "--credit", books.bank, "--amount", 1, "--pending"

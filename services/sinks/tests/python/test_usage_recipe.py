@@ -79,12 +79,12 @@ def test_usage_is_booked_once(kafka, client, dev, spawn):
     send([conflict, *map(usage, range(1000, 1100))])
     wait_for(lambda: booked() >= 1100 and len(rejected()) == len(invalid) + 2)
     reasons = rejected()
-    assert (reasons.pop(conflict), reasons.pop(unknown)) == ("key_conflict", "debit_account_not_found")
+    assert reasons.pop(conflict) == "key_conflict" and "debit_account_not_found" in reasons[unknown]
     assert all(reason.startswith("invalid") for reason in reasons.values()), reasons
     healthy.terminate()
     assert healthy.wait(TIMEOUT_S) == 0
 
-    # Another attempt books declined usage once, and usage that was booked not again.
+    # Another attempt books refused usage once, and usage that was booked not again.
     assert all(client.open_accounts([NewAccount("users:bob", 840)]))
     retries = [usage(1, customer=customer, attempts=attempts) for customer in ("alice", "bob") for attempts in (2, 3)]
     send([*retries, b"end"], partitions=1)
