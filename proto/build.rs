@@ -15,6 +15,7 @@ const RESULTS: &str = "\
     v1.StatementPage v1.StatementSummary v1.StreamPage v1.StreamResult v1.StreamView v1.TotalsPage v1.TotalsRow \
     v1.TransactionResult v1.Transfer v1.TransferPage v1.TransferView v1.WalletView \
     v1.DeclinePage v1.DeclineView v1.FoundTransactions v1.JournalLine v1.JournalPage v1.LiabilityPage v1.LiabilityRow \
+    v1.FoundPayments v1.PaymentShare v1.PaymentStep v1.PaymentView \
     v1.PeriodPage v1.PeriodRow v1.ReportProgress v1.TransactionView v1.UsagePage v1.UsageRow \
     v1.AccountFlag v1.HoldState v1.LegKind v1.TransferFlag \
     edge.v1.Advice edge.v1.Answer edge.v1.Assessment edge.v1.ReportReply edge.v1.Score edge.v1.ScoreReason edge.v1.UnpaidPayment";
@@ -50,6 +51,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .btree_map(".")
         // Released with these traits. prost leaves them out for a message that contains a list of messages.
         .type_attribute(".farthing.v1.Draw", "#[derive(Eq, Hash)]")
+        .type_attribute(".farthing.v1.Leg", "#[derive(Eq, Hash)]")
         .type_attribute(".farthing.v1.Movement", "#[derive(Eq, Hash)]")
         .type_attribute(".farthing.edge.v1.PayRequest", "#[derive(Eq, Hash)]")
         // Lists are counted before they are read.

@@ -1,7 +1,7 @@
 //! How the ledger recognises a payout's funds. From [`FEATURE_LEVEL`] on, only a *step* of that payout can move them: a chain
 //! that first changes the payout's record. The rules are in `state/custody.rs`.
 
-use crate::{RecordKey, Transfer, TransferFlags};
+use crate::{AccountId, RecordFlags, RecordItem, RecordKey, Transfer, TransferFlags};
 
 /// The feature level from which the state machine enforces custody.
 pub const FEATURE_LEVEL: u16 = 3;
@@ -19,6 +19,9 @@ pub const INCURRED_ADJUSTMENT_CODE: u16 = 60_013;
 /// The record namespaces of the cash book. Nodes restrict them to the `settle` permission.
 pub const CASH_BOOK_NAMESPACES: std::ops::Range<u32> = 0x1800_0000..0x1800_1000;
 const FIRST_NAMESPACE: u32 = 0x1000_0000;
+/// The namespace of the directory of open payouts, which needs the same permission as their records.
+const GUARD_NAMESPACE: u32 = 8;
+const GUARD_MARK: u32 = 0xf0e1;
 const DAY_MS: u128 = 86_400_000;
 
 /// The key of a payout's record. Ids that begin with the time get 16 namespaces a day.
@@ -37,4 +40,24 @@ pub fn payout_id(key: &RecordKey) -> Option<u128> {
 pub fn owner(hold: &Transfer) -> Option<u128> {
     let is_plain = hold.flags.without(TransferFlags::LINKED) == TransferFlags::PENDING;
     (is_plain && hold.timeout == 0 && hold.user_data_128 != 0).then_some(hold.user_data_128)
+}
+
+/// A record item that stores nothing, and fails its chain with `account_frozen` if this account is frozen. The step that sends a
+/// payout has one. Below feature level 5 it gets `reserved_field`.
+pub fn unfrozen_guard(payer: AccountId) -> RecordItem<'static> {
+    RecordItem {
+        operation_id: payer.0,
+        expected_version: 0,
+        namespace: GUARD_NAMESPACE,
+        flags: RecordFlags::LINKED,
+        reserved: GUARD_MARK,
+        key: &[],
+        value: &[],
+    }
+}
+
+/// The account of an [`unfrozen_guard`].
+pub(crate) fn guarded(item: &RecordItem<'_>) -> Option<AccountId> {
+    (item.namespace == GUARD_NAMESPACE && item.reserved == GUARD_MARK)
+        .then_some(AccountId(item.operation_id))
 }

@@ -44,6 +44,7 @@ pub fn details<'a>(
         key,
         refunds: vec![None],
         notes,
+        kinds: Vec::new(),
     }
 }
 
@@ -98,6 +99,7 @@ impl Directive {
             (DETAILS, _) => {
                 let details = TransactionDetails::from_bytes(item.value)?;
                 let is_valid = details.refunds == [None]
+                    && details.kinds.is_empty()
                     && details.key.len() <= KEY_BYTES_MAX
                     && details.principal.len() <= PRINCIPAL_BYTES_MAX
                     && details.notes.violation().is_none();

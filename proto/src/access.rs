@@ -4,6 +4,7 @@
 //! `client/alice`. Nobody has a right that no role gives. Text that cannot be read, or is of a newer version, gives none.
 
 mod grant;
+mod key_space;
 mod limits;
 mod stored;
 
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use self::grant::{
     Grant, MANAGE_WALLETS, OPEN_PREPAID, RECORD_DEBT, REQUEST_PAYOUTS, SUPPORT, has_prefix,
 };
+pub use self::key_space::{COMPANY, KEY_SPACE_BYTES_MAX, id_source, key_space_of};
 pub use self::limits::UnenforceableLimit;
 use crate::convert::id::{format_id, parse_id};
 
@@ -149,6 +151,10 @@ pub struct Member {
     /// Items it may send in a second; not limited when left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub items_per_s: Option<u32>,
+    /// Clients with the same share their idempotency keys. It is set with the first role and never changes. Without one, the
+    /// principal's keys are its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_space: Option<String>,
 }
 
 macro_rules! text {
@@ -213,6 +219,7 @@ impl Member {
             version: VERSION,
             roles,
             items_per_s,
+            key_space: None,
         }
     }
 }

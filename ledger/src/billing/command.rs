@@ -1,13 +1,12 @@
 //! Commands in the log. Each is a chain of record items, one for each timestamp it needs, and has one result per item.
 
-use super::encoding::{Field, layout, skip_text};
-use super::{KEY_BYTES_MAX, LEGS_MAX, NAMESPACE, Notes, Options, StreamChange, is_name};
+use super::encoding::{Field, layout};
+use super::legacy::{self, Options};
+use super::wallet::{UpdateWallet, WalletSetting, is_spender};
+use super::{Import, NAMESPACE, Notes, StreamChange, Transaction, is_name};
 use crate::account::Account;
 use crate::entry::{Records, Request};
-use crate::ids::TransferId;
-use crate::packed;
 use crate::record::{RecordFlags, RecordItem};
-use crate::transfer::Transfer;
 
 /// An account name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -59,70 +58,6 @@ pub struct UpdateAccount<'a> {
 }
 layout!(UpdateAccount<'a>: id, fingerprint, account, expected_version, name, overdraft_limit, description, remove, set);
 
-/// One movement of a transaction.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub struct Leg {
-    /// The state machine sets its id and its linked flag.
-    pub transfer: Transfer,
-    /// The transfer that it refunds. The accounts must be the original's, reversed; [`crate::AMOUNT_MAX`] means the rest.
-    pub refund_of: Option<TransferId>,
-}
-
-impl Field<'_> for Leg {
-    fn put(&self, out: &mut Vec<u8>) {
-        packed::pack(&self.transfer.to_bytes(), out);
-        self.refund_of.map(|id| id.0).put(out);
-    }
-
-    fn take(bytes: &mut &[u8]) -> Option<Self> {
-        let (transfer, length) = packed::unpack(bytes)?;
-        *bytes = &bytes[length..];
-        let refund_of = <Option<u128> as Field<'_>>::take(bytes)?.map(TransferId);
-        Some(Self {
-            transfer: Transfer::from_bytes(&transfer),
-            refund_of,
-        })
-    }
-}
-
-/// Applies all of its legs or none. One item, and one more for each leg.
-#[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub struct Transaction<'a> {
-    /// Derived from its key: a multiple of [`LEGS_MAX`]. With [`Options::imported`], any transfer id.
-    pub id: u128,
-    /// Hash of its content.
-    pub fingerprint: u128,
-    /// Its idempotency key.
-    pub key: &'a str,
-    /// A leg that the leader could not resolve, and its status. It is logged so that a late duplicate gets the same result.
-    pub declined: Option<(u8, u32)>,
-    /// In order.
-    pub legs: Vec<Leg>,
-    /// Description and metadata.
-    pub notes: Notes<'a>,
-}
-layout!(Transaction<'a>: id, fingerprint, key, declined, legs, notes);
-
-impl Transaction<'_> {
-    /// Decodes it without key and notes, which cost the most.
-    fn take_outline(bytes: &mut &[u8]) -> Option<Self> {
-        let (id, fingerprint) = Field::take(bytes)?;
-        skip_text(bytes)?;
-        let (declined, legs) = Field::take(bytes)?;
-        skip_text(bytes)?;
-        for _ in 0..2 * usize::from(u16::take(bytes)?) {
-            skip_text(bytes)?;
-        }
-        Some(Self {
-            id,
-            fingerprint,
-            declined,
-            legs,
-            ..Self::default()
-        })
-    }
-}
-
 /// A billing command. Its first result has its status; the result of a declined leg repeats that status.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -137,17 +72,32 @@ pub enum Command<'a> {
     Transaction(Transaction<'a>),
     /// Opens or changes a payment stream.
     Stream(StreamChange),
+    /// Books a transfer under its own id.
+    Import(Import<'a>),
+    /// Changes a spending limit or an alert.
+    Wallet(UpdateWallet<'a>),
+    /// A transaction or import from below [`super::PAYMENTS_FEATURE_LEVEL`].
+    Legacy(legacy::Transaction<'a>),
 }
 
 impl<'a> Command<'a> {
     /// The number of its items.
     pub fn item_count(&self) -> usize {
         match self {
-            Self::Setup(_) | Self::Update(_) => 1,
-            Self::Open(_) => 2,
+            Self::Setup(_) | Self::Update(_) | Self::Wallet(_) => 1,
+            Self::Open(_) | Self::Import(_) => 2,
             Self::Stream(_) => 3,
-            Self::Transaction(it) => 1 + it.legs.len(),
+            Self::Transaction(it) => 1 + it.transfer_count(),
+            Self::Legacy(it) => 1 + it.legs.len(),
         }
+    }
+
+    /// Whether it needs [`super::PAYMENTS_FEATURE_LEVEL`]. Such a command has no options.
+    pub(crate) fn is_typed(&self) -> bool {
+        matches!(
+            self,
+            Self::Transaction(_) | Self::Import(_) | Self::Wallet(_)
+        )
     }
 
     /// Appends its items, for [`crate::RequestBuilder::billing`].
@@ -161,8 +111,11 @@ impl<'a> Command<'a> {
             Self::Setup(secret) => (1, secret.to_le_bytes().to_vec()),
             Self::Open(it) => (2, it.to_bytes()),
             Self::Update(it) => (3, it.to_bytes()),
-            Self::Transaction(it) => (4, it.to_bytes()),
+            Self::Legacy(it) => (4, it.to_bytes()),
             Self::Stream(it) => (5, it.to_bytes()),
+            Self::Transaction(it) => (6, it.to_bytes()),
+            Self::Import(it) => (7, it.to_bytes()),
+            Self::Wallet(it) => (8, it.to_bytes()),
         };
         options.put(&mut value);
         let mut value = value.as_slice();
@@ -190,41 +143,36 @@ impl<'a> Command<'a> {
             1 => Field::take(bytes).map(Self::Setup),
             2 => Field::take(bytes).map(Self::Open),
             3 => Field::take(bytes).map(Self::Update),
-            4 if is_outline => Transaction::take_outline(bytes).map(Self::Transaction),
-            4 => Field::take(bytes).map(Self::Transaction),
+            4 if is_outline => legacy::Transaction::take_outline(bytes).map(Self::Legacy),
+            4 => Field::take(bytes).map(Self::Legacy),
             5 => Field::take(bytes).map(Self::Stream),
+            6 if is_outline => Transaction::take_outline(bytes).map(Self::Transaction),
+            6 => Field::take(bytes).map(Self::Transaction),
+            7 => Field::take(bytes).map(Self::Import),
+            8 => Field::take(bytes).map(Self::Wallet),
             _ => None,
-        };
-        Some((command?, Field::whole(bytes)?))
+        }?;
+        if command.is_typed() {
+            return bytes.is_empty().then(|| (command, Options::default()));
+        }
+        Some((command, Field::whole(bytes)?))
     }
 
     fn is_valid(&self, options: &Options) -> bool {
         let is_named = |name: Option<Name<'_>>| name.is_none_or(|it| is_name(it.text));
         match self {
-            _ if !options.spender.is_empty() && !super::wallet::is_spender(&options.spender) => {
-                false
-            }
-            Self::Transaction(it)
-                if options.moves_credit()
-                    && !matches!(it.legs[..], [Leg { transfer, refund_of: None }] if transfer.flags.0 == 0) =>
-            {
-                false
-            }
+            _ if !options.spender.is_empty() && !is_spender(&options.spender) => false,
             Self::Setup(_) => true,
             Self::Open(it) => is_named(it.name) && it.notes.violation().is_none(),
             Self::Update(it) => is_named(it.name),
             Self::Stream(it) => it.is_valid(),
-            Self::Transaction(it) if options.imported => it.imported_transfer().is_some(),
-            Self::Transaction(it) => {
-                it.id != 0
-                    && it.id.is_multiple_of(LEGS_MAX as u128)
-                    && it.key.len() <= KEY_BYTES_MAX
-                    && !it.legs.is_empty()
-                    && it
-                        .declined
-                        .is_none_or(|(leg, status)| usize::from(leg) < it.legs.len() && status != 0)
-                    && it.notes.violation().is_none()
-            }
+            Self::Transaction(it) => it.is_valid(),
+            Self::Import(it) => it.is_valid(),
+            Self::Wallet(it) => match it.setting {
+                WalletSetting::Limit(spender, _) => spender.is_empty() || is_spender(spender),
+                WalletSetting::Alert(_) => true,
+            },
+            Self::Legacy(it) => it.is_valid(options),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The field encoding of commands and rows: little-endian integers, and lengths and counts as `u16`.
 
-use crate::account::Account;
+use crate::{Account, AccountId, Transfer, TransferId, packed};
 
 /// A value that is decoded without copying its text.
 pub(super) trait Field<'a>: Sized {
@@ -39,6 +39,33 @@ fixed!(
     u128
 );
 fixed!(to_bytes, |it| Self::from_bytes(&it), Account);
+
+macro_rules! ids {
+    ($($kind:ident),+) => {$(
+        impl Field<'_> for $kind {
+            fn put(&self, out: &mut Vec<u8>) {
+                self.0.put(out);
+            }
+
+            fn take(bytes: &mut &[u8]) -> Option<Self> {
+                Field::take(bytes).map(Self)
+            }
+        }
+    )+};
+}
+ids!(AccountId, TransferId);
+
+impl Field<'_> for Transfer {
+    fn put(&self, out: &mut Vec<u8>) {
+        packed::pack(&self.to_bytes(), out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        let (transfer, length) = packed::unpack(bytes)?;
+        *bytes = &bytes[length..];
+        Some(Self::from_bytes(&transfer))
+    }
+}
 
 impl Field<'_> for bool {
     fn put(&self, out: &mut Vec<u8>) {
@@ -131,15 +158,20 @@ impl<'a, A: Field<'a>, B: Field<'a>> Field<'a> for (A, B) {
 
 /// Encodes a struct as the listed fields. Their order is part of the disk format. `usually` is the size of the first allocation.
 /// `then` names what later feature levels append. That is left out at its default, so earlier rows keep their bytes.
+/// A last field after `;` is appended in the same way.
 macro_rules! layout {
-    (@fields $kind:ty: $($field:ident),+) => {
+    (@fields $kind:ty: $($field:ident),+ $(; $last:ident)?) => {
         impl<'a> $crate::billing::encoding::Field<'a> for $kind {
             fn put(&self, out: &mut Vec<u8>) {
                 $($crate::billing::encoding::Field::put(&self.$field, out);)+
+                $($crate::billing::encoding::put_last(&self.$last, out);)?
             }
 
             fn take(bytes: &mut &'a [u8]) -> Option<Self> {
-                Some(Self { $($field: $crate::billing::encoding::Field::take(bytes)?),+ })
+                Some(Self {
+                    $($field: $crate::billing::encoding::Field::take(bytes)?,)+
+                    $($last: $crate::billing::encoding::take_last(bytes)?,)?
+                })
             }
         }
     };
@@ -177,11 +209,11 @@ macro_rules! layout {
             }
         }
     };
-    ($kind:ty: $($field:ident),+) => {
-        layout!($kind, usually 384: $($field),+);
+    ($kind:ty: $($field:ident),+ $(; $last:ident)?) => {
+        layout!($kind, usually 384: $($field),+ $(; $last)?);
     };
-    ($kind:ty, usually $bytes:literal: $($field:ident),+) => {
-        layout!(@fields $kind: $($field),+);
+    ($kind:ty, usually $bytes:literal: $($field:ident),+ $(; $last:ident)?) => {
+        layout!(@fields $kind: $($field),+ $(; $last)?);
 
         #[allow(unreachable_pub)] // Some rows are private to this crate.
         impl<'a> $kind {
@@ -200,6 +232,46 @@ macro_rules! layout {
     };
 }
 pub(super) use layout;
+
+pub(super) fn put_last<'a, T: Field<'a> + Default + PartialEq>(value: &T, out: &mut Vec<u8>) {
+    if *value != T::default() {
+        value.put(out);
+    }
+}
+
+pub(super) fn take_last<'a, T: Field<'a> + Default + PartialEq>(bytes: &mut &'a [u8]) -> Option<T> {
+    match bytes.is_empty() {
+        true => Some(T::default()),
+        false => T::take(bytes).filter(|value| *value != T::default()),
+    }
+}
+
+/// Encodes an enum as a tag of one byte, and the fields of that variant. Tags are part of the disk format.
+macro_rules! variants {
+    ($kind:ty: $($tag:literal => $variant:ident $(($($field:ident),+))?),+) => {
+        impl<'a> $crate::billing::encoding::Field<'a> for $kind {
+            fn put(&self, out: &mut Vec<u8>) {
+                match self {
+                    $(Self::$variant $(($($field),+))? => {
+                        out.push($tag);
+                        $($($crate::billing::encoding::Field::put($field, out);)+)?
+                    })+
+                }
+            }
+
+            fn take(bytes: &mut &'a [u8]) -> Option<Self> {
+                match *bytes.split_off_first()? {
+                    $($tag => {
+                        $($(let $field = $crate::billing::encoding::Field::take(bytes)?;)+)?
+                        Some(Self::$variant $(($($field),+))?)
+                    })+
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+pub(super) use variants;
 
 /// Encodes an enum as its discriminant, in one byte.
 macro_rules! numbered {

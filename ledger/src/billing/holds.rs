@@ -5,7 +5,7 @@ use crate::{AccountId, Transfer, TransferFlags};
 
 /// The code of the account that a ledger's freezes and closures debit. It is created closed and stays at zero.
 pub const CLOSURE_ACCOUNT_CODE: u16 = 60_021;
-/// The code of a closing hold that freezes an account.
+/// The code of the transfers that begin and end a freeze. Below feature level 5, a freeze is a closing hold.
 pub const FREEZE_CODE: u16 = 60_021;
 /// The code of a closing hold that closes an account, and of the transfer that empties it first.
 pub const CLOSE_CODE: u16 = 60_022;
@@ -13,10 +13,10 @@ pub const CLOSE_CODE: u16 = 60_022;
 /// Who may end a hold. It is written with the hold and never changes; nodes enforce it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HoldControl<'a> {
-    /// The principal that placed a closing hold; `None` for a hold that its payee controls.
-    pub closed_by: Option<&'a str>,
+    /// The principal that placed a closing hold, or a plain hold on a wallet; `None` for a hold that its payee controls.
+    pub placed_by: Option<&'a str>,
 }
-layout!(HoldControl<'a>: closed_by);
+layout!(HoldControl<'a>: placed_by);
 
 /// The accounts that a hold closes.
 pub fn closed_accounts(hold: &Transfer) -> impl Iterator<Item = AccountId> {
@@ -31,4 +31,9 @@ pub fn closed_accounts(hold: &Transfer) -> impl Iterator<Item = AccountId> {
 /// Whether a hold closes an account.
 pub fn is_closing(hold: &Transfer) -> bool {
     closed_accounts(hold).next().is_some()
+}
+
+/// Whether a transfer only marks the beginning or end of a freeze in an account's history.
+pub fn marks_freeze(transfer: &Transfer) -> bool {
+    transfer.code == FREEZE_CODE && transfer.amount == 0
 }

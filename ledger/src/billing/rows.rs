@@ -2,12 +2,14 @@
 
 use super::encoding::{Field, layout};
 use super::wallet::{
-    Counted, Decline, Draw, GrantState, Lapse, PostedCredit, SpenderLimits, Sweep, Wallet,
+    Counted, Decline, Draw, GrantState, Lapse, PostedCredit, SpenderLimits, StreamCredit, Sweep,
+    Wallet,
 };
-use super::{NAMESPACE, Name, Notes, Stream};
+use super::{Freeze, LegKind, NAMESPACE, Name, Notes, Stream};
 use crate::event::{Event, EventBody};
 use crate::ids::{AccountId, TransferId};
 use crate::record::RecordKey;
+use crate::transfer::{Transfer, TransferFlags};
 
 /// Names a row. Its key is a tag and, for most, a big-endian id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -59,6 +61,12 @@ pub enum Row<'a> {
     PostedCredit(AccountId, u64, u64),
     /// [`DeclinedPayment`], by its time. An account's rows sort newest first.
     DeclineOf(AccountId, u64),
+    /// [`Freeze`].
+    Freeze(AccountId),
+    /// The credit in the escrow of the stream with this id.
+    StreamCredit(u128),
+    /// The principal that opened the stream with this id, as text.
+    StreamOpener(u128),
 }
 
 impl Row<'_> {
@@ -89,6 +97,9 @@ impl Row<'_> {
                 &(!time).to_be_bytes(),
             ]),
             Self::DeclineOf(id, time) => key(&[b"z", &id.0.to_be_bytes(), &(!time).to_be_bytes()]),
+            Self::Freeze(id) => key(&[b"b", &id.0.to_be_bytes()]),
+            Self::StreamCredit(id) => key(&[b"i", &id.to_be_bytes()]),
+            Self::StreamOpener(id) => key(&[b"j", &id.to_be_bytes()]),
             Self::Swept => key(&[b"y"]),
             Self::Notice(id) => key(&[b"v", &id.0.to_be_bytes()]),
             Self::Setup => key(&[b"s"]),
@@ -128,6 +139,9 @@ impl Row<'_> {
                 Some(b'h') => super::HoldControl::from_bytes(value).is_some(),
                 Some(b'f') => Stream::from_bytes(value).is_some(),
                 Some(b'g') => super::StreamReceipt::from_bytes(value).is_some(),
+                Some(b'b') => Freeze::from_bytes(value).is_some(),
+                Some(b'i') => StreamCredit::from_bytes(value).is_some(),
+                Some(b'j') => str::from_utf8(value).is_ok(),
                 _ => false,
             }
     }
@@ -190,8 +204,41 @@ pub struct TransactionDetails<'a> {
     pub refunds: Vec<Option<u128>>,
     /// Description and metadata.
     pub notes: Notes<'a>,
+    /// For each leg, what it was booked as. Empty for an import, an edge payment, and below feature level 5.
+    pub kinds: Vec<LegKind>,
 }
-layout!(TransactionDetails<'a>, usually 192: fingerprint, principal, key, refunds, notes);
+layout!(TransactionDetails<'a>, usually 192: fingerprint, principal, key, refunds, notes; kinds);
+
+impl TransactionDetails<'_> {
+    /// What the transfer at this position was booked as. Without a stored kind, its flags tell.
+    pub fn kind(&self, position: usize, transfer: &Transfer) -> LegKind {
+        match (self.kinds.get(position), transfer.flags) {
+            (Some(kind), _) => *kind,
+            (_, flags) if flags.contains(TransferFlags::PENDING) => LegKind::Hold,
+            (_, flags) if flags.contains(TransferFlags::POST_PENDING_TRANSFER) => LegKind::Capture,
+            (_, flags) if flags.contains(TransferFlags::VOID_PENDING_TRANSFER) => LegKind::Void,
+            _ if matches!(self.refunds.get(position), Some(Some(_))) => LegKind::Refund,
+            _ => LegKind::Pay,
+        }
+    }
+
+    /// The positions of the shares of the transfer at this position.
+    pub fn shares(&self, position: usize) -> std::ops::Range<usize> {
+        let later = self.kinds.iter().skip(position + 1);
+        let count = later.take_while(|kind| **kind == LegKind::Share).count();
+        match self.kinds.get(position) {
+            Some(LegKind::Share) => 0..0,
+            _ => position + 1..position + 1 + count,
+        }
+    }
+
+    /// The position of the transfer that collected the share at this position.
+    pub fn collector(&self, position: usize) -> Option<usize> {
+        let earlier = self.kinds.get(..=position)?;
+        let found = earlier.iter().rposition(|kind| *kind != LegKind::Share);
+        found.filter(|collector| *collector != position)
+    }
+}
 
 /// The first result of a key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

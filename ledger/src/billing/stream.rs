@@ -158,10 +158,20 @@ pub struct Stream {
     pub paid: u128,
     /// Transferred back to the payer.
     pub refunded: u128,
+    /// ns. How long its payer had been frozen in all at `as_of`.
+    pub frozen_ns: u64,
 }
-layout!(Stream: payer, payee, ledger, state, rate, as_of, earned, remainder, funded, deposit_max, paid, refunded);
+layout!(Stream: payer, payee, ledger, state, rate, as_of, earned, remainder, funded, deposit_max, paid, refunded; frozen_ns);
 
 impl Stream {
+    /// The stream at a later time, without accrual for the time that its payer was frozen.
+    #[must_use]
+    pub fn under(mut self, freeze: &super::Freeze, now: u64) -> Self {
+        let frozen_ns = freeze.total_ns(now).max(self.frozen_ns);
+        self.as_of += frozen_ns - self.frozen_ns;
+        Self { frozen_ns, ..self }.at(now)
+    }
+
     /// The stream at a later time. Nothing is rounded away, so intermediate steps do not change the result.
     #[must_use]
     pub fn at(mut self, now: u64) -> Self {

@@ -63,7 +63,8 @@ fn linked(section: &Section<'_>) -> Vec<bool> {
 }
 
 fn first_items(request: &Request<'_>, count: usize) -> Result<Vec<u8>, EntryError> {
-    let mut builder = RequestBuilder::new(request.principal());
+    let funded_only: Vec<_> = request.funded_only().collect();
+    let mut builder = RequestBuilder::new(request.principal()).funded_only(&funded_only);
     let mut left = count;
     for section in request.sections() {
         if left == 0 {

@@ -2,6 +2,7 @@
 
 use crate::account::Account;
 use crate::bytes::{get_u16, get_u32, put};
+use crate::ids::AccountId;
 use crate::ledger::Ledger;
 use crate::record::RecordItem;
 use crate::setting::Setting;
@@ -12,14 +13,17 @@ use super::{
     REQUEST_SECTIONS_MAX, SECTION_HEADER_BYTES, Section, SectionKind,
 };
 
-/// The only request flag: its one section of record items holds billing commands.
+/// A request flag: its one section of record items holds billing commands.
 const BILLING: u8 = 1;
+/// A request flag from feature level 5: a count and the ids of [`Request::funded_only`] follow the principal.
+const FUNDED_ONLY: u8 = 2;
 
 /// A checked request, borrowed from its bytes.
 #[derive(Clone, Copy, Debug)]
 pub struct Request<'a> {
     bytes: &'a [u8],
     principal: &'a [u8],
+    funded_only: &'a [[u8; 16]],
     section_count: usize,
     sections: &'a [u8],
     item_count: usize,
@@ -91,7 +95,7 @@ impl<'a> Request<'a> {
         if whole > REQUEST_BYTES_MAX {
             return Err(EntryError::RequestTooLarge);
         }
-        if get_u16(header, 4) > u16::from(BILLING) {
+        if get_u16(header, 4) > u16::from(BILLING | FUNDED_ONLY) {
             return Err(EntryError::ReservedNotZero);
         }
         let body_length = whole
@@ -100,12 +104,19 @@ impl<'a> Request<'a> {
         let (body, behind) = rest
             .split_at_checked(body_length)
             .ok_or(EntryError::Truncated)?;
-        let (principal, sections) = body
+        let (principal, mut sections) = body
             .split_at_checked(usize::from(header[6]))
             .ok_or(EntryError::Truncated)?;
+        let mut funded_only: &[u8] = &[];
+        if header[4] & FUNDED_ONLY != 0 {
+            let count = sections.split_off(..2).ok_or(EntryError::Truncated)?;
+            let length = 16 * usize::from(get_u16(count, 0));
+            funded_only = sections.split_off(..length).ok_or(EntryError::Truncated)?;
+        }
         let request = Self {
             bytes: &bytes[..whole],
             principal,
+            funded_only: funded_only.as_chunks().0,
             section_count: usize::from(header[7]),
             sections,
             item_count: 0,
@@ -121,12 +132,18 @@ impl<'a> Request<'a> {
 
     /// Whether it holds [`crate::billing::commands`].
     pub const fn is_billing(&self) -> bool {
-        self.bytes[4] == BILLING
+        self.bytes[4] & BILLING != 0
     }
 
     /// Who asked: opaque here.
     pub const fn principal(&self) -> &'a [u8] {
         self.principal
+    }
+
+    /// The accounts that this request must not take below zero, although their flags would allow it.
+    pub fn funded_only(&self) -> impl Iterator<Item = AccountId> + use<'a> {
+        let ids = self.funded_only.iter();
+        ids.map(|id| AccountId(u128::from_le_bytes(*id)))
     }
 
     /// Items over all sections.
@@ -181,6 +198,20 @@ impl RequestBuilder {
             sections: 0,
             principal: principal.len(),
         }
+    }
+
+    /// Sets [`Request::funded_only`]. Call it at most once, before any section.
+    #[must_use]
+    pub fn funded_only(mut self, accounts: &[AccountId]) -> Self {
+        if !accounts.is_empty() {
+            self.bytes[4] |= FUNDED_ONLY;
+            // What does not fit is far above the limit of items, which `finish` checks.
+            let count = u16::try_from(accounts.len()).unwrap_or(u16::MAX);
+            self.bytes.extend_from_slice(&count.to_le_bytes());
+            self.bytes
+                .extend(accounts.iter().flat_map(|id| id.0.to_le_bytes()));
+        }
+        self
     }
 
     /// Appends a section of items that are encoded already.
@@ -246,7 +277,7 @@ impl RequestBuilder {
     /// Makes it a billing request of `count` items from [`crate::billing::Command::write_to`]. It may have no other section.
     #[must_use]
     pub fn billing(mut self, count: usize, items: &[u8]) -> Self {
-        self.bytes[4] = BILLING;
+        self.bytes[4] |= BILLING;
         self.section(SectionKind::Records, count, items)
     }
 

@@ -1,11 +1,13 @@
-//! Invariants 11 to 13: refund totals, names and escrow balances. They are checked in one pass and in constant memory.
+//! Invariants 11 to 13, 17 and 18: refund totals, names, escrow balances, shares and freezes. They are checked in one pass and in constant memory.
 
 use std::convert::Infallible;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use super::Violation;
 use crate::billing::wallet::{Draw, PostedCredit};
-use crate::billing::{AccountDetails, BillingEvent, NAMESPACE, Refunds, Row, Stream};
+use crate::billing::{
+    AccountDetails, BillingEvent, Freeze, NAMESPACE, Refunds, Row, Stream, TransactionDetails,
+};
 use crate::state::{Seen, View};
 use crate::{
     Account, AccountFlags, AccountId, Event, MemoryState, Record, RecordKey, Transfer, TransferId,
@@ -92,7 +94,7 @@ impl BillingAudit {
         self.wallets.draw(draw, transfer);
     }
 
-    /// Counts the refunds of a transaction.
+    /// Counts the refunds of a transaction, and checks its shares.
     ///
     /// # Errors
     /// When a lookup fails.
@@ -100,6 +102,7 @@ impl BillingAudit {
         let Some(BillingEvent::Transaction(first, details)) = BillingEvent::of(event) else {
             return Ok(());
         };
+        self.shares(first, &details, rows)?;
         for (leg, original) in (0..).zip(details.refunds) {
             let Some(original) = original else { continue };
             let id = TransferId(first.0.wrapping_add(leg));
@@ -113,6 +116,38 @@ impl BillingAudit {
                 .refunds
                 .wrapping_add(weighted)
                 .wrapping_add(stored_hash(id.0, REFUND));
+        }
+        Ok(())
+    }
+
+    fn shares<R: Rows>(
+        &mut self,
+        first: TransferId,
+        details: &TransactionDetails<'_>,
+        rows: &R,
+    ) -> Result<(), R::Error> {
+        let transfer = |position: usize| {
+            let found = rows.find_transfer(TransferId(first.0.wrapping_add(position as u128)))?;
+            Ok(found.unwrap_or_default())
+        };
+        for position in 0..details.kinds.len() {
+            if details.shares(position).is_empty() {
+                continue;
+            }
+            let payment: Transfer = transfer(position)?;
+            let mut kept = Some(payment.amount);
+            for share in details.shares(position) {
+                let share = transfer(share)?;
+                kept = kept
+                    .and_then(|kept| kept.checked_sub(share.amount))
+                    .filter(|_| share.debit_account_id == payment.credit_account_id);
+            }
+            self.expect(kept.is_some(), 17, || {
+                format!(
+                    "the shares of transfer {} exceed what its payee collected",
+                    payment.id
+                )
+            });
         }
         Ok(())
     }
@@ -150,6 +185,14 @@ impl BillingAudit {
             b'n' => {
                 let prefix = key.key().get(..=Row::NAME_BYTES).unwrap_or(key.key());
                 self.names = self.names.wrapping_sub(hash((prefix, value)));
+            }
+            b'b' => {
+                let both = Freeze::from_bytes(value).zip(rows.find_account(AccountId(id))?);
+                let agrees = both
+                    .is_some_and(|(freeze, account)| freeze.since.is_some() == account.is_frozen());
+                self.expect(agrees, 18, || {
+                    format!("account {} differs from its row of freezes", AccountId(id))
+                });
             }
             b'f' => {
                 let both = Stream::from_bytes(value).zip(rows.find_account(AccountId(id))?);

@@ -17,6 +17,8 @@
 //! 14. Granted credit is spent before its expiry, held, left or returned. Refunds give it back as credit.
 //! 15. A wallet's cash is below zero only as far as an overdraft or a debt policy allowed.
 //! 16. No spending limit is exceeded.
+//! 17. The shares of a payment come from its payee, and do not exceed what it collected.
+//! 18. An account is frozen exactly if its row of freezes says so.
 //!
 //! 1 to 5, 7 and 8 follow the accounting model of double entry; their numbers are those of [`crate::Broken`].
 

@@ -54,7 +54,8 @@ impl WalletAudit {
                 self.wallet(AccountId(id), &wallet, &extension, rows)?;
             }
             b'c' => {
-                let GrantState { parked, sale } = GrantState::from_bytes(value).unwrap_or_default();
+                let GrantState { parked, sale, .. } =
+                    GrantState::from_bytes(value).unwrap_or_default();
                 self.refunds = self
                     .refunds
                     .wrapping_sub(weight(&sale.unwrap_or_default().repaid));
@@ -115,7 +116,7 @@ impl WalletAudit {
         let is_prepaid = account
             .flags
             .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS);
-        self.expect(account.reserved == wallet.marks(), 14, || {
+        self.expect(account.reserved == wallet.marks(&account), 14, || {
             format!("account {id} is not marked as its wallet row requires")
         });
         if let Some(ended_held) = extension.ended_held
@@ -170,7 +171,9 @@ impl WalletAudit {
                 format!("transfer {} spent expired credit", transfer.id)
             });
             self.credit = match draw.kind {
-                DrawKind::Granted | DrawKind::Restored => self.credit.wrapping_add(weight(part)),
+                DrawKind::Granted | DrawKind::Restored | DrawKind::Unspent => {
+                    self.credit.wrapping_add(weight(part))
+                }
                 DrawKind::Spent | DrawKind::Held | DrawKind::Returned => {
                     self.credit.wrapping_sub(weight(part))
                 }

@@ -1,6 +1,7 @@
 //! Creating a transfer: single-phase or pending. The second phase is in `resolve_pending.rs`.
 
 use crate::account::{Account, AccountFlags};
+use crate::billing::Credit;
 use crate::ids::TransferId;
 use crate::pending::{Pending, PendingStatus};
 use crate::planted;
@@ -12,7 +13,7 @@ use super::billing::holds::ignores_limit;
 use super::command::{Command, Scope, TimeStatuses, item_timestamp};
 use super::exists::compare_transfer;
 use super::movement_rules::{balanced_amount, check_accounts, check_amount, check_fields};
-use super::policy::{LegResult, Policy, Time};
+use super::policy::{Funds, LegResult, Policy, Time};
 use super::resolve_pending::resolve_pending;
 use super::{Broken, Overlay, Seen, View};
 
@@ -43,6 +44,7 @@ impl Command for Transfer {
             carry: scope.carry.as_deref(),
             ..Policy::default()
         };
+        policy.wallet.credit = Credit::Named;
         if let Some(step) = &mut scope.step {
             policy = step.policy(overlay, self, policy)?;
         }
@@ -154,12 +156,27 @@ fn move_amount<V: View>(
     let Some(credit_slot) = overlay.find_account(item.credit_account_id) else {
         return Ok(Status::CreditAccountNotFound.into());
     };
+    let bounded;
+    let policy = match policy
+        .funds
+        .of_debit(overlay, item, [debit_slot, credit_slot])
+    {
+        Funds::Own => {
+            bounded = Policy {
+                funds: Funds::Own,
+                ..*policy
+            };
+            &bounded
+        }
+        _ => policy,
+    };
     let debit = overlay.account(debit_slot);
     let credit = overlay.account(credit_slot);
     if let Err(status) = check_accounts(item, debit, credit, overlay, policy, timestamp) {
         return Ok(status.into());
     }
-    let (amount, result) = if debit.has_wallet() || credit.has_wallet() || policy.wallet.always {
+    let has_wallet_rules = debit.has_wallet() || credit.has_wallet() || policy.wallet.always;
+    let (amount, result) = if has_wallet_rules || policy.funds == Funds::Own {
         match super::wallet::debit::admit(
             overlay,
             item,
@@ -227,6 +244,19 @@ fn move_amount<V: View>(
         })?;
     }
     Ok(result)
+}
+
+/// Adds an admitted amount to the posted balances.
+pub(super) fn post_amount<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    policy: &Policy<'_>,
+    [debit_slot, credit_slot]: [usize; 2],
+    amount: u128,
+) -> Result<(), Broken> {
+    let (mut debit, mut credit) = (*overlay.account(debit_slot), *overlay.account(credit_slot));
+    debit.debits_posted = sum(debit.debits_posted, amount, &debit)?;
+    credit.credits_posted = sum(credit.credits_posted, amount, &credit)?;
+    change_accounts(overlay, policy, (debit_slot, debit), (credit_slot, credit))
 }
 
 /// A balance plus an amount that was checked to fit.

@@ -6,9 +6,8 @@ use super::billing::record;
 use super::create_transfer::create_transfer;
 use super::policy::{Access, LegResult, Policy};
 use super::{Broken, Overlay, View, wallet};
-use crate::billing::Row;
-use crate::billing::TransactionDetails;
 use crate::billing::wallet::SUSPENSE_CODE;
+use crate::billing::{Credit, Row, TransactionDetails};
 use crate::edge::{Directive, has_reservation_mark, is_keyed};
 use crate::{EventBody, Transfer, TransferFlags, TransferId};
 
@@ -55,11 +54,15 @@ impl Settlement {
             .filter(|_| is_payment || is_hold);
         policy.keeps_id = is_payment;
         policy.wallet.counts_now = is_payment;
-        policy.wallet.spends_credit = is_payment
-            && details
-                .as_deref()
-                .and_then(TransactionDetails::from_bytes)
-                .is_some_and(|details| is_keyed(details.fingerprint));
+        let has_key = details
+            .as_deref()
+            .and_then(TransactionDetails::from_bytes)
+            .is_some_and(|details| is_keyed(details.fingerprint));
+        policy.wallet.credit = match (is_payment, has_key) {
+            (true, true) => Credit::Any,
+            (true, false) => Credit::Named,
+            (false, _) => Credit::None,
+        };
         if is_hold && item.code == SUSPENSE_CODE && self.void.is_some() {
             // The funds stay in the frozen account.
             policy.debit_access = Access::ExceptServices;

@@ -26,8 +26,8 @@ impl Due {
         let mut now = first_timestamp(entry, clock);
         let mut limit = PULSE_EXPIRIES_MAX;
         for request in entry.requests() {
-            limit += reads::legs(&request)
-                .filter(|leg| leg.transfer.flags.resolves_pending())
+            limit += reads::transfers(&request)
+                .filter(|transfer| transfer.flags.resolves_pending())
                 .count();
             for section in request.sections() {
                 if section.kind() == SectionKind::Pulse {
@@ -125,6 +125,10 @@ pub fn round_one(entry: &EntryReader<'_>, clock: &Clock) -> Keys {
                 .extend(section.ledgers().map(|ledger| ledger.ledger));
             for item in section.records() {
                 keys.records.extend(item.record_key());
+                if let Some(payer) = crate::custody::guarded(&item) {
+                    keys.accounts.push(payer);
+                    keys.settings.push(crate::SETTING_FEATURE_LEVEL);
+                }
                 if keys.namespaces.last() != Some(&item.namespace) {
                     keys.namespaces.push(item.namespace);
                 }
@@ -176,7 +180,7 @@ pub fn round_two(entry: &EntryReader<'_>, view: &impl View) -> Keys {
         for section in request.sections() {
             section.transfers().for_each(|it| add(&it));
         }
-        reads::legs(&request).for_each(|leg| add(&leg.transfer));
+        reads::transfers(&request).for_each(|transfer| add(&transfer));
     }
     keys.records.extend(overdrafts.rows(view));
     if has_pulse && let Some(due) = Due::of(entry, &view.clock()) {

@@ -20,8 +20,10 @@ mod custody;
 mod edge;
 mod exists;
 mod keys;
+mod legacy;
 mod movement_rules;
 mod overlay;
+mod payment;
 mod policy;
 mod pulse;
 mod register_ledger;
@@ -106,11 +108,12 @@ impl Applier {
         for request in entry.requests() {
             let sequence = overlay.clock.sequence;
             let principal = str::from_utf8(request.principal()).unwrap_or_default();
+            overlay.funded_only = request.funded_only().collect();
             results.push(match request.is_billing() {
                 true => billing::apply(&mut overlay, &request, principal)?,
                 false => Walk::new(&mut overlay, principal, due).request(&request)?,
             });
-            billing::holds::record_closers(&mut overlay, sequence, principal);
+            billing::holds::record_placers(&mut overlay, sequence, principal, request.is_billing());
         }
         if entry.item_count() == 0 {
             overlay.clock.timestamp = before.timestamp;

@@ -7,7 +7,7 @@ use crate::status::CreateTransferStatus as Status;
 use crate::transfer::{Transfer, TransferFlags};
 use crate::{NS_PER_S, TIMESTAMP_MAX};
 
-use super::policy::{Policy, Time};
+use super::policy::{Access, Policy, Time};
 use super::{Overlay, View};
 
 #[inline]
@@ -76,6 +76,10 @@ pub(super) fn check_accounts<V: View>(
         if item.timeout != 0 {
             return Err(Status::ImportedEventTimeoutMustBeZero);
         }
+    }
+    // The post of an earlier hold does not come here.
+    if debit.is_frozen() && matches!(policy.debit_access, Access::Open) {
+        return Err(Status::DebitAccountAlreadyClosed);
     }
     check_access(debit, credit, policy)
 }

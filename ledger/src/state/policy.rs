@@ -5,10 +5,12 @@
 
 use super::wallet::holds::Carry;
 use super::wallet::sales::Reclaim;
-use crate::billing::STREAM_CODE;
+use super::{Overlay, View};
 use crate::billing::wallet::{Exceeded, SERVICE_CODES_FROM};
+use crate::billing::{Credit, PAYMENTS_FEATURE_LEVEL, STREAM_CODE};
+use crate::custody::{TRANSIT_CODE, owner};
 use crate::status::CreateTransferStatus as Status;
-use crate::{Account, AccountFlags, TransferId};
+use crate::{Account, AccountFlags, AccountId, Transfer, TransferId};
 
 /// The terms of one leg. The default has no exemption and spends no credit.
 #[derive(Clone, Copy, Default)]
@@ -76,7 +78,11 @@ pub(super) enum Funds {
     Available,
     /// The leg renews a voided hold, so the account may again be this far below zero.
     Renewed { overdrawn: u128 },
-    /// Nothing has to. Only level 3 renews holds like this, even after another leg has spent their funds.
+    /// Its balance, although it has no `debits_must_not_exceed_credits`.
+    Own,
+    /// Nothing may, because the account is frozen.
+    Frozen,
+    /// Nothing has to: the leg passes on money that has just arrived, or moves none. Level 3 also renews holds like this.
     Unchecked,
     /// The wallet records what it cannot pay as debt.
     Debt,
@@ -85,10 +91,34 @@ pub(super) enum Funds {
 }
 
 impl Funds {
+    /// Only real money leaves: neither a payout nor a role that merely reaches an account may take it below zero.
+    #[inline]
+    pub(super) fn of_debit<V: View>(
+        self,
+        overlay: &mut Overlay<'_, V>,
+        item: &Transfer,
+        [debit, credit]: [usize; 2],
+    ) -> Self {
+        let pays_out = overlay.account(credit).code == TRANSIT_CODE;
+        if !pays_out && overlay.funded_only.is_empty() {
+            return self;
+        }
+        let payer = *overlay.account(debit);
+        let is_bounded = self == Self::Available
+            && !payer
+                .flags
+                .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
+            && (overlay.funded_only.contains(&payer.id)
+                || (pays_out && owner(item).is_some() && payer.code < SERVICE_CODES_FROM))
+            && overlay.has_level(PAYMENTS_FEATURE_LEVEL);
+        if is_bounded { Self::Own } else { self }
+    }
+
     /// How far below zero the account may go without recording debt.
     pub(super) fn overdraft(self, account_limit: impl FnOnce() -> u128) -> u128 {
         match self {
-            Self::Available | Self::Debt => account_limit(),
+            Self::Available | Self::Debt | Self::Frozen => account_limit(),
+            Self::Own => 0,
             Self::Renewed { overdrawn } => overdrawn.max(account_limit()),
             Self::Unchecked | Self::ReturnedCredit => u128::MAX,
         }
@@ -102,7 +132,9 @@ pub(super) struct WalletTerms<'a> {
     pub(super) always: bool,
     /// The transaction's label.
     pub(super) spender: &'a str,
-    pub(super) spends_credit: bool,
+    pub(super) credit: Credit,
+    /// The account that the money is for, if the leg only moves it to a stream's escrow.
+    pub(super) beneficiary: Option<AccountId>,
     /// The caller ruled out credit, which a hold passes on to its settlement.
     pub(super) cash_only: bool,
     /// The leg moves what funds and limits allow, up to its amount.
@@ -143,6 +175,8 @@ pub(super) struct LegResult {
     pub(super) reclaim: Option<Box<Reclaim>>,
     /// The spending limit that declined it.
     pub(super) exceeded: Option<Box<Exceeded>>,
+    /// Credit that it could not use would have covered it.
+    pub(super) lacks_usable_credit: bool,
     /// The hold that it ended, or the rest of the one that it continued.
     pub(super) carry: Option<Box<Carry>>,
 }

@@ -12,6 +12,7 @@ use crate::transfer::{Transfer, TransferFlags};
 use super::create_transfer::{change_accounts, sum};
 use super::movement_rules::{check_access, check_imported_timestamp};
 use super::policy::{LegResult, Policy};
+use super::wallet::holds::Carry;
 use super::{Broken, Overlay, View};
 
 /// A post or void with an id not seen before. `timestamp` is what it would be stored with, `now` its tick of the
@@ -32,18 +33,10 @@ pub(super) fn resolve_pending<V: View>(
             ..LegResult::default()
         });
     }
-    let Some(pending_slot) = overlay.find_pending(item.pending_id) else {
-        let known = matches!(
-            overlay.seen(item.pending_id),
-            Some(super::Seen::Applied { .. })
-        );
-        return Ok(LegResult::from(if known {
-            Status::PendingTransferNotPending
-        } else {
-            Status::PendingTransferNotFound
-        }));
+    let (pending_slot, pending) = match find_hold(overlay, item.pending_id) {
+        Ok(found) => found,
+        Err(status) => return Ok(status.into()),
     };
-    let pending = *overlay.pending(pending_slot);
     let meant = inherit(item, &pending.transfer);
     // A settlement takes funds that are still reserved, even if the hold is due.
     let judged_at = if policy.settles.is_some() { 0 } else { now };
@@ -83,31 +76,59 @@ pub(super) fn resolve_pending<V: View>(
     }
 
     // The line of no return: from here on the transfer is created.
-    let end = if posts {
-        PendingStatus::Posted
-    } else {
-        PendingStatus::Voided
-    };
-    let (mut debit, mut credit) = release(overlay, &pending, pending_slot, end)?;
-    if posts {
-        debit.debits_posted = sum(debit.debits_posted, meant.amount, &debit)?;
-        credit.credits_posted = sum(credit.credits_posted, meant.amount, &credit)?;
-    }
-    change_accounts(overlay, policy, (debit_slot, debit), (credit_slot, credit))?;
     let transfer = Transfer { timestamp, ..meant };
+    let carry = end_hold(overlay, &pending, pending_slot, &transfer, policy, now)?;
     overlay.add_transfer(transfer, debit_slot, credit_slot)?;
-    let carry = super::wallet::holds::release(
-        overlay,
-        &pending.transfer,
-        Some(&transfer),
-        policy,
-        [debit_slot, credit_slot],
-        now,
-    );
     Ok(LegResult {
         carry,
         ..LegResult::default()
     })
+}
+
+/// The hold with this id, open or not, and its slot.
+pub(super) fn find_hold<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    id: TransferId,
+) -> Result<(usize, Pending), Status> {
+    match overlay.find_pending(id) {
+        Some(slot) => Ok((slot, *overlay.pending(slot))),
+        None if matches!(overlay.seen(id), Some(super::Seen::Applied { .. })) => {
+            Err(Status::PendingTransferNotPending)
+        }
+        None => Err(Status::PendingTransferNotFound),
+    }
+}
+
+/// Posts or voids an open hold, as `end` says. The caller adds the transfer. Returns what the void of a wallet's hold passes on.
+pub(super) fn end_hold<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    pending: &Pending,
+    pending_slot: usize,
+    end: &Transfer,
+    policy: &Policy<'_>,
+    now: u64,
+) -> Result<Option<Box<Carry>>, Broken> {
+    let posts = end.flags.contains(TransferFlags::POST_PENDING_TRANSFER);
+    let status = if posts {
+        PendingStatus::Posted
+    } else {
+        PendingStatus::Voided
+    };
+    let (debit_slot, credit_slot) = find_accounts(overlay, &pending.transfer)?;
+    let (mut debit, mut credit) = release(overlay, pending, pending_slot, status)?;
+    if posts {
+        debit.debits_posted = sum(debit.debits_posted, end.amount, &debit)?;
+        credit.credits_posted = sum(credit.credits_posted, end.amount, &credit)?;
+    }
+    change_accounts(overlay, policy, (debit_slot, debit), (credit_slot, credit))?;
+    Ok(super::wallet::holds::release(
+        overlay,
+        &pending.transfer,
+        Some(end),
+        policy,
+        [debit_slot, credit_slot],
+        now,
+    ))
 }
 
 fn check_fields(item: &Transfer) -> Result<(), Status> {
@@ -164,9 +185,8 @@ pub(super) fn inherit(item: &Transfer, pending: &Transfer) -> Transfer {
     }
 }
 
-/// What of a post or void, after [`inherit`], does not fit its pending transfer.
-fn check_against_pending(meant: &Transfer, pending: &Pending, now: u64) -> Result<(), Status> {
-    let reserved = &pending.transfer;
+/// Whether a transfer has the accounts, ledger and code of the hold that it ends.
+pub(super) fn check_terms(meant: &Transfer, reserved: &Transfer) -> Result<(), Status> {
     if meant.debit_account_id != reserved.debit_account_id {
         return Err(Status::PendingTransferHasDifferentDebitAccountId);
     }
@@ -179,6 +199,13 @@ fn check_against_pending(meant: &Transfer, pending: &Pending, now: u64) -> Resul
     if meant.code != reserved.code {
         return Err(Status::PendingTransferHasDifferentCode);
     }
+    Ok(())
+}
+
+/// What of a post or void, after [`inherit`], does not fit its pending transfer.
+fn check_against_pending(meant: &Transfer, pending: &Pending, now: u64) -> Result<(), Status> {
+    let reserved = &pending.transfer;
+    check_terms(meant, reserved)?;
     if meant.amount > reserved.amount && !planted("post-over-pending") {
         return Err(Status::ExceedsPendingTransferAmount);
     }

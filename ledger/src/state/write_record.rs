@@ -35,6 +35,17 @@ impl Command for RecordItem<'_> {
             scope.settlement.get_or_insert_default().add(directive);
             return Ok(Status::Written.at(now));
         }
+        if let Some(payer) = crate::custody::guarded(self)
+            && overlay.has_level(crate::billing::PAYMENTS_FEATURE_LEVEL)
+        {
+            let slot = super::wallet::find(overlay, payer);
+            return Ok(
+                match slot.is_some_and(|slot| overlay.account(slot).is_frozen()) {
+                    true => Status::AccountFrozen.at(now),
+                    false => Status::Written.at(now),
+                },
+            );
+        }
         let key = match check(self) {
             Ok(key) => key,
             Err(status) => return Ok(status.at(now)),

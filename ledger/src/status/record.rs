@@ -35,5 +35,7 @@ statuses! {
         VersionMismatch = 14, "version_mismatch";
         /// The namespace would pass its rows or its bytes.
         NamespaceFull = 15, "namespace_full";
+        /// The item guards a payout's step, and the payer is frozen.
+        AccountFrozen = 16, "account_frozen";
     }
 }

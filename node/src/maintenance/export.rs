@@ -70,7 +70,17 @@ fn request(request: Request<'_>) -> Value {
 
 fn command(decoded: Decoded<'_>) -> Value {
     match decoded.command {
-        Some(Command::Transaction(transaction)) => json!({
+        Some(Command::Transaction(transaction)) => {
+            let mut legs = Vec::new();
+            transaction.plan(|planned| legs.push(transfer(planned.transfer)));
+            json!({
+                "key": transaction.key,
+                "description": transaction.notes.description,
+                "metadata": transaction.notes.metadata,
+                "legs": legs,
+            })
+        }
+        Some(Command::Legacy(transaction)) => json!({
             "key": transaction.key,
             "description": transaction.notes.description,
             "metadata": transaction.notes.metadata,

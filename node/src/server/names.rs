@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use farthing_ledger::AccountId;
+use farthing_ledger::{Account, AccountFlags, AccountId};
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
 
@@ -19,6 +19,19 @@ const ENTRY_BYTES: u64 = 96;
 pub(super) struct Named {
     pub(super) id: AccountId,
     pub(super) ledger: u32,
+    is_wallet: bool,
+}
+
+impl From<Account> for Named {
+    fn from(account: Account) -> Self {
+        Self {
+            id: account.id,
+            ledger: account.ledger,
+            is_wallet: account
+                .flags
+                .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS),
+        }
+    }
 }
 
 #[derive(Clone)]
@@ -63,11 +76,13 @@ impl Names {
             .map(|id| reader.account(id))
             .transpose()?
             .flatten();
-        let named = account.map(|account| Named {
-            id: account.id,
-            ledger: account.ledger,
-        });
+        let named = account.map(Named::from);
         Ok(named.inspect(|named| self.accounts.insert(name.into(), *named)))
+    }
+
+    /// Whether the cache has this name as that of a wallet.
+    pub(super) fn is_known_wallet(&self, name: &str) -> bool {
+        self.accounts.get(name).is_some_and(|named| named.is_wallet)
     }
 
     /// An account's name on this node now; empty without one. A failed read gives `None` and sets `has_failed`.

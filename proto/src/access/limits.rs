@@ -81,7 +81,7 @@ impl Limits {
 }
 
 impl Grant {
-    fn moves_money(&self) -> bool {
+    pub(super) fn moves_money(&self) -> bool {
         self.gives(Verb::Transfer)
             || self.request_payouts
             || self.manage_wallets

@@ -1,8 +1,8 @@
-//! The options that change a wallet, and the events that they cause.
+//! The commands that change a wallet, and the events that they cause.
 
 use super::{Alert, Grant, Limit, Part, Period, Schedule};
 use crate::billing::NAMESPACE;
-use crate::billing::encoding::{Field, layout};
+use crate::billing::encoding::{Field, layout, variants};
 use crate::{AccountId, Event, EventBody};
 
 /// The terms of a grant.
@@ -66,6 +66,30 @@ pub struct LimitChange {
     pub schedule: Option<Schedule>,
 }
 layout!(LimitChange: period, amount, schedule);
+
+/// Changes a limit or the alert of an account. One item.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct UpdateWallet<'a> {
+    /// Derived from its idempotency key, as that of any update.
+    pub id: u128,
+    /// Hash of its content.
+    pub fingerprint: u128,
+    /// The wallet.
+    pub account: AccountId,
+    /// What to change.
+    pub setting: WalletSetting<'a>,
+}
+layout!(UpdateWallet<'a>, usually 128: id, fingerprint, account, setting);
+
+/// What an [`UpdateWallet`] changes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum WalletSetting<'a> {
+    /// A limit of this spender, or of the account if that is empty.
+    Limit(&'a str, LimitChange),
+    /// The low-balance alert.
+    Alert(Alert),
+}
+variants!(WalletSetting<'a>: 1 => Limit(spender, change), 2 => Alert(alert));
 
 /// A wallet's event. It follows the transfers that caused it, and is stored only as an event.
 #[derive(Clone, PartialEq, Eq, Debug)]

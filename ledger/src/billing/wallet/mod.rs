@@ -5,14 +5,16 @@
 
 mod changes;
 mod limit;
+mod payees;
 mod posted;
 mod rows;
 
-pub use changes::{LimitChange, NewGrant, Notice, Sweep};
+pub use changes::{LimitChange, NewGrant, Notice, Sweep, UpdateWallet, WalletSetting};
 pub use limit::{Exceeded, Limit, Period, Schedule, SpenderLimits};
+pub use payees::{LISTED_PAYEES, PAYEES_MAX, Payee};
 pub use posted::PostedCredit;
-pub(crate) use rows::{Counted, CountedDebit, GrantState, Sale};
-pub use rows::{Decline, Draw, DrawKind, Lapse, Part};
+pub use rows::{Cause, Decline, Draw, DrawKind, Lapse, Part};
+pub(crate) use rows::{Counted, CountedDebit, GrantState, Sale, StreamCredit};
 
 use super::encoding::layout;
 use crate::{Account, AccountId, Transfer};
@@ -37,6 +39,9 @@ pub const NEVER: u64 = u64::MAX;
 const WALLET_MARK: u32 = 1;
 const ALERT_MARK: u32 = 2;
 const SPENDERS_MARK: u32 = 4;
+const LISTED_PAYEES_MARK: u32 = 8;
+/// The only mark that an account without a wallet row can have.
+pub(crate) const FROZEN_MARK: u32 = 16;
 
 /// Whether `text` is a valid spender label.
 pub fn is_spender(text: &str) -> bool {
@@ -62,7 +67,7 @@ impl Account {
     /// Whether this stored account has a [`Wallet`] row. The mark is in `reserved`, so that other accounts need no read.
     #[inline]
     pub fn has_wallet(&self) -> bool {
-        self.reserved != 0
+        self.reserved & !FROZEN_MARK != 0
     }
 
     /// Whether its wallet has an alert. Without one, an incoming payment does not read the row.
@@ -72,6 +77,10 @@ impl Account {
 
     pub(crate) fn has_spenders(&self) -> bool {
         self.reserved & SPENDERS_MARK != 0
+    }
+
+    pub(crate) fn has_listed_payees(&self) -> bool {
+        self.reserved & LISTED_PAYEES_MARK != 0
     }
 }
 
@@ -90,17 +99,15 @@ pub struct Grant {
     pub expires_at: u64,
     /// Lower numbers are spent first.
     pub priority: u8,
-    /// The only account that it may pay.
+    /// The only account that it may pay, or [`LISTED_PAYEES`]. Below feature level 5, `None` allows any.
     pub payee: Option<u128>,
 }
 layout!(Grant: id, amount, remaining, held, expires_at, priority, payee);
 
 impl Grant {
-    /// Whether it may pay this account at `now` (ns).
-    pub(crate) fn may_pay(&self, payee: &Account, now: u64) -> bool {
-        (now < self.expires_at || crate::planted("expired-credit-spent"))
-            && payee.code < SERVICE_CODES_FROM
-            && self.payee.is_none_or(|only| only == payee.id.0)
+    /// Whether its payees are in its own row.
+    pub fn has_listed_payees(&self) -> bool {
+        self.payee == Some(LISTED_PAYEES)
     }
 
     pub(crate) fn is_spent(&self) -> bool {
@@ -164,8 +171,11 @@ layout!(@fields WalletExtension: displaced, alert_ignores_holds, alert_is_new, e
 
 impl Wallet {
     /// The `reserved` field of its account.
-    pub(crate) fn marks(&self) -> u32 {
+    pub(crate) fn marks(&self, account: &Account) -> u32 {
+        let has_listed = self.grants.iter().any(Grant::has_listed_payees);
         WALLET_MARK
+            | (account.reserved & FROZEN_MARK)
+            | if has_listed { LISTED_PAYEES_MARK } else { 0 }
             | if self.alert.is_some() { ALERT_MARK } else { 0 }
             | if self.spender_count > 0 {
                 SPENDERS_MARK

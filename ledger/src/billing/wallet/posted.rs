@@ -38,13 +38,10 @@ impl PostedCredit {
     /// The credit once the account's posted debits have reached this amount, if no later row exists by then.
     #[must_use]
     pub fn after(mut self, debits_posted: u128) -> Self {
-        let mut spent = debits_posted.saturating_sub(self.debits_posted);
-        self.parts.retain_mut(|part| {
-            let taken = part.amount.min(spent);
-            spent -= taken;
-            part.amount -= taken;
-            part.amount > 0
-        });
+        spend(
+            &mut self.parts,
+            debits_posted.saturating_sub(self.debits_posted),
+        );
         Self {
             debits_posted,
             ..self
@@ -83,4 +80,14 @@ impl PostedCredit {
         };
         (sum(true), sum(false).saturating_add(self.ended))
     }
+}
+
+/// Takes an amount from these parts in order, and removes those that it uses up.
+pub(super) fn spend(parts: &mut Vec<Part>, mut amount: u128) {
+    parts.retain_mut(|part| {
+        let taken = part.amount.min(amount);
+        amount -= taken;
+        part.amount -= taken;
+        part.amount > 0
+    });
 }

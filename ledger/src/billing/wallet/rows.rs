@@ -1,6 +1,6 @@
 //! What transfers did with credit, and the queue of credit to return.
 
-use super::{Exceeded, Grant};
+use super::{Exceeded, Grant, Payee};
 use crate::billing::Outcome;
 use crate::billing::encoding::{Field, layout, numbered};
 
@@ -32,8 +32,10 @@ pub enum DrawKind {
     Granted = 5,
     /// They left the wallet unspent: by expiry, revocation or a refund of their grant.
     Returned = 6,
+    /// A closed stream gave them back.
+    Unspent = 7,
 }
-numbered!(DrawKind: Spent, Held, Released, Restored, Granted, Returned);
+numbered!(DrawKind: Spent, Held, Released, Restored, Granted, Returned, Unspent);
 
 /// The wallet details of a transfer. A transfer without any has no row.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -76,14 +78,34 @@ pub struct Lapse {
 }
 layout!(Lapse: account, part, is_done);
 
-/// The row of a grant that was sold, or that had to make room for another.
+/// The row of a grant that was sold, that lists its payees, or that had to make room for another.
 #[derive(Default)]
 pub(crate) struct GrantState {
     /// It is fully spent and not in its wallet's row, but has not ended. A refund puts it back.
     pub(crate) parked: Option<Grant>,
     pub(crate) sale: Option<Sale>,
+    /// Empty unless the grant has [`super::LISTED_PAYEES`].
+    pub(crate) payees: Vec<Payee>,
 }
-layout!(GrantState, usually 128: parked, sale);
+layout!(GrantState, usually 128: parked, sale; payees);
+
+/// The credit in a stream's escrow.
+#[derive(Default)]
+pub(crate) struct StreamCredit {
+    /// What the stream had accrued at that point.
+    pub(crate) accrued: u128,
+    /// In spending order.
+    pub(crate) parts: Vec<Part>,
+}
+layout!(StreamCredit, usually 64: accrued, parts);
+
+impl StreamCredit {
+    /// What is left once the stream has accrued this much.
+    pub(crate) fn after(mut self, accrued: u128) -> Self {
+        super::posted::spend(&mut self.parts, accrued.saturating_sub(self.accrued));
+        Self { accrued, ..self }
+    }
+}
 
 /// What a refund of sold credit must know.
 #[derive(Clone, Copy, Default)]
@@ -124,8 +146,39 @@ pub struct Decline {
     pub exceeded: Option<Exceeded>,
     /// Fallbacks and overruns up to the declined leg. The caller did not send them as legs.
     pub added_legs: u8,
+    /// From feature level 5, if the status has several.
+    pub cause: Option<Cause>,
 }
-layout!(Decline: account, sequence, exceeded, added_legs);
+layout!(Decline: account, sequence, exceeded, added_legs; cause);
+
+/// Why a debit was declined.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Cause {
+    /// The account lacked the money.
+    Funds = 1,
+    /// It had enough only with credit that this payment could not use.
+    UnusableCredit = 2,
+    /// A spending limit did not admit it.
+    Limit = 3,
+    /// The account was frozen.
+    Freeze = 4,
+    /// One of its accounts was closed.
+    Closure = 5,
+}
+numbered!(Cause: Funds, UnusableCredit, Limit, Freeze, Closure);
+
+impl Cause {
+    /// Its name in the API.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Funds => "funds",
+            Self::UnusableCredit => "unusable_credit",
+            Self::Limit => "limit",
+            Self::Freeze => "freeze",
+            Self::Closure => "closure",
+        }
+    }
+}
 
 impl Decline {
     /// Decodes the row of an outcome of any feature level; `None` if it is malformed.

@@ -5,15 +5,14 @@ use std::collections::BTreeMap;
 use super::{put, record};
 use crate::account::{Account, AccountFlags};
 use crate::billing::{
-    AccountDetails, BillingStatus as Status, Name, OpenAccount, Options, Outcome, Row,
-    UpdateAccount,
+    AccountDetails, BillingStatus as Status, Name, OpenAccount, Outcome, Row, UpdateAccount,
 };
 use crate::event::EventBody;
 use crate::ids::AccountId;
 use crate::record::Record;
 use crate::state::command::{Command as _, Scope};
 use crate::state::overlay::next;
-use crate::state::{Broken, Overlay, View, wallet};
+use crate::state::{Broken, Overlay, View};
 use crate::status::CreateAccountStatus;
 
 pub(super) fn open<V: View>(
@@ -56,29 +55,26 @@ pub(super) fn open<V: View>(
     Ok(status)
 }
 
+/// Makes a change once for its key, and stores the result.
 pub(super) fn update<V: View>(
     overlay: &mut Overlay<'_, V>,
-    command: &UpdateAccount<'_>,
-    options: &Options,
+    (id, fingerprint): (u128, u128),
     now: u64,
-) -> Result<Status, Broken> {
-    if overlay.record(&Row::Outcome(command.id).key()).is_some() {
-        return Ok(Status::Repeated);
+    change: impl FnOnce(&mut Overlay<'_, V>) -> Result<Status, Broken>,
+) -> Result<u32, Broken> {
+    if overlay.record(&Row::Outcome(id).key()).is_some() {
+        return Ok(Status::Repeated.code());
     }
-    let status = match options.needs_wallets() {
-        true => wallet::settings::change(overlay, AccountId(command.account), options, now)?,
-        false => edit(overlay, command, now)?,
-    };
     let outcome = Outcome {
-        fingerprint: command.fingerprint,
-        status: status.code(),
+        fingerprint,
+        status: change(overlay)?.code(),
         leg: 0,
     };
-    put(overlay, Row::Outcome(command.id), outcome.to_bytes(), now);
-    Ok(status)
+    put(overlay, Row::Outcome(id), outcome.to_bytes(), now);
+    Ok(outcome.status)
 }
 
-fn edit<V: View>(
+pub(super) fn edit<V: View>(
     overlay: &mut Overlay<'_, V>,
     command: &UpdateAccount<'_>,
     now: u64,

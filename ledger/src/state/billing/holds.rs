@@ -1,15 +1,16 @@
-//! The rules of feature level 3 for closing holds and for holds that their payee controls.
+//! Closing holds, and who controls a hold.
 
 use super::put;
+use crate::billing::wallet::SERVICE_CODES_FROM;
 use crate::billing::{
-    BillingStatus, CLOSE_CODE, HoldControl, OPTIONS_FEATURE_LEVEL, Row, is_closing,
+    BillingStatus, CLOSE_CODE, HoldControl, OPTIONS_FEATURE_LEVEL, PAYMENTS_FEATURE_LEVEL, Row,
+    is_closing,
 };
-use crate::state::policy::Access;
 use crate::state::wallet::find;
 use crate::state::{Overlay, View};
-use crate::{AccountFlags, PendingStatus, Transfer, TransferFlags, TransferId};
+use crate::{AccountFlags, Transfer, TransferFlags, TransferId};
 
-pub(super) fn is_enabled<V: View>(overlay: &mut Overlay<'_, V>) -> bool {
+pub(in crate::state) fn is_enabled<V: View>(overlay: &mut Overlay<'_, V>) -> bool {
     overlay.has_level(OPTIONS_FEATURE_LEVEL)
 }
 
@@ -25,65 +26,68 @@ pub(in crate::state) fn ignores_limit<V: View>(
         && is_enabled(overlay)
 }
 
-/// Records who placed the closing holds after sequence `after`.
-pub(in crate::state) fn record_closers<V: View>(
+/// Records who placed the closing holds after sequence `after`, and a client's plain holds on wallets. A transaction has its sender.
+pub(in crate::state) fn record_placers<V: View>(
     overlay: &mut Overlay<'_, V>,
     after: u64,
     principal: &str,
+    is_billing: bool,
 ) {
-    let closing: Vec<Transfer> = overlay.holds_after(after).filter(is_closing).collect();
-    if closing.is_empty() || !is_enabled(overlay) {
+    let is_plain_client = !is_billing && principal.starts_with("client/");
+    let holds: Vec<Transfer> = overlay
+        .holds_after(after)
+        .filter(|hold| is_plain_client || is_closing(hold))
+        .collect();
+    if holds.is_empty() || !is_enabled(overlay) {
         return;
     }
     let control = HoldControl {
-        closed_by: Some(principal),
+        placed_by: Some(principal),
     };
-    for hold in closing {
-        put(
-            overlay,
-            Row::HoldControl(hold.id),
-            control.to_bytes(),
-            hold.timestamp,
-        );
+    for hold in holds {
+        if is_closing(&hold) || is_wallet_hold(overlay, &hold) {
+            put(
+                overlay,
+                Row::HoldControl(hold.id),
+                control.to_bytes(),
+                hold.timestamp,
+            );
+        }
     }
 }
 
+/// The holds of services have their own rules.
+fn is_wallet_hold<V: View>(overlay: &mut Overlay<'_, V>, hold: &Transfer) -> bool {
+    let [payer, payee] = [hold.debit_account_id, hold.credit_account_id].map(|id| {
+        find(overlay, id)
+            .map(|slot| *overlay.account(slot))
+            .unwrap_or_default()
+    });
+    payer
+        .flags
+        .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
+        && payee.code < SERVICE_CODES_FROM
+        && overlay.has_level(PAYMENTS_FEATURE_LEVEL)
+}
+
 /// Records that the payee controls a new hold.
-pub(super) fn give_to_payee<V: View>(overlay: &mut Overlay<'_, V>, hold: TransferId, now: u64) {
-    let control = HoldControl { closed_by: None };
+pub(in crate::state) fn give_to_payee<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    hold: TransferId,
+    now: u64,
+) {
+    let control = HoldControl { placed_by: None };
     put(overlay, Row::HoldControl(hold), control.to_bytes(), now);
 }
 
-fn is_closure(leg: &Transfer) -> bool {
+pub(in crate::state) fn is_closure(leg: &Transfer) -> bool {
     leg.amount == 0
         && leg.flags.without(TransferFlags::LINKED)
             == TransferFlags::PENDING.with(TransferFlags::CLOSING_CREDIT)
 }
 
-/// The access of a leg that asks to debit a closed account. It may do so only if it takes no unreserved funds.
-pub(super) fn debit_access<V: View>(
-    overlay: &mut Overlay<'_, V>,
-    leg: &Transfer,
-    planned_at: u64,
-) -> Result<Access, BillingStatus> {
-    if let Some(status) = obstacle_to_closing(overlay, leg, planned_at) {
-        return Err(status);
-    }
-    let is_capture = leg.flags.contains(TransferFlags::POST_PENDING_TRANSFER)
-        && leg.pending_id != TransferId::ZERO
-        && overlay.find_pending(leg.pending_id).is_some_and(|slot| {
-            let hold = overlay.pending(slot);
-            hold.status == PendingStatus::Pending && !is_closing(&hold.transfer)
-        });
-    Ok(if is_capture || is_closure(leg) {
-        Access::Any
-    } else {
-        Access::Open
-    })
-}
-
 /// A debt is no obstacle, and neither is an incoming hold, which any payer could place.
-fn obstacle_to_closing<V: View>(
+pub(in crate::state) fn obstacle_to_closing<V: View>(
     overlay: &mut Overlay<'_, V>,
     leg: &Transfer,
     planned_at: u64,

@@ -3,7 +3,9 @@
 //! They share their ids with plain transfers, so a row of a file is booked once however it is sent, and by whom.
 
 use super::{declines, record};
-use crate::billing::{BillingStatus, Row, Transaction, TransactionDetails};
+use crate::billing::{
+    Credit, DeclinedPayment, Import, PAYMENTS_FEATURE_LEVEL, Row, TransactionDetails,
+};
 use crate::event::EventBody;
 use crate::state::create_transfer::create_transfer;
 use crate::state::policy::{Policy, Time, WalletTerms};
@@ -12,15 +14,17 @@ use crate::status::CreateTransferStatus as Status;
 use crate::transfer::TransferFlags;
 
 /// Returns the status of the transfer.
-pub(super) fn apply<V: View>(
+pub(in crate::state) fn apply<V: View>(
     overlay: &mut Overlay<'_, V>,
-    mut transaction: Transaction<'_>,
+    Import {
+        transfer,
+        edge_key,
+        notes,
+    }: Import<'_>,
     principal: &str,
     now: u64,
 ) -> Result<u32, Broken> {
-    let Some(transfer) = transaction.imported_transfer() else {
-        return Ok(BillingStatus::Malformed.code());
-    };
+    let id = transfer.id.0;
     let is_backdated = transfer.flags.contains(TransferFlags::IMPORTED);
     // One nanosecond earlier, the details of a transfer at midnight would belong to the day before.
     let time = if is_backdated {
@@ -28,20 +32,21 @@ pub(super) fn apply<V: View>(
     } else {
         now
     };
-    let is_charge = !transaction.key.is_empty();
+    let is_charge = !edge_key.is_empty();
     let details = TransactionDetails {
-        fingerprint: if is_charge { transaction.id } else { 0 },
+        fingerprint: if is_charge { id } else { 0 },
         principal,
-        key: transaction.key,
+        key: edge_key,
         refunds: vec![None],
-        notes: std::mem::take(&mut transaction.notes),
+        notes,
+        kinds: Vec::new(),
     };
 
     overlay.begin_chain();
     overlay.add_event(
         time,
         EventBody::RecordWritten {
-            key: Row::Transaction(transaction.id).key(),
+            key: Row::Transaction(id).key(),
             record: record(details.to_bytes(), time),
         },
     )?;
@@ -53,20 +58,41 @@ pub(super) fn apply<V: View>(
             Time::Clock
         },
         wallet: WalletTerms {
-            spends_credit: is_charge,
+            credit: if is_charge {
+                Credit::Any
+            } else {
+                Credit::Named
+            },
             ..WalletTerms::default()
         },
         ..Policy::default()
     };
-    let status = create_transfer(overlay, &transfer, &policy, now + 1)?.status;
+    let result = create_transfer(overlay, &transfer, &policy, now + 1)?;
+    let status = result.status;
     match status {
         0 => overlay.keep_chain(),
         _ => overlay.undo_chain(),
     }
     // Any other status is that of a repeat or of a malformed transfer.
     if is_charge && Status::from_code(status).is_some_and(Status::is_transient) {
-        let texts = [principal, "", details.notes.description];
-        declines::list(overlay, &transaction, (0, status), texts, now);
+        let listed = DeclinedPayment {
+            principal,
+            key: edge_key,
+            description: details.notes.description,
+            ..declines::entry(id, status, &transfer)
+        };
+        declines::list(overlay, listed, transfer.debit_account_id, now);
+        if overlay.has_level(PAYMENTS_FEATURE_LEVEL) {
+            let outcome = declines::Outcome {
+                id,
+                fingerprint: id,
+                leg: 0,
+                added_legs: 0,
+                payer: transfer.debit_account_id,
+                cause: declines::cause(overlay, &transfer, &result),
+            };
+            declines::store(overlay, &outcome, result, now);
+        }
     }
     Ok(status)
 }

@@ -1,20 +1,19 @@
 //! Applies billing commands. Each is atomic and independent of the others in its request.
 
 mod accounts;
-mod declines;
+pub(super) mod declines;
 pub(super) mod holds;
-mod import;
-mod leg;
+pub(super) mod import;
 pub(super) mod reads;
 mod stream;
-mod transaction;
 
 use std::collections::VecDeque;
 
 use super::overlay::{WARM_TRANSFERS, next};
-use super::{Broken, Overlay, View, wallet};
-use crate::billing::{BillingStatus, Command, Row, Setup, decode};
+use super::{Broken, Overlay, View, legacy, payment, wallet};
+use crate::billing::{BillingStatus, Command, PAYMENTS_FEATURE_LEVEL, Row, Setup, decode};
 use crate::entry::Request;
+use crate::ids::AccountId;
 use crate::record::Record;
 use crate::result::RequestResults;
 
@@ -29,12 +28,7 @@ pub(super) fn apply<V: View>(
     loop {
         if ahead.is_empty() {
             ahead.extend(rest.by_ref().take(WARM_TRANSFERS));
-            overlay.warm(
-                &mut ahead.iter().filter_map(|decoded| match &decoded.command {
-                    Some(Command::Transaction(it)) => it.legs.first().map(|leg| leg.transfer),
-                    _ => None,
-                }),
-            );
+            overlay.warm(&mut ahead.iter().filter_map(reads::first_transfer));
         }
         let Some(decoded) = ahead.pop_front() else {
             break;
@@ -45,33 +39,32 @@ pub(super) fn apply<V: View>(
             results.push(BillingStatus::Ok.at(overlay.clock.timestamp));
         }
         let now = results[first].timestamp;
+        let (options, legs) = (&decoded.options, &mut results[first + 1..]);
         results[first].status = match decoded.command {
             None => BillingStatus::Malformed.code(),
+            Some(command) if command.is_typed() && !overlay.has_level(PAYMENTS_FEATURE_LEVEL) => {
+                BillingStatus::Malformed.code()
+            }
             Some(Command::Setup(secret)) => set_up(overlay, secret, now).code(),
             Some(Command::Open(it)) => accounts::open(overlay, it, now)?,
-            Some(Command::Update(it)) => {
-                accounts::update(overlay, &it, &decoded.options, now)?.code()
+            Some(Command::Update(it)) => accounts::update(
+                overlay,
+                (it.id, it.fingerprint),
+                now,
+                |overlay| match options.needs_wallets() {
+                    true => legacy::change_wallet(overlay, AccountId(it.account), options, now),
+                    false => accounts::edit(overlay, &it, now),
+                },
+            )?,
+            Some(Command::Wallet(it)) => {
+                accounts::update(overlay, (it.id, it.fingerprint), now, |overlay| {
+                    wallet::settings::change(overlay, it.account, it.setting, true, now)
+                })?
             }
-            Some(Command::Stream(it)) => stream::apply(overlay, &it, principal, now)?,
-            Some(Command::Transaction(it)) if decoded.options.imported => {
-                import::apply(overlay, it, principal, now)?
-            }
-            Some(Command::Transaction(transaction)) => {
-                let mut book = |overlay: &mut Overlay<'_, V>, transaction| {
-                    transaction::apply(
-                        overlay,
-                        transaction,
-                        &decoded.options,
-                        principal,
-                        now,
-                        &mut results[first + 1..],
-                    )
-                };
-                match &decoded.options.sweep {
-                    Some(sweep) => wallet::grants::sweep(overlay, transaction, **sweep, now, book)?,
-                    None => book(overlay, transaction)?,
-                }
-            }
+            Some(Command::Stream(it)) => stream::apply(overlay, &it, principal, now, legs)?,
+            Some(Command::Import(it)) => import::apply(overlay, it, principal, now)?,
+            Some(Command::Transaction(it)) => payment::apply(overlay, it, principal, now, legs)?,
+            Some(Command::Legacy(it)) => legacy::apply(overlay, it, options, principal, now, legs)?,
         };
         wallet::finish(overlay)?;
     }

@@ -3,18 +3,20 @@
 use std::collections::BTreeMap;
 
 use crate::account::AccountFlags;
-use crate::billing::{Command, Leg, Name, Row, StreamAction, outlines};
+use crate::billing::{
+    Command, Decoded, Intent, LegKind, Name, Route, Row, StreamAction, Transaction, outlines,
+};
 use crate::entry::Request;
 use crate::ids::{AccountId, TransferId};
 use crate::record::RecordKey;
-use crate::state::{Keys, View};
+use crate::state::{Keys, View, legacy};
 use crate::transfer::Transfer;
 
 /// Round one of a billing request.
 pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
     for decoded in outlines(request) {
-        crate::state::wallet::announce(&decoded, keys);
-        let Some(command) = decoded.command else {
+        legacy::reads::announce(&decoded, keys);
+        let Some(command) = &decoded.command else {
             continue;
         };
         match command {
@@ -35,6 +37,7 @@ pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
                 keys.records.extend([
                     Row::Stream(it.stream).key(),
                     Row::StreamReceipt(it.id).key(),
+                    Row::Freeze(AccountId(it.payer)).key(),
                 ]);
                 if it.action == StreamAction::Open {
                     keys.records.extend(
@@ -46,41 +49,70 @@ pub(in crate::state) fn first(request: &Request<'_>, keys: &mut Keys) {
                     keys.records.push(Row::Account(AccountId(it.payer)).key());
                 }
             }
-            Command::Transaction(it) => {
-                for (
-                    number,
-                    Leg {
-                        transfer,
-                        refund_of,
-                    },
-                ) in (0..).zip(it.legs)
-                {
-                    keys.transfers.push(TransferId(it.id + number));
-                    keys.transfers.extend(refund_of);
-                    if decoded.options.closure_planned_at != 0 {
-                        keys.records
-                            .push(Row::LastStream(transfer.credit_account_id).key());
-                    }
-                    if transfer.timestamp != 0 {
-                        keys.account_times.push(transfer.timestamp);
-                    }
-                    keys.records
-                        .extend(refund_of.map(|id| Row::Refunds(id).key()));
-                    if transfer.flags.resolves_pending() {
-                        keys.transfers.push(transfer.pending_id);
-                        keys.pendings.push(transfer.pending_id);
-                    } else {
-                        keys.accounts
-                            .extend([transfer.debit_account_id, transfer.credit_account_id]);
-                        if ((decoded.options.incurred & decoded.options.settles) >> number) & 1 == 1
-                        {
-                            keys.transfers.push(transfer.pending_id);
-                            keys.pendings.push(transfer.pending_id);
-                        }
-                    }
-                }
+            Command::Wallet(it) => {
+                keys.accounts.push(it.account);
+                keys.settings.push(crate::SETTING_FEATURE_LEVEL);
+                keys.records
+                    .extend([Row::Outcome(it.id), Row::Swept, Row::Overdrafts].map(Row::key));
             }
+            Command::Import(it) => transfer(it.transfer.id, &it.transfer, None, keys),
+            Command::Transaction(it) => transaction(it, keys),
+            Command::Legacy(it) => legacy::reads::transaction(it, &decoded.options, keys),
         }
+    }
+}
+
+fn transaction(transaction: &Transaction<'_>, keys: &mut Keys) {
+    if transaction.needs_wallets() {
+        keys.records.push(Row::Swept.key());
+    }
+    let mut number = 0;
+    for leg in &transaction.legs {
+        let id = transaction.id + number;
+        leg.plan(|planned| {
+            let id = TransferId(transaction.id + number);
+            number += 1;
+            transfer(id, &planned.transfer, planned.refund_of, keys);
+        });
+        keys.accounts.extend(leg.suspense());
+        let Route { payer, payee, .. } = leg.route;
+        let rows = match &leg.intent {
+            Intent::Settle(_) | Intent::Capture(_) | Intent::Void(_) => {
+                keys.accounts.extend([payer, payee]);
+                continue;
+            }
+            Intent::Grant(_) => [Some(Row::Grant(id)), None],
+            Intent::Revoke(grant) => [Some(Row::Grant(*grant)), None],
+            Intent::Expire(sweep) => [Some(Row::Lapse(*sweep)), Some(Row::Grant(sweep.grant))],
+            Intent::Freeze => [Some(Row::Freeze(payee)), None],
+            Intent::Unfreeze => [Some(Row::Freeze(payer)), None],
+            Intent::Close(_) => [Some(Row::LastStream(payee)), None],
+            Intent::Pay(_) | Intent::Hold(_) | Intent::Refund(_) => continue,
+        };
+        keys.records
+            .extend(rows.into_iter().flatten().map(Row::key));
+    }
+}
+
+pub(in crate::state) fn transfer(
+    id: TransferId,
+    transfer: &Transfer,
+    refund_of: Option<TransferId>,
+    keys: &mut Keys,
+) {
+    keys.transfers.push(id);
+    keys.transfers.extend(refund_of);
+    keys.records
+        .extend(refund_of.map(|id| Row::Refunds(id).key()));
+    if transfer.timestamp != 0 {
+        keys.account_times.push(transfer.timestamp);
+    }
+    if transfer.flags.resolves_pending() {
+        keys.transfers.push(transfer.pending_id);
+        keys.pendings.push(transfer.pending_id);
+    } else {
+        keys.accounts
+            .extend([transfer.debit_account_id, transfer.credit_account_id]);
     }
 }
 
@@ -91,11 +123,32 @@ fn account(id: AccountId, name: Option<Name<'_>>, keys: &mut Keys) {
     keys.records.extend(name.map(|it| Row::Name(it).key()));
 }
 
-/// The legs of a request's transactions.
-pub(in crate::state) fn legs(request: &Request<'_>) -> impl Iterator<Item = Leg> {
-    outlines(request).flat_map(|decoded| match decoded.command {
-        Some(Command::Transaction(it)) => it.legs,
-        _ => Vec::new(),
+/// A transfer with the accounts that a command uses first.
+pub(in crate::state) fn first_transfer(decoded: &Decoded<'_>) -> Option<Transfer> {
+    match decoded.command.as_ref()? {
+        Command::Transaction(it) => Some(it.legs.first()?.route.transfer(0)),
+        Command::Import(it) => Some(it.transfer),
+        Command::Legacy(it) => Some(it.legs.first()?.transfer),
+        _ => None,
+    }
+}
+
+/// The transfers that a request's commands can book, with the most that each can move. A settlement is both a post and a debit.
+pub(in crate::state) fn transfers(request: &Request<'_>) -> impl Iterator<Item = Transfer> {
+    outlines(request).flat_map(|decoded| {
+        let mut transfers = Vec::new();
+        match decoded.command {
+            Some(Command::Transaction(it)) => it.plan(|planned| {
+                transfers.push(planned.transfer);
+                if planned.kind == LegKind::Settle {
+                    transfers.push(Route::of(&planned.transfer).transfer(planned.transfer.amount));
+                }
+            }),
+            Some(Command::Import(it)) => transfers.push(it.transfer),
+            Some(Command::Legacy(it)) => transfers.extend(it.legs.iter().map(|leg| leg.transfer)),
+            _ => {}
+        }
+        transfers
     })
 }
 

@@ -5,12 +5,13 @@
 //!
 //! The first tick of a command is for the new account or the payment, the second for the deposit or refund, the third for the event.
 
-use super::{put, record};
+use super::{declines, put, record};
+use crate::ItemResult;
 use crate::account::{Account, AccountFlags};
 use crate::billing::wallet::{Exceeded, RULES_FEATURE_LEVEL};
 use crate::billing::{
-    BillingStatus as Status, Row, STREAM_CODE, Stream, StreamAction as Action, StreamChange,
-    StreamReceipt, StreamState as State,
+    ACCOUNT_UNUSABLE, BillingStatus as Status, Credit, Freeze, PAYMENTS_FEATURE_LEVEL, Row,
+    STREAM_CODE, Stream, StreamAction as Action, StreamChange, StreamReceipt, StreamState as State,
 };
 use crate::event::EventBody;
 use crate::ids::{AccountId, TransferId};
@@ -19,6 +20,7 @@ use crate::state::command::{Command as _, Scope};
 use crate::state::create_transfer::create_transfer;
 use crate::state::overlay::next;
 use crate::state::policy::{Access, LegResult, Policy, WalletTerms};
+use crate::state::wallet::streams;
 use crate::state::{Broken, Overlay, View};
 use crate::status::CreateTransferStatus;
 use crate::transfer::Transfer;
@@ -30,6 +32,7 @@ pub(super) fn apply<V: View>(
     change: &StreamChange,
     principal: &str,
     now: u64,
+    results: &mut [ItemResult],
 ) -> Result<u32, Broken> {
     let row = Row::StreamReceipt(change.id);
     if overlay.record(&row.key()).is_some() {
@@ -41,6 +44,21 @@ pub(super) fn apply<V: View>(
     match receipt.status {
         OK => overlay.keep_chain(),
         _ => overlay.undo_chain(),
+    }
+    if change.action.has_amount() && overlay.has_level(PAYMENTS_FEATURE_LEVEL) {
+        let deposit = Transfer {
+            debit_account_id: AccountId(change.payer),
+            ..Transfer::default()
+        };
+        let result = LegResult {
+            status: receipt.status,
+            ..LegResult::default()
+        };
+        let cause = declines::cause(overlay, &deposit, &result);
+        if declines::names_unusable_account(receipt.status, cause) {
+            results[0].status = receipt.status;
+            return Ok(ACCOUNT_UNUSABLE);
+        }
     }
     let exceeded = exceeded.filter(|_| overlay.has_level(RULES_FEATURE_LEVEL));
     put(overlay, row, receipt.encode_with(&exceeded), now);
@@ -61,7 +79,7 @@ fn attempt<V: View>(
     let row = overlay.record(&key).cloned().unwrap_or_default();
     let found = match (change.declined, change.action) {
         (Some(status), _) => Err(status),
-        (None, Action::Open) => open(overlay, change, now)?,
+        (None, Action::Open) => open(overlay, change, principal, now)?,
         (None, _) => Stream::from_bytes(&row.value)
             .filter(|it| {
                 (it.payer, it.payee, it.ledger) == (change.payer, change.payee, change.ledger)
@@ -69,7 +87,7 @@ fn attempt<V: View>(
             .ok_or(Status::StreamNotFound.code()),
     };
     let before = match found {
-        Ok(stream) => stream.at(now),
+        Ok(stream) => stream.under(&freeze(overlay, change), now),
         Err(status) => return Ok((declined(status), None)),
     };
     let mut stream = before;
@@ -93,10 +111,18 @@ fn attempt<V: View>(
     Ok((receipt, None))
 }
 
+fn freeze<V: View>(overlay: &mut Overlay<'_, V>, change: &StreamChange) -> Freeze {
+    match overlay.has_level(PAYMENTS_FEATURE_LEVEL) {
+        true => overlay.freeze(AccountId(change.payer)),
+        false => Freeze::default(),
+    }
+}
+
 /// Checks the payee and creates the escrow account. The first deposit checks the payer.
 fn open<V: View>(
     overlay: &mut Overlay<'_, V>,
     change: &StreamChange,
+    principal: &str,
     now: u64,
 ) -> Result<Result<Stream, u32>, Broken> {
     let StreamChange {
@@ -139,6 +165,14 @@ fn open<V: View>(
             put(overlay, row, Vec::new(), now);
         }
     }
+    if overlay.has_level(PAYMENTS_FEATURE_LEVEL) {
+        put(
+            overlay,
+            Row::StreamOpener(change.stream),
+            principal.into(),
+            now,
+        );
+    }
     Ok(Ok(Stream {
         payer,
         payee,
@@ -152,6 +186,7 @@ fn open<V: View>(
         deposit_max: 0,
         paid: 0,
         refunded: 0,
+        frozen_ns: freeze(overlay, change).total_ns(now),
     }))
 }
 
@@ -166,17 +201,25 @@ fn act<V: View>(
         Action::Settle => return settle(overlay, change, principal, stream, now),
         _ if stream.state == State::Closed => return Ok(Status::StreamClosed.into()),
         Action::Open | Action::TopUp => {
+            let credit = streams::usable(overlay, change.stream, stream);
             let result = transfer(
                 overlay,
                 change,
                 principal,
-                Flow::Deposit,
+                Flow::Deposit(credit),
                 change.amount,
                 now,
             )?;
             if !result.is_booked() {
                 return Ok(result);
             }
+            streams::add(
+                overlay,
+                change.stream,
+                stream,
+                TransferId(change.id + 1),
+                now + 1,
+            );
             // This equals the escrow account's credits, so it fits.
             stream.funded += change.amount;
             stream.deposit_max = stream.deposit_max.max(change.amount);
@@ -210,7 +253,7 @@ fn settle<V: View>(
     } else {
         0
     };
-    let mut outcome = None;
+    let (mut outcome, before) = (None, *stream);
     for (flow, amount, total) in [
         (Flow::Payment, due, &mut stream.paid),
         (Flow::Refund, rest, &mut stream.refunded),
@@ -224,6 +267,10 @@ fn settle<V: View>(
                     continue;
                 }
                 *total += amount;
+                if matches!(flow, Flow::Refund) {
+                    let refund = TransferId(change.id + 1);
+                    streams::give_back(overlay, change.stream, &before, refund, now + 1);
+                }
                 outcome = Some(OK);
             }
             status => outcome = outcome.or(Some(status)),
@@ -237,7 +284,7 @@ fn settle<V: View>(
 
 #[derive(Clone, Copy)]
 enum Flow {
-    Deposit,
+    Deposit(Credit),
     Payment,
     Refund,
 }
@@ -253,7 +300,7 @@ fn transfer<V: View>(
 ) -> Result<LegResult, Broken> {
     let (tick, debit, credit) = match flow {
         Flow::Payment => (0_u64, change.stream, change.payee),
-        Flow::Deposit => (1, change.payer, change.stream),
+        Flow::Deposit(_) => (1, change.payer, change.stream),
         Flow::Refund => (1, change.stream, change.payer),
     };
     let transfer = Transfer {
@@ -266,15 +313,23 @@ fn transfer<V: View>(
         ..Transfer::default()
     };
     let (debit_access, credit_access) = match flow {
-        Flow::Deposit => (Access::Open, Access::Any),
+        Flow::Deposit(_) => (Access::Open, Access::Any),
         Flow::Payment | Flow::Refund => (Access::Any, Access::Open),
     };
     let policy = Policy {
         principal,
         debit_access,
         credit_access,
+        // The receipt stands for the key, which a missing or closed account leaves unused.
+        keeps_id: overlay.has_level(PAYMENTS_FEATURE_LEVEL),
         wallet: WalletTerms {
-            funds_stream: matches!(flow, Flow::Deposit).then_some(change.stream),
+            credit: if let Flow::Deposit(credit) = flow {
+                credit
+            } else {
+                Credit::None
+            },
+            beneficiary: Some(AccountId(change.payee)),
+            funds_stream: matches!(flow, Flow::Deposit(_)).then_some(change.stream),
             returns_from: matches!(flow, Flow::Refund).then_some(change.stream),
             ..WalletTerms::default()
         },

@@ -11,7 +11,7 @@ mod records;
 mod rows;
 mod warm;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::changes::{
     AccountChange, Changes, LedgerChange, NamespaceChange, PendingChange, SettingChange,
@@ -86,6 +86,8 @@ pub(in crate::state) struct Overlay<'a, V> {
     pub(in crate::state) irregular: Vec<usize>,
     /// The last sequence before that transfer, chain or command.
     pub(in crate::state) finished_sequence: u64,
+    /// The accounts that the current request must not take below zero.
+    pub(in crate::state) funded_only: BTreeSet<AccountId>,
 }
 
 impl<'a, V: View> Overlay<'a, V> {
@@ -117,6 +119,7 @@ impl<'a, V: View> Overlay<'a, V> {
             touched: Vec::new(),
             irregular: Vec::new(),
             finished_sequence: view.clock().sequence,
+            funded_only: BTreeSet::new(),
         }
     }
 

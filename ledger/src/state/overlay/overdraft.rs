@@ -6,7 +6,8 @@ use crate::ids::AccountId;
 use crate::record::Record;
 
 impl<V: View> Overlay<'_, V> {
-    fn written(&self, row: Row<'_>) -> Option<&Record> {
+    /// A row that this entry has read or written. It asks the view for nothing.
+    pub(in crate::state) fn written(&self, row: Row<'_>) -> Option<&Record> {
         self.records.get(&row.key())
     }
 

@@ -62,6 +62,19 @@ pub(super) fn revive<V: View>(
     Ok(())
 }
 
+/// Like [`revive`], but leaves the grant out of a wallet that is full.
+pub(super) fn revive_if_room<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    wallet: &mut Wallet,
+    part: Part,
+    now: u64,
+) {
+    if wallet.grants.len() < LISTED_MAX {
+        let revived = revive(overlay, wallet, part, now);
+        debug_assert!(revived.is_ok());
+    }
+}
+
 /// Removes a grant from wherever it is.
 pub(super) fn take<V: View>(
     overlay: &mut Overlay<'_, V>,

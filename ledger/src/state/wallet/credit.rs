@@ -92,3 +92,13 @@ fn displace(displaced: &mut Vec<Part>, part: Part) -> bool {
     }
     true
 }
+
+/// Appends parts, and adds those of a grant that is already listed to its part.
+pub(super) fn merge(parts: &mut Vec<Part>, later: Vec<Part>) {
+    for part in later {
+        match parts.iter_mut().find(|listed| listed.grant == part.grant) {
+            Some(listed) => listed.amount += part.amount,
+            None => parts.push(part),
+        }
+    }
+}

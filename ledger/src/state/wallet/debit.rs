@@ -1,11 +1,12 @@
 //! How much a transfer or hold may take from a wallet, and from which of its funds: credit, then cash, then overdraft or debt.
 
-use super::credit::Purpose;
+use super::credit::{Purpose, merge};
 use super::holds::Carry;
 use super::limits::Limits;
-use super::{load, put, returns, store};
-use crate::billing::Row;
+use super::payees::{self, Payable};
+use super::{find, load, put, returns, store};
 use crate::billing::wallet::{CountedDebit, Draw, DrawKind, Grant, RULES_FEATURE_LEVEL, Wallet};
+use crate::billing::{Credit, Row};
 use crate::state::movement_rules::{balanced_amount, check_amount};
 use crate::state::policy::{Funds, LegResult, Policy};
 use crate::state::{Overlay, View};
@@ -35,12 +36,16 @@ pub(in crate::state) fn admit<V: View>(
     let is_balancing = item.flags.contains(TransferFlags::BALANCING_DEBIT);
     let continued = policy.carry.filter(|carry| carry.slot == debit_slot);
     let carry = continued.cloned().unwrap_or_default();
-    let spends_credit = terms.spends_credit && !carry.cash_only && !is_balancing;
-    let is_usable = |grant: &Grant| {
-        terms.reverses == Some(grant.id) || (spends_credit && grant.may_pay(&credit, now))
-    };
 
     let mut wallet = load(overlay, debit_slot);
+    let grants = match carry.cash_only || is_balancing || wallet.grants.is_empty() {
+        true => Credit::None,
+        false => payees::at_level(overlay, terms.credit),
+    };
+    let beneficiary = terms.beneficiary.and_then(|id| find(overlay, id));
+    let beneficiary = beneficiary.map_or(credit, |slot| *overlay.account(slot));
+    let payable = Payable::new(overlay, &wallet, &beneficiary, grants, now);
+    let is_usable = |grant: &Grant| terms.reverses == Some(grant.id) || payable.includes(grant);
     let limits = Limits::of_debit(overlay, debit.id, &wallet, policy, &carry, is_hold, now);
     let asked = balanced_amount(
         &Transfer {
@@ -65,10 +70,11 @@ pub(in crate::state) fn admit<V: View>(
         ),
     }
     .max(carry.cash);
-    let funds = match policy.funds == Funds::Debt {
-        true => u128::MAX,
-        false if planted("credit-or-cash") => usable.max(cash),
-        false => usable.saturating_add(cash),
+    let funds = match policy.funds {
+        Funds::Debt => u128::MAX,
+        Funds::Frozen => 0,
+        _ if planted("credit-or-cash") => usable.max(cash),
+        _ => usable.saturating_add(cash),
     };
     let most = funds.min(limits.room());
     let amount = if is_balancing || terms.up_to {
@@ -81,6 +87,8 @@ pub(in crate::state) fn admit<V: View>(
         let exceeded = limits.exceeded_by(amount).filter(|_| amount <= funds);
         return Err(LegResult {
             exceeded: exceeded.map(Box::new),
+            lacks_usable_credit: amount > funds
+                && amount <= cash.saturating_add(wallet.credit(now)),
             ..Status::ExceedsCredits.into()
         });
     }
@@ -95,13 +103,17 @@ pub(in crate::state) fn admit<V: View>(
     } else {
         Purpose::Charge { backing: 0 }
     };
-    let parts = wallet.spend(is_usable, amount, purpose);
+    let mut parts = wallet.spend(is_usable, amount, purpose);
     if !is_hold {
         wallet.note_debit(amount, &parts);
     }
     let paid_in_cash = amount - parts.iter().map(|part| part.amount).sum::<u128>();
     // It includes the cash that now backs other holds.
     let from_cash = amount - (usable - wallet.free_credit(is_usable));
+    if !carry.spent.is_empty() {
+        let later = std::mem::replace(&mut parts, carry.spent.clone());
+        merge(&mut parts, later);
+    }
     let draw = Draw {
         parts,
         spenders: limits.count(overlay, &mut wallet, amount, now),
@@ -168,11 +180,10 @@ fn cash<V: View>(
     funds: Funds,
     wanted: u128,
 ) -> u128 {
-    if !account
+    let is_limited = account
         .flags
-        .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
-        || funds == Funds::Unchecked
-    {
+        .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS);
+    if !(is_limited || funds == Funds::Own) || funds == Funds::Unchecked {
         return u128::MAX;
     }
     let with = |overdraft: u128| {

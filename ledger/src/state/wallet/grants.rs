@@ -6,7 +6,7 @@ use super::{capacity, find, load, notify, put, read, sales, store};
 use crate::billing::wallet::{
     Draw, DrawKind, Grant, Lapse, NEVER, NewGrant, Notice, Part, Sweep, Wallet,
 };
-use crate::billing::{BillingStatus as Status, Row, Transaction};
+use crate::billing::{BillingStatus as Status, Row};
 use crate::state::create_transfer::create_transfer;
 use crate::state::policy::{Access, Funds, LegResult, Policy};
 use crate::state::{Broken, Overlay, View};
@@ -165,15 +165,14 @@ pub(in crate::state) fn revoke<V: View>(
     )
 }
 
-/// Takes a due entry from the queue, and runs `book` if it has credit to return. Any other entry changes nothing.
-pub(in crate::state) fn sweep<'a, V: View>(
+/// Takes a due entry from the queue, and runs `book` with its credit if it has any to return. Any other entry changes nothing.
+pub(in crate::state) fn sweep<V: View>(
     overlay: &mut Overlay<'_, V>,
-    mut transaction: Transaction<'a>,
+    account: AccountId,
     sweep: Sweep,
     now: u64,
-    book: impl FnOnce(&mut Overlay<'_, V>, Transaction<'a>) -> Result<u32, Broken>,
+    book: impl FnOnce(&mut Overlay<'_, V>, u128) -> Result<u32, Broken>,
 ) -> Result<u32, Broken> {
-    let account = transaction.legs[0].transfer.debit_account_id;
     let entry = lapse(overlay, sweep)
         .filter(|entry| !entry.is_done && entry.account == account.0 && sweep.due_at <= now);
     let (Some(mut entry), Some(slot)) = (entry, find(overlay, account)) else {
@@ -199,11 +198,10 @@ pub(in crate::state) fn sweep<'a, V: View>(
     if read(overlay, Row::Swept, |bytes| Sweep::from_bytes(bytes)) < Some(sweep) {
         put(overlay, Row::Swept, sweep.to_bytes(), now);
     }
-    transaction.legs[0].transfer.amount = entry.part.amount;
     let status = if entry.part.amount == 0 {
         0
     } else {
-        book(overlay, transaction)?
+        book(overlay, entry.part.amount)?
     };
     match status {
         0 => wallet.lapsed -= entry.part.amount,

@@ -1,9 +1,10 @@
 //! What the end of a hold gives back to grants and limits.
 
 use super::credit::Purpose;
-use super::{draw, grants, limits, load, put, returns, store};
-use crate::billing::Row;
+use super::payees::{self, Payable};
+use super::{draw, grants, limits, load, put, returns, store, written_draw};
 use crate::billing::wallet::{CountedDebit, Draw, DrawKind, Grant, Part, RULES_FEATURE_LEVEL};
+use crate::billing::{Credit, Row};
 use crate::state::policy::Policy;
 use crate::state::{Overlay, View};
 use crate::{Account, Transfer, TransferFlags, TransferId};
@@ -27,10 +28,25 @@ pub(in crate::state) struct Carry {
     pub(super) spenders: Vec<String>,
     /// They settle a hold that could spend no credit.
     pub(super) cash_only: bool,
+    /// The credit that their settlement has already taken through its hold.
+    pub(super) spent: Vec<Part>,
 }
 
 impl Carry {
-    pub(super) fn of_settled(slot: usize, hold: TransferId, held: &Draw) -> Self {
+    /// What the part of a settlement beyond its hold continues.
+    pub(in crate::state) fn of_settlement<V: View>(
+        overlay: &mut Overlay<'_, V>,
+        slot: usize,
+        hold: TransferId,
+        settlement: TransferId,
+    ) -> Self {
+        Self {
+            spent: written_draw(overlay, settlement).unwrap_or_default().parts,
+            ..Self::of_settled(slot, hold, &draw(overlay, hold).unwrap_or_default())
+        }
+    }
+
+    pub(in crate::state) fn of_settled(slot: usize, hold: TransferId, held: &Draw) -> Self {
         Self {
             settled: Some(hold),
             cash_only: held.cash_only,
@@ -51,6 +67,29 @@ impl Carry {
             ..Self::default()
         }
     }
+}
+
+/// Whether a hold was settled after its expiry or void.
+pub(in crate::state) fn is_settled_late<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    hold: TransferId,
+) -> bool {
+    draw(overlay, hold).is_some_and(|held| held.settlement.is_some())
+}
+
+/// Records the transfer that settles a hold after its expiry or void.
+pub(in crate::state) fn settle_late<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    hold: TransferId,
+    settlement: TransferId,
+    now: u64,
+) {
+    let settled = Draw {
+        kind: DrawKind::Released,
+        settlement: Some(settlement.0),
+        ..draw(overlay, hold).unwrap_or_default()
+    };
+    put(overlay, Row::Draw(hold), settled.to_bytes(), now);
 }
 
 /// After a hold was posted or voided by `end`, or has expired. Returns what the void of a wallet's hold passes on.
@@ -92,10 +131,17 @@ fn release_wallet<V: View>(
     };
     let (payer, payee) = (*overlay.account(slot), *overlay.account(credit_slot));
     // A capture chooses its grants anew, as a charge would. It keeps only the credit of grants that have ended since.
-    let chooses_grants = posted > 0
-        && (!held.parts.is_empty() || (policy.wallet.spends_credit && !held.cash_only))
-        && overlay.has_level(RULES_FEATURE_LEVEL);
-    let is_usable = |grant: &Grant| chooses_grants && grant.may_pay(&payee, now);
+    let grants = if posted == 0 || !overlay.has_level(RULES_FEATURE_LEVEL) {
+        Credit::None
+    } else if !held.parts.is_empty() {
+        Credit::Any
+    } else if held.cash_only {
+        Credit::None
+    } else {
+        payees::at_level(overlay, policy.wallet.credit)
+    };
+    let payable = Payable::new(overlay, &wallet, &payee, grants, now);
+    let is_usable = |grant: &Grant| payable.includes(grant);
     let mut held_cash = hold.amount;
     for part in &held.parts {
         let mut part = wallet.unreserve(*part);

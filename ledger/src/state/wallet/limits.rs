@@ -1,7 +1,7 @@
 //! The spending limits that bind one debit: the account's, and those of each label that the debit counts under.
 
 use super::holds::Carry;
-use super::{put, read};
+use super::{find, load, put, read};
 use crate::billing::Row;
 use crate::billing::wallet::{CountedDebit, Exceeded, Limit, SpenderLimits, Wallet, spender_of};
 use crate::state::policy::{Limiting, Policy};
@@ -219,4 +219,24 @@ pub(super) fn restore<V: View>(
             );
         }
     }
+}
+
+/// The limit that declined a debit, once its transaction is undone. Earlier legs then no longer count.
+pub(in crate::state) fn after_decline<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    account: AccountId,
+    exceeded: Exceeded,
+) -> Option<Exceeded> {
+    let slot = find(overlay, account)?;
+    let limits = match exceeded.spender.as_str() {
+        "" => load(overlay, slot).wallet.limits,
+        spender => of_spender(overlay, account, spender),
+    };
+    let limit = limits
+        .iter()
+        .find(|limit| limit.period == exceeded.limit.period)?;
+    Some(Exceeded {
+        limit: limit.at(overlay.clock.timestamp),
+        ..exceeded
+    })
 }

@@ -6,18 +6,20 @@ mod credit;
 pub(super) mod debit;
 pub(super) mod grants;
 pub(super) mod holds;
-pub(super) mod legs;
-mod limits;
+pub(super) mod limits;
+pub(super) mod payees;
 mod posted;
 mod reads;
+pub(super) mod refunds;
 mod returns;
 pub(super) mod room;
 pub(super) mod sales;
 pub(super) mod settings;
+pub(super) mod streams;
 pub(super) mod suspense;
 
 pub use reads::WalletReads;
-pub(super) use reads::announce;
+pub(super) use reads::movement;
 
 use super::billing::{put, record};
 use super::{Broken, Overlay, View};
@@ -70,8 +72,13 @@ fn read<V: View, T>(
     decode(&overlay.record(&row.key())?.value)
 }
 
-fn draw<V: View>(overlay: &mut Overlay<'_, V>, id: TransferId) -> Option<Draw> {
+pub(super) fn draw<V: View>(overlay: &mut Overlay<'_, V>, id: TransferId) -> Option<Draw> {
     read(overlay, Row::Draw(id), |bytes| Draw::from_bytes(bytes))
+}
+
+/// The draw of a transfer that the current command books.
+fn written_draw<V: View>(overlay: &Overlay<'_, V>, id: TransferId) -> Option<Draw> {
+    Draw::from_bytes(&overlay.written(Row::Draw(id))?.value)
 }
 
 fn grant_state<V: View>(overlay: &mut Overlay<'_, V>, id: u128) -> GrantState {
@@ -111,11 +118,12 @@ fn load<V: View>(overlay: &mut Overlay<'_, V>, slot: usize) -> WalletRow {
 /// Writes the row, and marks the account as having one.
 fn store<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, wallet: &WalletRow, now: u64) {
     let account = *overlay.account(slot);
-    if account.reserved != wallet.marks() {
+    let marks = wallet.marks(&account);
+    if account.reserved != marks {
         overlay.set_account(
             slot,
             Account {
-                reserved: wallet.marks(),
+                reserved: marks,
                 ..account
             },
         );

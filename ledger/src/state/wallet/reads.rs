@@ -2,39 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::billing::wallet::{Counted, Draw, Wallet, spender_of};
-use crate::billing::{Command, Decoded, Row, outlines};
+use crate::billing::wallet::{Counted, Draw, StreamCredit, Wallet, WalletSetting, spender_of};
+use crate::billing::{Command, Decoded, LegKind, Route, Row, Shortfall, Transaction, outlines};
 use crate::custody::{self, INCURRED_ADJUSTMENT_CODE, RAIL_CODE, TRANSIT_CODE};
+use crate::state::billing::reads::first_transfer;
 use crate::state::overlay::WARM_TRANSFERS;
-use crate::state::{Due, Keys, View};
+use crate::state::{Due, Keys, View, legacy};
 use crate::{AccountId, EntryReader, Transfer, TransferFlags, TransferId};
 
-/// Round one of a command with wallet options. [`Row::Swept`] also tells [`WalletReads::are_needed`].
-pub(in crate::state) fn announce(decoded: &Decoded<'_>, keys: &mut Keys) {
-    let options = &decoded.options;
-    keys.accounts
-        .extend(options.suspense.iter().map(|(_, id)| AccountId(*id)));
-    if !options.needs_wallets() {
-        return;
-    }
-    keys.records.push(Row::Swept.key());
-    if let Some(sweep) = &options.sweep {
-        keys.records
-            .extend([Row::Lapse(**sweep), Row::Grant(sweep.grant)].map(Row::key));
-    }
-    keys.records
-        .extend(options.revoke.as_deref().map(|id| Row::Grant(*id).key()));
-    match &decoded.command {
-        Some(Command::Transaction(transaction)) if options.grant.is_some() => {
-            keys.records.push(Row::Grant(transaction.id).key())
-        }
-        Some(Command::Update(_)) => keys.settings.push(crate::SETTING_FEATURE_LEVEL),
-        _ => {}
-    }
-}
-
 /// The transfer itself, or the stored hold that it ends.
-fn movement(view: &impl View, transfer: &Transfer) -> Option<Transfer> {
+pub(in crate::state) fn movement(view: &impl View, transfer: &Transfer) -> Option<Transfer> {
     match transfer.flags.resolves_pending() {
         true => view.pending(transfer.pending_id).map(|hold| hold.transfer),
         false => Some(*transfer),
@@ -43,19 +20,10 @@ fn movement(view: &impl View, transfer: &Transfer) -> Option<Transfer> {
 
 /// Loads the accounts of the commands' first legs into the CPU cache together, so that the misses overlap.
 fn warm(view: &impl View, commands: &[Decoded<'_>]) {
-    let legs = commands
+    let ids: Vec<_> = commands
         .iter()
-        .filter_map(|decoded| match &decoded.command {
-            Some(Command::Transaction(transaction)) => transaction.legs.first(),
-            _ => None,
-        });
-    let ids: Vec<_> = legs
-        .flat_map(|leg| {
-            [
-                leg.transfer.debit_account_id,
-                leg.transfer.credit_account_id,
-            ]
-        })
+        .filter_map(first_transfer)
+        .flat_map(|transfer| [transfer.debit_account_id, transfer.credit_account_id])
         .collect();
     view.warm_accounts(&ids);
 }
@@ -74,7 +42,13 @@ pub struct WalletReads {
     /// Accounts with a stream or payout that may be funded, or may give money back.
     counted: Vec<(AccountId, u128)>,
     /// Holds whose cost may get a supplement.
-    supplemented: Vec<TransferId>,
+    pub(in crate::state) supplemented: Vec<TransferId>,
+    /// Streams whose escrow may hold credit, each with its payer.
+    streams: Vec<(AccountId, u128)>,
+    /// Payers and payees of debits that may spend credit.
+    routes: Vec<(AccountId, AccountId)>,
+    /// Wallets with a grant that lists its payees.
+    listing: BTreeSet<AccountId>,
 }
 
 impl WalletReads {
@@ -118,12 +92,18 @@ impl WalletReads {
             }
         }
         // An account can get its first limit between a payout's hold and its end.
-        reads.counted.retain(|(id, _)| {
+        let is_wallet = |(id, _): &(AccountId, u128)| {
             reads.changed.contains(id)
                 || view
                     .account(*id)
                     .is_some_and(|account| account.has_wallet())
-        });
+        };
+        reads.counted.retain(is_wallet);
+        reads.streams.retain(is_wallet);
+        // A closed stream may give credit back.
+        reads
+            .regranted
+            .extend(reads.streams.iter().map(|(payer, _)| *payer));
         reads
             .wallets
             .extend(reads.counted.iter().map(|(id, _)| *id));
@@ -141,10 +121,18 @@ impl WalletReads {
                 self.wallets.push(account);
                 self.spenders.push((account, options.spender));
             }
+            Some(Command::Wallet(update)) => {
+                self.changed.insert(update.account);
+                self.wallets.push(update.account);
+                if let WalletSetting::Limit(spender, _) = update.setting {
+                    self.spenders.push((update.account, spender.to_owned()));
+                }
+            }
             Some(Command::Stream(change)) => {
                 let (debit_account_id, credit_account_id) =
                     (AccountId(change.payer), AccountId(change.payee));
                 self.counted.push((debit_account_id, change.stream));
+                self.streams.push((debit_account_id, change.stream));
                 self.add(
                     view,
                     &Transfer {
@@ -166,59 +154,87 @@ impl WalletReads {
                     false,
                 );
             }
+            Some(Command::Import(import)) => {
+                self.add(view, &import.transfer, &[client], false);
+            }
             Some(Command::Transaction(transaction)) => {
-                for (number, leg) in (0_u8..).zip(transaction.legs) {
-                    let Transfer {
-                        debit_account_id,
-                        credit_account_id,
-                        ..
-                    } = movement(view, &leg.transfer).unwrap_or(leg.transfer);
-                    self.changed
-                        .extend((options.debt | options.incurred != 0).then_some(debit_account_id));
-                    if ((options.incurred & options.settles) >> number) & 1 == 1
-                        && !leg.transfer.flags.resolves_pending()
-                    {
-                        self.supplemented.push(leg.transfer.pending_id);
-                        self.draws.push((debit_account_id, leg.transfer.pending_id));
-                    }
-                    if options.grant.is_some() {
-                        self.changed.insert(credit_account_id);
-                        self.regranted.insert(credit_account_id);
-                    }
-                    if let Some(credit_account_id) = options.suspense_of(number) {
-                        self.add(
-                            view,
-                            &Transfer {
-                                credit_account_id,
-                                ..leg.transfer
-                            },
-                            &[],
-                            false,
-                        );
-                    }
-                    if self.add(
-                        view,
-                        &leg.transfer,
-                        &[client, &options.spender],
-                        options.needs_wallets(),
-                    ) && let Some(original) = leg.refund_of
-                    {
-                        // It may give credit back.
-                        self.wallets.push(credit_account_id);
-                        self.regranted.insert(credit_account_id);
-                        self.draws.extend(
-                            [original, TransferId(transaction.id + u128::from(number))]
-                                .map(|id| (AccountId::ZERO, id)),
-                        );
-                    }
-                }
+                self.add_transaction(view, &transaction, client);
+            }
+            Some(Command::Legacy(transaction)) => {
+                legacy::reads::wallets(self, view, &transaction, &options, client);
             }
             _ => {}
         }
     }
 
+    fn add_transaction(&mut self, view: &impl View, transaction: &Transaction<'_>, client: &str) {
+        let (spenders, always) = ([client, transaction.spender], transaction.needs_wallets());
+        let mut next_id = transaction.id;
+        for leg in &transaction.legs {
+            leg.plan(|planned| {
+                let (id, mut transfer) = (TransferId(next_id), planned.transfer);
+                next_id = next_id.wrapping_add(1);
+                if matches!(leg.shortfall(), Shortfall::Debt | Shortfall::Incurred) {
+                    self.may_get_wallet(transfer.debit_account_id);
+                }
+                match planned.kind {
+                    LegKind::Grant => self.add_grant(transfer.credit_account_id),
+                    // It names the accounts of its hold, and may take more than that has.
+                    LegKind::Settle => {
+                        self.add_hold(transfer.debit_account_id, transfer.pending_id);
+                        transfer = Route::of(&transfer).transfer(transfer.amount);
+                    }
+                    _ => {}
+                }
+                if let Some(credit_account_id) = leg.suspense() {
+                    self.add(
+                        view,
+                        &Transfer {
+                            credit_account_id,
+                            ..transfer
+                        },
+                        &spenders,
+                        always,
+                    );
+                }
+                if self.add(view, &transfer, &spenders, always)
+                    && let Some(original) = planned.refund_of
+                {
+                    self.add_refund(transfer.credit_account_id, original, id);
+                }
+            });
+        }
+    }
+
+    /// Notes that a debt may give the account a wallet row.
+    pub(in crate::state) fn may_get_wallet(&mut self, account: AccountId) {
+        self.changed.insert(account);
+    }
+
+    pub(in crate::state) fn add_hold(&mut self, payer: AccountId, hold: TransferId) {
+        self.draws.push((payer, hold));
+    }
+
+    pub(in crate::state) fn add_grant(&mut self, wallet: AccountId) {
+        self.changed.insert(wallet);
+        self.regranted.insert(wallet);
+    }
+
+    /// A refund may give credit back.
+    pub(in crate::state) fn add_refund(
+        &mut self,
+        wallet: AccountId,
+        original: TransferId,
+        id: TransferId,
+    ) {
+        self.wallets.push(wallet);
+        self.regranted.insert(wallet);
+        self.draws
+            .extend([original, id].map(|id| (AccountId::ZERO, id)));
+    }
+
     /// Returns whether the wallet rules apply to the transfer.
-    fn add(
+    pub(in crate::state) fn add(
         &mut self,
         view: &impl View,
         transfer: &Transfer,
@@ -257,6 +273,12 @@ impl WalletReads {
             self.spenders
                 .extend(labels.map(|label| (debit, (*label).to_owned())));
         }
+        if payer.has_listed_payees() {
+            self.listing.insert(debit);
+        }
+        if is_drawn_on || is_hold {
+            self.routes.push((debit, credit));
+        }
         if payee_changes || payee.has_alert() {
             self.wallets.push(credit);
         }
@@ -280,6 +302,11 @@ impl WalletReads {
                 .iter()
                 .map(|id| Row::Supplement(*id).key()),
         );
+        keys.records.extend(
+            self.streams
+                .iter()
+                .map(|(_, id)| Row::StreamCredit(*id).key()),
+        );
         if !self.wallets.is_empty() && view.record(&Row::Overdrafts.key()).is_some() {
             keys.records
                 .extend(self.wallets.iter().map(|id| Row::Account(*id).key()));
@@ -301,6 +328,15 @@ impl WalletReads {
                     .extend(draw.spenders.into_iter().map(|label| (account, label)));
             }
         }
+        for (_, id) in self.streams {
+            let credit =
+                StreamCredit::from_bytes(&value(Row::StreamCredit(id))).unwrap_or_default();
+            grants.extend(credit.parts.iter().map(|part| part.grant));
+        }
+        // A grant that lists its payees needs its own row, and the name of the account to pay.
+        self.regranted.append(&mut self.listing);
+        self.routes
+            .retain(|(payer, _)| self.regranted.contains(payer));
         for account in self.regranted {
             let wallet = Wallet::from_bytes(&value(Row::Wallet(account))).unwrap_or_default();
             grants.extend(wallet.grants.iter().map(|grant| grant.id));
@@ -318,6 +354,7 @@ impl WalletReads {
         Keys {
             records: spenders
                 .chain(grants.into_iter().map(Row::Grant))
+                .chain(self.routes.iter().map(|(_, payee)| Row::Account(*payee)))
                 .map(Row::key)
                 .collect(),
             ..Keys::default()

@@ -2,6 +2,7 @@
 
 use super::load;
 use crate::AccountFlags;
+use crate::billing::PAYMENTS_FEATURE_LEVEL;
 use crate::state::{Overlay, View};
 
 pub(in crate::state) struct Room {
@@ -30,7 +31,9 @@ pub(in crate::state) fn of<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, n
         .fold(cash, u128::min);
     let above_alert = wallet
         .alert
-        .filter(|_| !wallet.extension.alert_ignores_holds)
+        .filter(|_| {
+            !wallet.extension.alert_ignores_holds && !overlay.has_level(PAYMENTS_FEATURE_LEVEL)
+        })
         .and_then(|alert| wallet.funds(&account, now).checked_sub(alert.threshold));
     Room {
         available,

@@ -2,33 +2,34 @@
 
 use super::{WalletRow, find, limits, load, mark_used, notify, put, store};
 use crate::billing::wallet::{
-    Alert, Limit, LimitChange, Notice, RULES_FEATURE_LEVEL, SpenderLimits,
+    Alert, Limit, LimitChange, Notice, RULES_FEATURE_LEVEL, SpenderLimits, WalletSetting,
 };
-use crate::billing::{BillingStatus as Status, Options, Row};
+use crate::billing::{BillingStatus as Status, PAYMENTS_FEATURE_LEVEL, Row};
 use crate::state::{Broken, Overlay, View};
 use crate::{Account, AccountId};
 
-/// Applies the options of an update.
+/// Changes a limit or the alert. Only below feature level 5 can an alert count held funds as spent.
 pub(in crate::state) fn change<V: View>(
     overlay: &mut Overlay<'_, V>,
     account: AccountId,
-    options: &Options,
+    setting: WalletSetting<'_>,
+    ignores_holds: bool,
     now: u64,
 ) -> Result<Status, Broken> {
     let Some(slot) = find(overlay, account) else {
         return Ok(Status::AccountNotFound);
     };
-    let (mut wallet, spender) = (load(overlay, slot), options.spender.as_str());
-    let notice = match (&options.limit, &options.alert) {
-        (Some(change), _) if spender.is_empty() => edit(&mut wallet.limits, spender, **change, now),
-        (Some(change), _) => {
+    let mut wallet = load(overlay, slot);
+    let notice = match setting {
+        WalletSetting::Limit("", change) => edit(&mut wallet.limits, "", change, now),
+        WalletSetting::Limit(spender, change) => {
             // A limited client spends under its own label without any option.
             if overlay.has_level(RULES_FEATURE_LEVEL) {
                 mark_used(overlay, now);
             }
             let mut limits = limits::of_spender(overlay, account, spender);
             wallet.spender_count -= u32::from(!limits.is_empty());
-            let notice = edit(&mut limits, spender, **change, now);
+            let notice = edit(&mut limits, spender, change, now);
             wallet.spender_count = wallet
                 .spender_count
                 .saturating_add(u32::from(!limits.is_empty()));
@@ -41,14 +42,13 @@ pub(in crate::state) fn change<V: View>(
                 )
             })
         }
-        (None, Some(alert)) => {
-            wallet.extension.alert_ignores_holds =
-                options.alert_ignores_holds && alert.threshold > 0;
+        WalletSetting::Alert(alert) => {
+            wallet.extension.alert_ignores_holds = ignores_holds && alert.threshold > 0;
             // Funds that are already low have not crossed the threshold.
             let alert = Alert {
-                is_low: alert_funds(&wallet, overlay.account(slot), now) < alert.threshold,
+                is_low: alert_funds(overlay, &wallet, slot, now) < alert.threshold,
                 rearm_at: alert.rearm_at.max(alert.threshold),
-                ..**alert
+                ..alert
             };
             wallet.alert = (alert.threshold > 0).then_some(alert);
             wallet.extension.alert_is_new = alert.is_low && overlay.has_level(RULES_FEATURE_LEVEL);
@@ -58,7 +58,6 @@ pub(in crate::state) fn change<V: View>(
                 Notice::AlertSet(alert)
             })
         }
-        (None, None) => return Ok(Status::Malformed),
     };
     let Some(notice) = notice else {
         return Ok(Status::LimitNotFound);
@@ -96,11 +95,24 @@ fn edit(limits: &mut Vec<Limit>, spender: &str, change: LimitChange, now: u64) -
     Some(Notice::LimitSet(spender.to_owned(), limit))
 }
 
-fn alert_funds(wallet: &WalletRow, account: &Account, now: u64) -> u128 {
-    if wallet.extension.alert_ignores_holds {
-        wallet.posted_funds(account, now)
+fn alert_funds<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    wallet: &WalletRow,
+    slot: usize,
+    now: u64,
+) -> u128 {
+    let account = *overlay.account(slot);
+    if overlay.has_level(PAYMENTS_FEATURE_LEVEL) {
+        let overdraft = overlay.overdraft_limit(account.id);
+        let with_overdraft = Account {
+            credits_posted: account.credits_posted.saturating_add(overdraft),
+            ..account
+        };
+        wallet.posted_funds(&with_overdraft, now)
+    } else if wallet.extension.alert_ignores_holds {
+        wallet.posted_funds(&account, now)
     } else {
-        wallet.funds(account, now)
+        wallet.funds(&account, now)
     }
 }
 
@@ -112,7 +124,7 @@ pub(super) fn check_alert<V: View>(
     let Some(mut alert) = wallet.alert else {
         return Ok(());
     };
-    let funds = alert_funds(&wallet, overlay.account(slot), now);
+    let funds = alert_funds(overlay, &wallet, slot, now);
     let is_low = funds
         < if alert.is_low && !wallet.extension.alert_is_new {
             alert.rearm_at

@@ -1,12 +1,18 @@
 //! Checks new roles, and records in the audit trail who changed which role, assignment or API key.
 
+use std::time::Instant;
+
 use farthing_ledger::{RecordFlags, RecordItem, RequestResults, SectionKind};
-use farthing_proto::access::{NAMESPACE, Role};
+use farthing_proto::access::{KEY_SPACE_BYTES_MAX, Member, NAMESPACE, Role};
 use farthing_proto::api_key::{RECORD_PREFIX, StoredKey};
+use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{Reason, Refused};
+use farthing_tls::Principal;
 
 use super::contents::written;
 use super::{Access, Who};
+use crate::server::context::{Context, storage_failed};
+use crate::server::level;
 
 /// Refuses a request that stores a role with a limit that cannot be enforced.
 pub(in crate::server) fn check_roles(
@@ -24,6 +30,48 @@ pub(in crate::server) fn check_roles(
         }
     }
     Ok(())
+}
+
+/// Refuses an assignment that changes a client's key space. Its retries would otherwise pay again.
+pub(in crate::server) async fn check_key_spaces(
+    context: &Context,
+    sections: &[(SectionKind, usize, &[u8])],
+    until: Instant,
+) -> Result<(), Refused> {
+    let key_space = |value: &[u8]| Member::read(value).ok().and_then(|member| member.key_space);
+    let failed = |error| storage_failed(context.storage(), &error);
+    for item in written(sections).filter(|item| item.namespace == NAMESPACE) {
+        let Some(key) = item.record_key().filter(|_| is_assignment(&item)) else {
+            continue;
+        };
+        let reader = context.reader(Consistency::Linearizable, until).await?;
+        let stored = reader
+            .record(&key)
+            .map_err(failed)?
+            .filter(|record| !record.deleted);
+        let why = match (stored, key_space(item.value)) {
+            (Some(stored), wanted) if key_space(&stored.value) != wanted => {
+                "a client keeps the key space that it got with its first role"
+            }
+            (None, Some(name))
+                if !(1..=KEY_SPACE_BYTES_MAX).contains(&name.len())
+                    || name.contains(char::is_control) =>
+            {
+                "a key space has a name of 1 to 128 bytes, without control characters"
+            }
+            (None, Some(_)) if !level::has_payments(context, &reader).map_err(failed)? => {
+                "key spaces need feature level 5; run `farthing cluster raise-level`"
+            }
+            _ => continue,
+        };
+        let name = String::from_utf8_lossy(item.key);
+        return Err(Refused::new(Reason::InvalidField, format!("{name}: {why}")));
+    }
+    Ok(())
+}
+
+fn is_assignment(item: &RecordItem<'_>) -> bool {
+    str::from_utf8(item.key).is_ok_and(|name| name.parse::<Principal>().is_ok())
 }
 
 impl Access {

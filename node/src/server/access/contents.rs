@@ -1,5 +1,6 @@
 //! What a request holds, item by item, and what of an answer may be seen.
 
+use farthing_ledger::billing::closed_accounts;
 use farthing_ledger::{
     Account, Ledger, RecordItem, RecordKey, SectionKind, Transfer, TransferFlags,
 };
@@ -78,6 +79,9 @@ fn transfers(rights: &Rights, bytes: &[u8]) -> Option<String> {
                 || rights.may_with(Verb::Transfer, ledger, transfer.credit_account_id.0));
         if may && !rights.may_credit(&transfer) {
             return Some(format!("transfers[{number}] needs a credit account within the role's prefixes or payees"));
+        }
+        if may && closed_accounts(&transfer).any(|id| !rights.may_close_plainly(ledger, id)) {
+            return Some(format!("transfers[{number}] closes an account, which needs `open_accounts` for it"));
         }
         let named = match flags.resolves_pending() && (ledger == 0 || debited == 0) {
             true => "; with limits a post or a void names its ledger and its debit account",

@@ -1,17 +1,17 @@
-//! Who may end a closing hold, or a hold that its payee controls. Every API's transfers pass here.
+//! Who may end a hold, and close an account with one. Every API's transfers pass here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use farthing_ledger::billing::is_closing;
+use farthing_ledger::billing::{closed_accounts, is_closing};
 use farthing_ledger::{SectionKind, Transfer, TransferId};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::id::format_id;
-use farthing_proto::error::Refused;
+use farthing_proto::error::{Reason, Refused};
 use farthing_tls::Principal;
 
 use super::super::context::storage_failed;
-use super::reservations::resolved_holds;
+use super::reservations::{resolved_holds, transfers};
 use super::{Access, FIRST, Rights, Who, refusal_of};
 use crate::storage::{Error, Reader};
 
@@ -71,7 +71,7 @@ impl Substitutes {
 }
 
 impl Access {
-    /// Refuses a request that lifts another principal's closure. The caller must authorise the rest through the result.
+    /// Refuses a request that ends a hold which the caller does not control. The caller must authorise the rest through the result.
     pub(in crate::server) async fn check_holds(
         &self,
         sections: &[Section<'_>],
@@ -98,44 +98,48 @@ impl Access {
         for hold in holds.iter().filter(|hold| is_closing(hold)) {
             self.check_reopening(hold).await?;
         }
-        let payee_holds = self.read_locally(ids.len(), |reader| {
-            let mut found = BTreeMap::new();
-            for hold in holds {
-                found.extend(reader.is_payee_hold(hold.id)?.then_some((hold.id, hold)));
+        let (mut payee_holds, mut placers) = (BTreeMap::new(), BTreeSet::new());
+        self.read_locally(ids.len(), |reader| {
+            for hold in holds.into_iter().filter(|hold| !is_closing(hold)) {
+                if reader.is_payee_hold(hold.id)? {
+                    payee_holds.insert(hold.id, hold);
+                } else if !rights.debits_all_of(hold.ledger) && !rights.may(Verb::Reserve) {
+                    placers.extend(reader.placer(hold.id)?.map(|placer| (placer, hold.ledger)));
+                }
             }
-            Ok(found)
+            Ok(())
         })?;
+        for (placer, ledger) in placers {
+            self.check_control(&placer, ledger).await?;
+        }
         Ok(Substitutes::new(sections, &payee_holds))
     }
 
-    /// Whether [`Access::check_holds`] has nothing to refuse or substitute in any of these sections.
-    pub(in crate::server) fn ends_only_plain_holds(
+    /// Refuses a plain transfer that closes an account with an unfinished stream, which would go on without it.
+    pub(in crate::server) fn check_closures(
         &self,
-        rights: &Rights,
         sections: &[Section<'_>],
-    ) -> Result<bool, Refused> {
-        let ids = resolved_holds(sections);
-        if ids.is_empty() || !rights.may(Verb::Transfer) {
-            return Ok(ids.is_empty());
-        }
-        self.read_locally(ids.len(), |reader| {
-            for id in &ids {
-                // A hold that this node has not applied yet may be of any kind.
-                if reader
-                    .pending(*id)?
-                    .is_none_or(|hold| is_closing(&hold.transfer))
-                    || reader.is_payee_hold(*id)?
-                {
-                    return Ok(false);
-                }
+        until: Instant,
+    ) -> Result<(), Refused> {
+        let closed: Vec<_> = transfers(sections)
+            .filter(is_closing)
+            .flat_map(|hold| closed_accounts(&hold).collect::<Vec<_>>())
+            .collect();
+        for account in closed {
+            if self.read_locally(1, |reader| reader.has_unfinished_stream(account, until))? {
+                let message = format!(
+                    "account_has_streams: close and settle the streams of account {} before you close it, or freeze it instead",
+                    format_id(account.0)
+                );
+                return Err(Refused::new(Reason::InvalidField, message));
             }
-            Ok(true)
-        })
+        }
+        Ok(())
     }
 
     /// Refuses unless the caller placed this closing hold or may manage every account.
     pub(in crate::server) async fn check_reopening(&self, hold: &Transfer) -> Result<(), Refused> {
-        let closed_by = self.read_locally(1, |reader| reader.closed_by(hold.id))?;
+        let closed_by = self.read_locally(1, |reader| reader.placed_by(hold.id))?;
         let is_own = |rights: &Rights| match &closed_by {
             Some(principal) => *principal == self.principal(),
             // The author of an older hold is unknown. A tenant does not control the operator's side of it.
@@ -147,6 +151,18 @@ impl Access {
             (!is_own(rights) && !rights.may_anywhere(Verb::OpenAccounts)).then(|| {
                 format!("another client froze or closed the account with hold {}; lifting that needs `open_accounts` without limits", format_id(hold.id.0))
             })
+        })
+        .await
+        .map(drop)
+    }
+
+    /// Refuses unless the caller is `author`, who has frozen an account, or may manage every account.
+    pub(in crate::server) async fn check_unfreezing(&self, author: &str) -> Result<(), Refused> {
+        let why =
+            "another client froze the account; lifting that needs `open_accounts` without limits";
+        self.require(|rights| {
+            (author != self.principal() && !rights.may_anywhere(Verb::OpenAccounts))
+                .then(|| why.to_owned())
         })
         .await
         .map(drop)

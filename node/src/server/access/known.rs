@@ -190,9 +190,11 @@ fn read(context: &Context, reader: &Reader, principal: &Principal) -> Result<Rig
             None => {}
         }
     }
-    Ok(Rights::new(
+    let mut rights = Rights::new(
         grants,
         member.items_per_s,
         Some(Arc::clone(context.names())),
-    ))
+    );
+    (rights.is_assigned, rights.key_space) = (true, member.key_space);
+    Ok(rights)
 }

@@ -7,6 +7,7 @@
 mod api_keys;
 mod changes;
 mod contents;
+mod control;
 mod cursors;
 mod gate;
 mod holds;
@@ -25,7 +26,7 @@ use farthing_proto::error::{Reason, Refused};
 use farthing_tls::Principal;
 use tonic::Request;
 
-pub(super) use self::changes::check_roles;
+pub(super) use self::changes::{check_key_spaces, check_roles};
 pub(super) use self::contents::{
     CURSORS, lookup as refusal_of_record, namespaces, refusal as refusal_of, visible_account,
     visible_transfer,
@@ -161,6 +162,14 @@ impl Access {
                 known.rights(&self.context, principal, newest, until).await
             }
             _ => Ok(self.context.known().all()),
+        }
+    }
+
+    /// Like [`Access::rights`], but it does not miss a first role that this node has yet to apply.
+    pub(super) async fn assigned_rights(&self) -> Result<Arc<Rights>, Refused> {
+        match self.rights().await? {
+            rights if rights.everything || rights.is_assigned => Ok(rights),
+            _ => self.read(true).await,
         }
     }
 

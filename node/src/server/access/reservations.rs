@@ -154,6 +154,10 @@ fn opens_payout_account(sections: &Sections<'_>) -> bool {
         .any(|it| PAYOUT_ACCOUNT_CODES.contains(&it.code))
 }
 
+pub(super) fn transfers(sections: &Sections<'_>) -> impl Iterator<Item = Transfer> {
+    items(sections, SectionKind::Transfers, Transfer::from_bytes)
+}
+
 pub(super) fn resolved_holds(sections: &Sections<'_>) -> Vec<TransferId> {
     let transfers = items(sections, SectionKind::Transfers, Transfer::from_bytes);
     transfers

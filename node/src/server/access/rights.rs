@@ -17,6 +17,10 @@ pub(in crate::server) struct Rights {
     pub(in crate::server) everything: bool,
     /// Items that may be sent in a second.
     pub(in crate::server) items_per_s: Option<u32>,
+    /// The principal has an assignment, with or without roles.
+    pub(super) is_assigned: bool,
+    /// As in its assignment.
+    pub(in crate::server) key_space: Option<String>,
     pub(super) grants: Vec<Grant>,
     names: Option<Arc<Names>>,
     planned_names: BTreeMap<u128, Arc<str>>,
@@ -53,7 +57,13 @@ impl Rights {
         }
     }
 
-    fn name(&self, account: u128) -> Option<Arc<str>> {
+    pub(super) fn is_known_wallet(&self, name: &str) -> bool {
+        self.names
+            .as_ref()
+            .is_some_and(|names| names.is_known_wallet(name))
+    }
+
+    pub(super) fn name(&self, account: u128) -> Option<Arc<str>> {
         if let Some(name) = self.planned_names.get(&account) {
             return Some(Arc::clone(name));
         }
@@ -215,9 +225,16 @@ impl Rights {
     }
 
     /// Whether it has `open_accounts` for the account. `open_prepaid` is not enough.
-    pub(in crate::server) fn may_close(&self, account: &Account) -> bool {
+    pub(in crate::server) fn may_close(&self, ledger: u32, account: AccountId) -> bool {
         let gives = |grant: &Grant| grant.verbs.contains(&Verb::OpenAccounts);
-        self.everything || self.allows(gives, account.ledger, account.id.0, 0)
+        self.everything || self.allows(gives, ledger, account.0, 0)
+    }
+
+    /// Whether a plain transfer may close the account. A tenant could otherwise keep the company from posting its holds.
+    pub(super) fn may_close_plainly(&self, ledger: u32, account: AccountId) -> bool {
+        self.allows_any_name(Verb::Transfer, |grant| grant.covers(ledger, account.0, 0))
+            || !self.grants.iter().any(|grant| grant.prefixes.is_some())
+            || self.may_close(ledger, account)
     }
 
     /// Whether the caller may use a name at all. One that has only prefixes must not learn which other names exist.
@@ -236,7 +253,7 @@ impl Rights {
     }
 
     /// Whether an allowed debit may go to this credit account. A grant with prefixes reaches only the caller's prefixes and payees.
-    /// A transfer with a `pending_id` follows up on an earlier one, which chose the accounts.
+    /// A transfer with a `pending_id` ends a hold or refunds a wallet, so an earlier one chose its accounts.
     pub(super) fn may_credit(&self, transfer: &Transfer) -> bool {
         let covers = |grant: &Grant| {
             grant.covers(

@@ -98,6 +98,7 @@ const RULES: &[(&str, Needs)] = &[
         "/farthing.v1.Books/FindTransactions",
         Needs::One(Verb::Read),
     ),
+    ("/farthing.v1.Books/FindPayments", Needs::One(Verb::Read)),
     ("/farthing.v1.Books/ListDeclines", Needs::One(Verb::Read)),
     ("/farthing.v1.Books/FindPayout", Needs::WhatItHolds),
     ("/farthing.v1.Relay/RelayTransactions", Needs::WhatItHolds),

@@ -1,15 +1,15 @@
 //! Opens and updates accounts.
 
 use farthing_ledger::billing::{
-    BillingStatus, Command, METADATA_KEY_BYTES_MAX, METADATA_PAIRS_MAX, OpenAccount, Options, Row,
+    BillingStatus, Command, METADATA_KEY_BYTES_MAX, METADATA_PAIRS_MAX, OpenAccount, Row,
     UpdateAccount,
 };
-use farthing_ledger::{Account, AccountFlags, AccountId, CreateAccountStatus, SectionKind};
+use farthing_ledger::{Account, AccountFlags, AccountId, CreateAccountStatus};
 use farthing_proto::convert::{self, id::format_id};
 use farthing_proto::error::Refused;
 use farthing_proto::v1;
 
-use super::commit::{Done, Prepared, REFUSED};
+use super::commit::{Done, Needs, Prepared, REFUSED};
 use super::hashes::{Fingerprint, Secret};
 use super::input::{self, invalid};
 use super::results::KEY_CONFLICT;
@@ -40,7 +40,7 @@ pub(super) async fn update(
     let (results, log_index) = call
         .commit(
             updates,
-            |views, it| prepare_update(views, secret, &call.principal, it),
+            |views, it| prepare_update(views, secret, &call.key_space, it),
             finish,
         )
         .await?;
@@ -101,26 +101,23 @@ fn prepare_open<'a>(
         .text(Some(&message.name))
         .amount(Some(limit))
         .finish();
-    Ok(Prepared {
-        command: Command::Open(OpenAccount {
-            account,
-            fingerprint,
-            name,
-            overdraft_limit,
-            notes,
-        }),
-        options: Options::default(),
-        needs: (SectionKind::Accounts, account.to_bytes().to_vec()),
-    })
+    let command = Command::Open(OpenAccount {
+        account,
+        fingerprint,
+        name,
+        overdraft_limit,
+        notes,
+    });
+    Prepared::new(views, command, Needs::account(Some(&account)))
 }
 
 fn prepare_update<'a>(
     views: &mut Views<'_>,
     secret: Secret,
-    principal: &str,
+    key_space: &str,
     message: &'a v1::AccountUpdate,
 ) -> Result<Prepared<'a>, Failure> {
-    let id = secret.update_id(principal, input::key(&message.key)?);
+    let id = secret.update_id(key_space, input::key(&message.key)?);
     let (description, limit) = (
         message.description.as_deref(),
         message.overdraft_limit.as_deref(),
@@ -165,14 +162,11 @@ fn prepare_update<'a>(
         remove,
         set: notes.metadata,
     };
-    Ok(Prepared {
-        command: Command::Update(update),
-        options: Options::default(),
-        needs: (
-            SectionKind::Accounts,
-            account.iter().flat_map(Account::to_bytes).collect(),
-        ),
-    })
+    Prepared::new(
+        views,
+        Command::Update(update),
+        Needs::account(account.as_ref()),
+    )
 }
 
 /// Whether this repeats the opening of an account that differs only by a later freeze or closure.

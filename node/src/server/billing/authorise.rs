@@ -2,10 +2,11 @@
 
 use farthing_ledger::billing::Command;
 use farthing_ledger::{Account, SectionKind};
+use farthing_proto::access::{MANAGE_WALLETS, RECORD_DEBT, Verb};
 use farthing_proto::error::Refused;
 use farthing_proto::v1;
 
-use super::commit::{Prepared, of_item};
+use super::commit::{Needs, Permission, Prepared, of_item};
 use super::hashes::Secret;
 use super::{Call, Failure};
 use crate::server::access::{AccountEdit, Rights};
@@ -17,19 +18,21 @@ impl Call {
         items: &mut [Result<Prepared<'_>, v1::Refusal>],
     ) -> Result<(), Failure> {
         let secret = self.secret().await?;
-        let sections: Vec<_> = items.iter().flatten().map(Prepared::section).collect();
-        let are_plain = self.access.ends_only_plain_holds(&self.rights, &sections)?;
         for item in items.iter_mut() {
             let Ok(prepared) = item else { continue };
             let allowed = self
-                .permit(prepared.section(), Some(prepared), secret, are_plain)
+                .permit(&prepared.needs, Some(&prepared.command), secret)
                 .await;
             if let Err(refusal) = of_item(allowed.map_err(Failure::from))? {
                 *item = Err(refusal);
             }
         }
         // Few requests touch a service's account, so one check usually covers every item.
-        let sections: Vec<_> = items.iter().flatten().map(Prepared::section).collect();
+        let sections: Vec<_> = items
+            .iter()
+            .flatten()
+            .map(|item| item.needs.section())
+            .collect();
         if self
             .access
             .check_reservations(&self.rights, &sections, self.until)
@@ -42,7 +45,7 @@ impl Call {
             let Ok(prepared) = item else { continue };
             let allowed = self
                 .access
-                .check_reservations(&self.rights, &[prepared.section()], self.until)
+                .check_reservations(&self.rights, &[prepared.needs.section()], self.until)
                 .await;
             if let Err(refusal) = of_item(allowed.map_err(Failure::from))? {
                 *item = Err(refusal);
@@ -52,55 +55,64 @@ impl Call {
     }
 
     /// Refuses the whole call unless the caller may send these transfers, or edit these stored accounts.
-    pub(super) async fn authorise_part(
-        &self,
-        (kind, items): &(SectionKind, Vec<u8>),
-    ) -> Result<(), Failure> {
-        let section = (*kind, 0, items.as_slice());
-        self.permit(section, None, self.secret().await?, false)
-            .await?;
+    pub(super) async fn authorise_part(&self, needs: &Needs) -> Result<(), Failure> {
+        self.permit(needs, None, self.secret().await?).await?;
         Ok(self
             .access
-            .check_reservations(&self.rights, &[section], self.until)
+            .check_reservations(&self.rights, &[needs.section()], self.until)
             .await?)
     }
 
     async fn permit(
         &self,
-        section: (SectionKind, usize, &[u8]),
-        item: Option<&Prepared<'_>>,
+        needs: &Needs,
+        command: Option<&Command<'_>>,
         secret: Secret,
-        ends_only_plain_holds: bool,
     ) -> Result<(), Refused> {
-        let holds = match ends_only_plain_holds {
+        let section = needs.section();
+        let holds = match needs.ends_own_holds {
             true => Default::default(),
             false => self.access.check_holds(&[section], self.until).await?,
         };
         let refusal = |rights: &Rights| {
             let plain = match section {
                 // A limit or alert leaves the account's details alone.
-                (SectionKind::Accounts, ..)
-                    if item.is_some_and(|item| item.options.needs_wallets()) =>
-                {
-                    None
-                }
+                _ if matches!(command, Some(Command::Wallet(_))) => None,
                 (SectionKind::Accounts, _, accounts) => {
-                    refusal_of_edits(rights, accounts, item.map(|item| &item.command), secret)
+                    refusal_of_edits(rights, accounts, command, secret)
                 }
                 _ => holds.refusal(rights, &[section]),
             };
-            plain.or_else(|| super::wallets::refusal(rights, item?))
+            plain.or_else(|| {
+                needs
+                    .others
+                    .iter()
+                    .find_map(|permission| lacking(rights, permission))
+            })
         };
         if refusal(&self.rights).is_some() {
             self.access.require(refusal).await?;
+        }
+        for permission in &needs.others {
+            if let Permission::Control(placer, ledger) = permission {
+                self.access.check_control(placer, *ledger).await?;
+            }
         }
         Ok(())
     }
 }
 
-impl Prepared<'_> {
-    pub(super) fn section(&self) -> (SectionKind, usize, &[u8]) {
-        (self.needs.0, 0, &self.needs.1)
+fn lacking(rights: &Rights, permission: &Permission) -> Option<String> {
+    let needs = |name: &str| format!("it needs `{name}` for the wallet and the amount");
+    match permission {
+        Permission::Read(ledger, account) => (!rights.may_with(Verb::Read, *ledger, account.0)).then(|| {
+            "fallback accounts, collect, debt and incurred need `read` for the accounts that may fall short".to_owned()
+        }),
+        Permission::RecordDebt(debit) => (!rights.may_record_debt(debit)).then(|| needs(RECORD_DEBT)),
+        Permission::ManageWallet(ledger, wallet, amount) => {
+            (!rights.may_manage_wallet(*ledger, *wallet, *amount)).then(|| needs(MANAGE_WALLETS))
+        }
+        Permission::Control(..) => None,
     }
 }
 

@@ -2,11 +2,14 @@
 
 use std::time::Instant;
 
-use farthing_ledger::billing::{Command, Options, StreamAction, is_closing};
-use farthing_ledger::{ItemResult, RequestBuilder, SectionKind};
+use farthing_ledger::billing::wallet::{UpdateWallet, WalletSetting};
+use farthing_ledger::billing::{Command, Intent, Leg, StreamAction, legacy};
+use farthing_ledger::entry::REQUEST_BYTES_MAX;
+use farthing_ledger::{AccountId, ItemResult, SectionKind, Transfer};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{Reason, Refused};
+use farthing_proto::limits::ITEMS_MAX;
 use farthing_proto::v1;
 
 use super::super::access::Access;
@@ -18,31 +21,144 @@ use crate::admission::Priority;
 
 /// The status of an item that never reached the log.
 pub(super) const REFUSED: &str = "refused";
+/// Bytes of the commands in one request. The rest is for its header.
+const PART_BYTES: usize = REQUEST_BYTES_MAX - (256 << 10);
 
-/// A resolved item.
-pub(super) struct Prepared<'a> {
-    pub(super) command: Command<'a>,
-    pub(super) options: Options,
-    /// The plain accounts or transfers whose permissions it needs.
-    pub(super) needs: (SectionKind, Vec<u8>),
+/// The permissions that an item needs.
+#[derive(Clone)]
+pub(super) struct Needs {
+    /// Those of these plain accounts or transfers.
+    pub(super) plain: (SectionKind, Vec<u8>),
+    pub(super) others: Vec<Permission>,
+    /// The caller is known to control every hold that those transfers end.
+    pub(super) ends_own_holds: bool,
 }
 
-impl Prepared<'_> {
+/// What a plain account or transfer cannot express.
+#[derive(Clone)]
+pub(super) enum Permission {
+    /// What a leg moves may reveal the funds of this account, given with its ledger.
+    Read(u32, AccountId),
+    RecordDebt(Transfer),
+    /// By ledger, wallet and amount.
+    ManageWallet(u32, AccountId, u128),
+    /// Of the stream that this principal opened on this ledger.
+    Control(String, u32),
+}
+
+impl Needs {
+    pub(super) fn transfers(items: Vec<u8>) -> Self {
+        Self {
+            plain: (SectionKind::Transfers, items),
+            others: Vec::new(),
+            ends_own_holds: false,
+        }
+    }
+
+    pub(super) fn account(account: Option<&farthing_ledger::Account>) -> Self {
+        let items = account.iter().flat_map(|account| account.to_bytes());
+        Self {
+            plain: (SectionKind::Accounts, items.collect()),
+            ..Self::transfers(Vec::new())
+        }
+    }
+
+    pub(super) fn add(&mut self, transfer: &Transfer) {
+        transfer.write_to(&mut self.plain.1);
+    }
+
+    pub(super) fn section(&self) -> (SectionKind, usize, &[u8]) {
+        (self.plain.0, 0, &self.plain.1)
+    }
+}
+
+/// A resolved item. Authorisation, the log and its result all use this one resolution.
+pub(super) struct Prepared<'a> {
+    pub(super) command: Command<'a>,
+    pub(super) needs: Needs,
+    /// The command in the log.
+    items: Vec<u8>,
+    item_count: usize,
+}
+
+impl<'a> Prepared<'a> {
+    /// Encodes a command for the cluster's feature level.
+    pub(super) fn new(
+        views: &Views<'_>,
+        command: Command<'a>,
+        needs: Needs,
+    ) -> Result<Self, Failure> {
+        let mut items = Vec::with_capacity(384);
+        let item_count = if level::has_payments(&views.call.context, views.reader)? {
+            command.write_to(&mut items);
+            command.item_count()
+        } else {
+            // Resolving the command has read its holds, and the state machine declines a post that does not fit.
+            let held = |id| {
+                views
+                    .reader
+                    .pending(id)
+                    .ok()
+                    .flatten()
+                    .map_or(u128::MAX, |hold| hold.transfer.amount)
+            };
+            let (lowered, options) = legacy::lower(&command, held).ok_or_else(|| {
+                let why = "shares, and grants for a prefix or several payees, need feature level 5; run `farthing cluster raise-level`";
+                Refused::new(Reason::InvalidField, why)
+            })?;
+            lowered.write_with(&options, &mut items);
+            lowered.item_count()
+        };
+        Ok(Self {
+            command,
+            needs,
+            items,
+            item_count,
+        })
+    }
+
+    /// Every feature level has this command.
+    pub(super) fn setup(secret: u128) -> Self {
+        let (command, mut items) = (Command::Setup(secret), Vec::new());
+        command.write_to(&mut items);
+        Self {
+            item_count: command.item_count(),
+            command,
+            needs: Needs::transfers(Vec::new()),
+            items,
+        }
+    }
+
+    /// Replaces what is kept of the command. The log gets the command as it was.
+    pub(super) fn map<'b>(self, keep: impl FnOnce(Command<'a>) -> Command<'b>) -> Prepared<'b> {
+        Prepared {
+            command: keep(self.command),
+            needs: self.needs,
+            items: self.items,
+            item_count: self.item_count,
+        }
+    }
+
     fn priority(&self) -> Priority {
-        let (kind, items) = &self.needs;
+        let (kind, items) = &self.needs.plain;
+        let protects = |leg: &Leg| {
+            matches!(
+                leg.intent,
+                Intent::Revoke(_) | Intent::Freeze | Intent::Close(_)
+            )
+        };
         match &self.command {
-            _ if self.options.revoke.is_some() || self.options.limit.is_some() => {
+            Command::Transaction(change) if change.legs.iter().any(protects) => {
                 Priority::Protective
             }
+            Command::Wallet(UpdateWallet {
+                setting: WalletSetting::Limit(..),
+                ..
+            }) => Priority::Protective,
             // An unresolved item needs no permission, but still adds a row.
             _ if items.is_empty() => Priority::New,
             Command::Stream(change)
                 if matches!(change.action, StreamAction::Pause | StreamAction::Close) =>
-            {
-                Priority::Protective
-            }
-            Command::Transaction(change)
-                if change.legs.iter().any(|leg| is_closing(&leg.transfer)) =>
             {
                 Priority::Protective
             }
@@ -67,9 +183,9 @@ pub(in crate::server) async fn set_up(context: &Context, until: Instant) -> Resu
     let mut random = [0; 16];
     getrandom::fill(&mut random)
         .map_err(|error| Refused::new(Reason::Internal, error.to_string()))?;
-    let command = Command::Setup(u128::from_le_bytes(random));
+    let setup = Prepared::setup(u128::from_le_bytes(random));
     let call = Call::new(context, Access::own(context), until).await?;
-    call.propose(vec![(&command, &Options::default())], Priority::Protective)
+    call.propose(&[&setup], Priority::Protective)
         .await
         .map(drop)
 }
@@ -107,31 +223,66 @@ impl Call {
 
     pub(super) async fn propose(
         &self,
-        commands: Vec<(&Command<'_>, &Options)>,
+        prepared: &[&Prepared<'_>],
         work: Priority,
     ) -> Result<(Vec<ItemResult>, u64), Refused> {
-        if commands.is_empty() {
-            return Ok(Default::default());
-        }
-        let mut items = Vec::with_capacity(commands.len() * 384);
-        commands
-            .iter()
-            .for_each(|(it, options)| it.write_with(options, &mut items));
-        let count = commands.iter().map(|(it, _)| it.item_count()).sum();
+        let items = Vec::from_iter(prepared.iter().map(|item| item.items.as_slice())).concat();
+        let count = prepared.iter().map(|item| item.item_count).sum();
         let permit = self.context.admit(&self.access, work, items.len())?;
         // A leg or an account counts as one item, as in the plain calls.
         self.access.pay(
-            commands
+            prepared
                 .iter()
-                .map(|(it, _)| (it.item_count() - 1).max(1))
+                .map(|item| (item.item_count - 1).max(1))
                 .sum(),
         )?;
-        let request = RequestBuilder::new(self.principal.as_bytes()).billing(count, &items);
+        let sections: Vec<_> = prepared.iter().map(|item| item.needs.section()).collect();
+        let request = self
+            .context
+            .request(&self.principal, &self.rights, &sections)?;
+        let request = request.billing(count, &items);
         let answer = self
             .context
             .propose(&self.access, permit, request, count, work, self.until)
-            .await?;
-        Ok(super::super::only_section(answer))
+            .await;
+        self.context.service_accounts().note_applied(&sections);
+        Ok(super::super::only_section(answer?))
+    }
+
+    /// Proposes items in as many requests as they need. Inherited metadata and the transfers of refunds can outgrow one.
+    ///
+    /// A later part that is refused replaces its items. As the error of the call, it would deny that the earlier parts were applied.
+    async fn propose_in_parts(
+        &self,
+        prepared: &mut [Result<Prepared<'_>, v1::Refusal>],
+    ) -> Result<(Vec<ItemResult>, u64), Refused> {
+        let (mut results, mut log_index, mut rest) = (Vec::new(), 0, prepared);
+        while !rest.is_empty() {
+            let (mut bytes, mut count) = (0, 0);
+            let fitting = rest.iter().take_while(|item| {
+                bytes += item.as_ref().map_or(0, |item| item.items.len());
+                count += item.as_ref().map_or(0, |item| item.item_count);
+                bytes <= PART_BYTES && count <= ITEMS_MAX
+            });
+            let length = fitting.count().max(1);
+            let part: Vec<&Prepared<'_>> = rest[..length].iter().flatten().collect();
+            if let Some(work) = part.iter().map(|item| item.priority()).min() {
+                match self.propose(&part, work).await {
+                    Ok((more, index)) => {
+                        results.extend(more);
+                        log_index = index;
+                    }
+                    Err(refused) if refused.nothing_happened() && !results.is_empty() => {
+                        let refusal = v1::Refusal::from(refused);
+                        rest.fill_with(|| Err(refusal.clone()));
+                        break;
+                    }
+                    Err(refused) => return Err(refused),
+                }
+            }
+            rest = &mut rest[length..];
+        }
+        Ok((results, log_index))
     }
 
     /// Returns what `finish` makes of each item, in order, and the log index.
@@ -160,20 +311,7 @@ impl Call {
         if !self.rights.everything {
             self.authorise(&mut prepared).await?;
         }
-        let accepted: Vec<&Prepared<'_>> = prepared.iter().flatten().collect();
-        let sections: Vec<_> = accepted.iter().map(|it| it.section()).collect();
-        let work = accepted
-            .iter()
-            .map(|item| item.priority())
-            .min()
-            .unwrap_or(Priority::New);
-        let commands = accepted
-            .iter()
-            .map(|it| (&it.command, &it.options))
-            .collect();
-        let proposed = self.propose(commands, work).await;
-        self.context.service_accounts().note_applied(&sections);
-        let (results, log_index) = proposed?;
+        let (results, log_index) = self.propose_in_parts(&mut prepared).await?;
 
         // From here on only storage can fail, which clients treat as an unknown outcome.
         let reader = self.context.storage().reader()?;
@@ -181,7 +319,7 @@ impl Call {
         let done = prepared.into_iter().map(|item| {
             let done = item.map(|it| {
                 let results;
-                (results, rest) = rest.split_at(it.command.item_count());
+                (results, rest) = rest.split_at(it.item_count);
                 (it.command, results)
             });
             finish(&mut views, done)

@@ -45,8 +45,12 @@ pub(super) fn original(views: &mut Views<'_>, id: &str) -> Result<Option<Transfe
             "that edge payment is not booked yet; send this request again in a second, or see `farthing edge unpaid`",
         ));
     }
-    if let Some(row) = &found
-        && edge::is_keyed(row.transfer.id.0)
+    found.iter().try_for_each(|row| check_rivals(views, row))?;
+    Ok(found)
+}
+
+pub(super) fn check_rivals(views: &Views<'_>, row: &TransferRow) -> Result<(), Failure> {
+    if edge::is_keyed(row.transfer.id.0)
         && views.reader.has_rival(&row.transfer, views.call.until)?
     {
         return Err(invalid(
@@ -54,5 +58,5 @@ pub(super) fn original(views: &mut Views<'_>, id: &str) -> Result<Option<Transfe
             "two edges accepted that key for different payments; resolve the conflict in `farthing edge unpaid` first",
         ));
     }
-    Ok(found)
+    Ok(())
 }

@@ -42,6 +42,10 @@ impl Secret {
         )
     }
 
+    pub(super) fn conversion_id(self, hold: u128) -> u128 {
+        self.derive(b'f', "", &hold.to_string())
+    }
+
     pub(super) fn closure_account_id(self, ledger: u32) -> u128 {
         self.derive(b'c', "", &ledger.to_string())
     }
@@ -53,6 +57,7 @@ impl Secret {
 
 /// The content of a request as written, so that it is the same whether or not its accounts exist. It only tells one
 /// principal's requests apart, and need not resist attacks.
+#[derive(Clone)]
 pub(super) struct Fingerprint(Vec<u8>);
 
 impl Fingerprint {

@@ -1,15 +1,15 @@
 //! `farthing.v1.Imports`.
 
 use farthing_ledger::archive::ARCHIVED;
-use farthing_ledger::billing::{Command, Options, Transaction};
-use farthing_ledger::{CreateTransferStatus, SectionKind, Transfer, TransferFlags, TransferId};
+use farthing_ledger::billing::{Command, Import};
+use farthing_ledger::{CreateTransferStatus, Transfer, TransferFlags, TransferId};
 use farthing_proto::convert::id::parse_id;
 use farthing_proto::error::{ARCHIVED_KEY, Reason, Refused};
 use farthing_proto::v1;
 use farthing_proto::v1::imports_server::Imports;
 use tonic::{Request, Response, Status};
 
-use super::commit::Prepared;
+use super::commit::{Needs, Prepared};
 use super::input::{self, invalid};
 use super::{Call, Failure, Service};
 use crate::server::forward;
@@ -48,14 +48,13 @@ async fn import(
     // History cannot be inserted later, so no item may be applied after one that was refused.
     let mut needs = Vec::with_capacity(transfers.len() * Transfer::BYTES);
     for (index, item) in transfers.iter().enumerate() {
-        transaction(item).map_err(|failure| {
+        read(item, "").map_err(|failure| {
             input::renamed(failure, |field| format!("transfers[{index}].{field}"))
         })?;
         needs.extend_from_slice(&item.transfer);
     }
     if !call.rights.everything {
-        call.authorise_part(&(SectionKind::Transfers, needs))
-            .await?;
+        call.authorise_part(&Needs::transfers(needs)).await?;
     }
 
     // The setup row precedes every other billing command.
@@ -65,15 +64,18 @@ async fn import(
     let (statuses, log_index) = call
         .commit(
             transfers,
-            |_, item| prepare(item, key),
+            |views, item| {
+                let needs = Needs::transfers(item.transfer.to_vec());
+                Prepared::new(views, Command::Import(read(item, key)?), needs)
+            },
             |views, done| match done {
-                Ok((Command::Transaction(sent), [first, leg])) => {
+                Ok((Command::Import(sent), [first, leg])) => {
                     if !request.edge_key.is_empty() {
                         // The caller would take `exists` as a receipt for whatever it has sent.
                         if first.status == ARCHIVED {
                             return Err(Refused::new(Reason::Archived, ARCHIVED_KEY).into());
                         }
-                        let stored = unless_archived(views.reader.transfer(TransferId(sent.id)))?
+                        let stored = unless_archived(views.reader.transfer(sent.transfer.id))?
                             .flatten()
                             .and_then(Lead::row);
                         timestamp = stored.map_or(leg.timestamp, |row| row.transfer.timestamp);
@@ -104,16 +106,7 @@ fn edge_key(request: &v1::ImportTransfersRequest) -> Result<&str, Failure> {
     let key = request.edge_key.as_str();
     match &request.transfers[..] {
         _ if key.is_empty() => Ok(key),
-        [item]
-            if (Transaction {
-                key,
-                ..transaction(item)?
-            })
-            .imported_transfer()
-            .is_some() =>
-        {
-            Ok(key)
-        }
+        [item] if read(item, key)?.is_valid() => Ok(key),
         _ => Err(invalid(
             "edge_key",
             "expected at most 255 bytes, and only the transfer that the edge returned",
@@ -121,7 +114,7 @@ fn edge_key(request: &v1::ImportTransfersRequest) -> Result<&str, Failure> {
     }
 }
 
-fn transaction(item: &v1::ImportedTransfer) -> Result<Transaction<'_>, Failure> {
+fn read<'a>(item: &'a v1::ImportedTransfer, edge_key: &'a str) -> Result<Import<'a>, Failure> {
     let bytes = item.transfer[..].try_into();
     let transfer =
         Transfer::from_bytes(bytes.map_err(|_| invalid("transfer", "expected 128 bytes"))?);
@@ -129,19 +122,10 @@ fn transaction(item: &v1::ImportedTransfer) -> Result<Transaction<'_>, Failure> 
         return Err(invalid("transfer", "the only flag allowed is imported"));
     }
     let notes = input::notes(&item.description, &item.metadata)?;
-    Ok(Transaction::importing(transfer, notes))
-}
-
-fn prepare<'a>(item: &'a v1::ImportedTransfer, key: &'a str) -> Result<Prepared<'a>, Failure> {
-    let mut options = Options::default();
-    options.imported = true;
-    Ok(Prepared {
-        command: Command::Transaction(Transaction {
-            key,
-            ..transaction(item)?
-        }),
-        options,
-        needs: (SectionKind::Transfers, item.transfer.to_vec()),
+    Ok(Import {
+        transfer,
+        edge_key,
+        notes,
     })
 }
 

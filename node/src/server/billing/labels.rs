@@ -180,6 +180,7 @@ impl<'a> Labels<'a> {
         Ok(match (transfer.code, sides) {
             (FREEZE_CODE, [CLOSURE_ACCOUNT_CODE, _]) if is_void => "End of freeze",
             (FREEZE_CODE, [CLOSURE_ACCOUNT_CODE, _]) => "Freeze",
+            (FREEZE_CODE, [_, CLOSURE_ACCOUNT_CODE]) => "End of freeze",
             (CLOSE_CODE, [CLOSURE_ACCOUNT_CODE, _]) if is_void => "Reopening",
             (CLOSE_CODE, [CLOSURE_ACCOUNT_CODE, _]) => "Closure",
             (CLOSE_CODE, _) => "Balance at closure",

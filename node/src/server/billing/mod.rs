@@ -7,15 +7,16 @@ mod accounts;
 mod authorise;
 mod books;
 mod commit;
+mod draft;
 mod edges;
 mod events;
+mod fields;
 mod hashes;
 mod import_checks;
 mod imports;
 mod inherit;
 mod input;
 mod labels;
-mod legs;
 mod lifecycle;
 mod lists;
 mod originals;
@@ -23,6 +24,7 @@ mod payments;
 mod relay;
 mod results;
 mod risk;
+mod shares;
 mod streams;
 mod totals;
 mod transactions;
@@ -32,7 +34,7 @@ mod wallets;
 use std::sync::Arc;
 use std::time::Instant;
 
-use farthing_proto::access::Verb;
+use farthing_proto::access::{Verb, id_source};
 use farthing_proto::error::Refused;
 use farthing_proto::v1;
 use farthing_proto::v1::billing_server::Billing;
@@ -40,6 +42,7 @@ use tonic::{Request, Response, Status};
 
 pub(super) use self::books::Pacing;
 pub(super) use self::commit::set_up;
+pub(super) use self::lifecycle::freezes::convert as convert_freezes;
 use self::views::Views;
 pub(super) use self::wallets::keep_sweeping;
 use super::access::Access;
@@ -100,16 +103,22 @@ struct Call {
     context: Context,
     access: Access,
     principal: String,
+    /// What the ids of its keys derive from.
+    key_space: String,
     rights: Arc<Rights>,
     until: Instant,
 }
 
 impl Call {
     async fn new(context: &Context, access: Access, until: Instant) -> Result<Self, Refused> {
-        let rights = access.rights().await?;
+        let (rights, principal) = (access.assigned_rights().await?, access.principal());
         Ok(Self {
             context: context.clone(),
-            principal: access.principal(),
+            key_space: rights
+                .key_space
+                .as_deref()
+                .map_or_else(|| principal.clone(), id_source),
+            principal,
             access,
             rights,
             until,
@@ -290,6 +299,7 @@ impl Billing for Service {
         let (call, _) = self.call(request).await?;
         call.reply(Ok(v1::IdentifyReply {
             principal: call.principal.clone(),
+            key_space: call.key_space.clone(),
         }))
     }
 }

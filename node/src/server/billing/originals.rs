@@ -1,26 +1,96 @@
-//! Finds what a capture, void or refund follows up on, by the key of its transaction.
+//! Finds what a capture, void or refund follows up on, by its id or by the key of its transaction.
 //!
 //! An unknown key is refused and not declined. Its transaction may still be in flight, and a decline would use up the follow-up's key.
 
-use std::borrow::Cow;
-
-use farthing_ledger::{Transfer, TransferFlags, TransferId, TransferRow};
-use farthing_proto::convert::amount::format_amount;
-use farthing_proto::convert::id::format_id;
-use farthing_proto::v1::{self, LegKind};
+use farthing_ledger::billing::{LegKind, TransactionDetails};
+use farthing_ledger::custody::TRANSIT_CODE;
+use farthing_ledger::{Record, Transfer, TransferFlags, TransferId, TransferRow};
+use farthing_proto::services::{DEPOSIT_CODE, PAYOUT_ACCOUNT_CODES};
+use farthing_proto::v1;
 
 use super::hashes::Secret;
 use super::input::{self, invalid};
-use super::payments::{self, Payment};
-use super::{Failure, Views};
+use super::{Call, Failure, Views, edges, payments};
+use crate::storage::Error;
 
-/// The id of the caller's transaction with this key, and its first transfer unless it was declined.
+/// A stored transfer with the details of its transaction.
+pub(super) struct Original {
+    pub(super) row: TransferRow,
+    /// Empty for a plain transfer.
+    record: Record,
+    /// Among the transfers of its transaction.
+    pub(super) position: usize,
+    /// The caller named it by a key of its own key space.
+    is_by_key: bool,
+}
+
+impl Original {
+    pub(super) fn of(views: &Views<'_>, row: TransferRow) -> Result<Self, Error> {
+        let found = views.reader.transaction_of(row.transfer.id, row.sequence)?;
+        let (record, position) = found.unwrap_or_default();
+        Ok(Self {
+            row,
+            record,
+            position,
+            is_by_key: false,
+        })
+    }
+
+    /// A transfer that another one names, so that it must exist.
+    pub(super) fn with_id(views: &Views<'_>, id: u128) -> Result<Self, Error> {
+        let mut rows = views.reader.legs(id, 1)?;
+        Self::of(views, rows.swap_remove(0))
+    }
+
+    pub(super) fn details(&self) -> TransactionDetails<'_> {
+        TransactionDetails::from_bytes(&self.record.value).unwrap_or_default()
+    }
+
+    pub(super) fn kind(&self) -> LegKind {
+        self.details().kind(self.position, &self.row.transfer)
+    }
+
+    pub(super) fn transaction_id(&self) -> u128 {
+        self.row.transfer.id.0 - self.position as u128
+    }
+
+    pub(super) fn is_plain(&self) -> bool {
+        self.record.value.is_empty()
+    }
+
+    /// Whether the caller, or a client that shares its keys, is known to have sent it.
+    pub(super) fn is_own(&self, call: &Call) -> bool {
+        self.is_by_key || (!self.is_plain() && self.details().principal == call.principal)
+    }
+
+    /// All transfers of its transaction, or itself if it is plain.
+    pub(super) fn siblings(&self, views: &Views<'_>) -> Result<Vec<Self>, Error> {
+        let count = self.details().refunds.len().max(1);
+        let rows = views.reader.legs(self.transaction_id(), count)?;
+        let sibling = |(position, row)| Self {
+            row,
+            record: self.record.clone(),
+            position,
+            is_by_key: self.is_by_key,
+        };
+        Ok(rows.into_iter().enumerate().map(sibling).collect())
+    }
+
+    /// The transfers that paid its shares.
+    pub(super) fn shares(&self, views: &Views<'_>) -> Result<Vec<Transfer>, Error> {
+        let count = self.details().shares(self.position).len();
+        let rows = views.reader.legs(self.row.transfer.id.0 + 1, count)?;
+        Ok(rows.into_iter().map(|row| row.transfer).collect())
+    }
+}
+
+/// The first transfer of the transaction with this key in the caller's key space; `None` if it was declined.
 pub(super) fn by_key(
     views: &mut Views<'_>,
     secret: Secret,
     key: &str,
     original_id: &str,
-) -> Result<(u128, Option<TransferRow>), Failure> {
+) -> Result<Option<Original>, Failure> {
     if !original_id.is_empty() {
         return Err(invalid(
             "original_key",
@@ -29,126 +99,142 @@ pub(super) fn by_key(
     }
     let key =
         input::key(key).map_err(|failure| input::renamed(failure, |_| "original_key".into()))?;
-    let id = secret.transaction_id(&views.call.principal, key);
-    let Some(lead) = views.reader.transfer(TransferId(id))? else {
-        views.has_missed = true;
-        if let Some(row) = super::edges::by_key(views, "original_key", key)? {
-            return Ok((row.transfer.id.0, Some(row)));
+    let id = secret.transaction_id(&views.call.key_space, key);
+    let row = match views.reader.transfer(TransferId(id))? {
+        Some(lead) => lead.row(),
+        None => {
+            views.has_missed = true;
+            let row = edges::by_key(views, "original_key", key)?.ok_or_else(|| {
+                invalid(
+                    "original_key",
+                    "this client has no transaction with that key; if it is in flight, wait for its result, then send this request again. \
+                     Another client's transaction needs its id",
+                )
+            })?;
+            edges::check_rivals(views, &row)?;
+            Some(row)
         }
-        return Err(invalid(
-            "original_key",
-            "this client has no transaction with that key; if it is in flight, wait for its result, then send this request again. \
-             Another client's transaction needs its id",
-        ));
     };
-    Ok((id, lead.row()))
+    let original = row.map(|row| Original::of(views, row)).transpose()?;
+    Ok(original.map(|original| Original {
+        is_by_key: true,
+        ..original
+    }))
 }
 
-/// The leg with its original's id in place of a key. The refund of a settlement with several transfers also has further legs.
-pub(super) fn with_id<'a>(
+pub(super) fn by_id(views: &mut Views<'_>, id: &str) -> Result<Option<Original>, Failure> {
+    let row = edges::original(views, id)?;
+    Ok(row.map(|row| Original::of(views, row)).transpose()?)
+}
+
+/// The transfers that a leg may mean: one by id or by index, or else all of the key's transaction.
+fn candidates(
     views: &mut Views<'_>,
     secret: Secret,
-    leg: &'a v1::Leg,
-) -> Result<(Cow<'a, v1::Leg>, Vec<v1::Leg>), Failure> {
+    leg: &v1::Leg,
+) -> Result<Vec<Original>, Failure> {
     if leg.original_key.is_empty() {
-        return match leg.original_index {
-            Some(_) => Err(invalid("original_index", "needs original_key")),
-            None => Ok((Cow::Borrowed(leg), Vec::new())),
-        };
+        return Ok(by_id(views, &leg.original_id)?.into_iter().collect());
     }
-    if matches!(leg.kind(), LegKind::Transfer | LegKind::Hold) {
-        return Err(invalid(
-            "original_key",
-            "is only for a capture, void or refund",
-        ));
+    let mut all = match by_key(views, secret, &leg.original_key, &leg.original_id)? {
+        Some(first) if first.row.transfer.flags.contains(TransferFlags::LINKED) => {
+            first.siblings(views)?
+        }
+        Some(only) => vec![only],
+        None => return Ok(Vec::new()),
+    };
+    match leg.original_index.map(|index| index as usize) {
+        Some(index) if index < all.len() => Ok(vec![all.swap_remove(index)]),
+        Some(_) => Err(invalid(
+            "original_index",
+            format!("expected less than {}", all.len()),
+        )),
+        None => Ok(all),
     }
-    let (id, first) = by_key(views, secret, &leg.original_key, &leg.original_id)?;
-    let payment = first
-        .map(|first| choose(views, &first, leg))
-        .transpose()?
-        .unwrap_or_default();
-    let mut legs = spread(views, leg, &payment)?.into_iter();
-    let first = legs.next().unwrap_or_else(|| v1::Leg {
-        original_id: format_id(id),
-        ..leg.clone()
-    });
-    Ok((Cow::Owned(first), legs.collect()))
 }
 
-/// The only hold or payment that fits the leg. If none does, the state machine declines the transfer that this returns.
-fn choose(views: &mut Views<'_>, first: &TransferRow, leg: &v1::Leg) -> Result<Payment, Failure> {
-    let mut transfers = match first.transfer.flags.contains(TransferFlags::LINKED) {
-        true => payments::siblings(views, first)?.unwrap_or_default(),
-        false => vec![first.transfer],
-    };
-    if let Some(index) = leg.original_index {
-        let chosen = transfers.get(index as usize).ok_or_else(|| {
-            invalid(
-                "original_index",
-                format!("expected less than {}", transfers.len()),
-            )
-        })?;
-        transfers = vec![*chosen];
-    }
-    let mut fitting = Vec::new();
-    let advice = if leg.kind() == LegKind::Refund {
-        for mut payment in payments::of_settled(views, &transfers)? {
-            payment.retain(|transfer| transfer.amount > 0);
-            if let Some(first) = payment.first()
-                && !views.reader.is_refund(first.id)?
-            {
-                fitting.push(payment);
-            }
-        }
-        "that transaction has several payments: choose one with original_index, or refund the whole transaction"
-    } else {
-        let holds = transfers
-            .iter()
-            .filter(|transfer| transfer.flags.contains(TransferFlags::PENDING));
-        fitting.extend(holds.map(|hold| vec![*hold]));
-        "that transaction has several holds: choose one with original_index"
-    };
-    if fitting.len() > 1 {
+/// The hold that a leg ends. If the leg names none, the state machine declines the transfer that this returns.
+pub(super) fn hold(
+    views: &mut Views<'_>,
+    secret: Secret,
+    leg: &v1::Leg,
+) -> Result<Option<Original>, Failure> {
+    let mut all = candidates(views, secret, leg)?;
+    let is_hold = |it: &Original| it.row.transfer.flags.contains(TransferFlags::PENDING);
+    if all.iter().filter(|original| is_hold(original)).count() > 1 {
+        let advice = "that transaction has several holds: choose one with original_index";
         return Err(invalid("original_key", advice));
     }
-    transfers.truncate(1);
-    Ok(fitting.pop().unwrap_or(transfers))
+    let position = all.iter().position(is_hold).unwrap_or(0);
+    Ok((!all.is_empty()).then(|| all.swap_remove(position)))
+}
+
+/// The transfers of the payment that a leg refunds. If the leg names none, the state machine declines what this returns.
+pub(super) fn payment(
+    views: &mut Views<'_>,
+    secret: Secret,
+    leg: &v1::Leg,
+) -> Result<Vec<Original>, Failure> {
+    let mut all = candidates(views, secret, leg)?;
+    let payments = match leg.original_key.is_empty() {
+        true => payments::of(views, &all)?.unwrap_or_default(),
+        false => payments::of_settled(views, &all)?,
+    };
+    let mut fitting = Vec::new();
+    for mut payment in payments {
+        payment.retain(|part| part.row.transfer.amount > 0 && part.kind() != LegKind::Refund);
+        fitting.extend((!payment.is_empty()).then_some(payment));
+    }
+    if fitting.len() > 1 {
+        let advice = "that transaction has several payments: choose one with original_index, or refund the whole transaction";
+        return Err(invalid("original_key", advice));
+    }
+    all.truncate(1);
+    Ok(fitting.pop().unwrap_or(all))
 }
 
 /// Divides a refund among a payment's transfers, last first. The first transfer takes any excess, and declines or reports it.
-fn spread(
-    views: &mut Views<'_>,
-    leg: &v1::Leg,
-    payment: &[Transfer],
-) -> Result<Vec<v1::Leg>, Failure> {
-    let Some((first, later)) = payment.split_first() else {
-        return Ok(Vec::new());
-    };
-    let scale = views.scale(first.ledger)?;
-    let mut rest = leg
-        .amount
-        .as_deref()
-        .map(|text| input::amount("amount", text, Some(scale)))
-        .transpose()?;
-    let part = |original: &Transfer, amount: Option<u128>| v1::Leg {
-        original_id: format_id(original.id.0),
-        amount: amount.map(|amount| format_amount(amount, scale)),
-        ..leg.clone()
-    };
-    let refundable = |original: &Transfer| {
-        views
-            .reader
-            .refunded(original.id)
-            .map(|refunded| original.amount.saturating_sub(refunded))
-    };
-    let mut legs = Vec::new();
-    for original in later.iter().rev() {
-        let amount = refundable(original)?.min(rest.unwrap_or(u128::MAX));
-        legs.extend((amount > 0).then(|| part(original, rest.and(Some(amount)))));
+pub(super) fn spread(
+    views: &Views<'_>,
+    mut payment: Vec<Original>,
+    mut rest: Option<u128>,
+) -> Result<Vec<(Original, Option<u128>)>, Error> {
+    let mut parts = Vec::new();
+    while let Some(original) = payment.pop() {
+        let transfer = original.row.transfer;
+        if payment.is_empty() && parts.is_empty() {
+            return Ok(vec![(original, rest)]);
+        }
+        let refundable = transfer
+            .amount
+            .saturating_sub(views.reader.refunded(transfer.id)?);
+        let amount = match payment.is_empty() {
+            true => rest.unwrap_or(refundable),
+            false => refundable.min(rest.unwrap_or(u128::MAX)),
+        };
+        parts.extend((amount > 0).then_some((original, rest.and(Some(amount)))));
         rest = rest.map(|rest| rest - amount);
     }
-    if legs.is_empty() || rest.map_or_else(|| refundable(first), Ok)? > 0 {
-        legs.push(part(first, rest));
+    Ok(parts)
+}
+
+/// Whether this transfer is part of a payout. It mirrors a movement at a bank, which a refund would not undo.
+pub(super) fn moved_bank_money(
+    views: &mut Views<'_>,
+    original: &Transfer,
+) -> Result<bool, Failure> {
+    if original.user_data_128 == 0 {
+        return Ok(false);
     }
-    Ok(legs)
+    for id in [original.debit_account_id, original.credit_account_id] {
+        let code = views
+            .account_by_id(Some(id))?
+            .map_or(0, |account| account.code);
+        if code == TRANSIT_CODE
+            || (PAYOUT_ACCOUNT_CODES.contains(&code) && original.code != DEPOSIT_CODE)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }

@@ -1,11 +1,13 @@
 //! The results of transactions. They are built from stored rows that never change, so a replay gets the same.
 
 use farthing_ledger::archive::ORIGINAL_ARCHIVED;
-use farthing_ledger::billing::wallet::{Decline, SUSPENSE_CODE};
-use farthing_ledger::billing::{BillingStatus, Command, TransactionDetails};
-use farthing_ledger::{AccountId, Balances, CreateTransferStatus, TransferId};
+use farthing_ledger::billing::wallet::{Cause, Decline, SUSPENSE_CODE};
+use farthing_ledger::billing::{
+    ACCOUNT_UNUSABLE, BillingStatus, Command, Intent, LegKind, TransactionDetails,
+};
+use farthing_ledger::{AccountId, Balances, CreateTransferStatus, ItemResult, TransferId};
 use farthing_proto::convert::{self, id::format_id};
-use farthing_proto::error::Refused;
+use farthing_proto::error::{FieldError, Refused};
 use farthing_proto::v1;
 
 use super::super::transfers::check_count;
@@ -53,7 +55,7 @@ pub(super) fn finish(
     done: Done<'_, '_>,
     parts: Parts,
 ) -> Result<v1::TransactionResult, Error> {
-    let Ok((Command::Transaction(sent), [first, ..])) = &done else {
+    let Ok((Command::Transaction(sent), [first, legs @ ..])) = &done else {
         return Ok(v1::TransactionResult {
             refusal: done.err(),
             ..status(REFUSED)
@@ -63,11 +65,34 @@ pub(super) fn finish(
     if first.status == ORIGINAL_ARCHIVED {
         return Ok(refused(archives::of_original(storage, None)));
     }
+    if first.status == ACCOUNT_UNUSABLE {
+        let number = legs.iter().position(|leg| leg.status != 0).unwrap_or(0);
+        let is_further = |leg: &&farthing_ledger::billing::Leg| matches!(&leg.intent, Intent::Refund(refund) if refund.is_further);
+        let sent_number = number - sent.legs[..=number].iter().filter(is_further).count();
+        return Ok(refused(unusable_account(
+            &format!("legs[{sent_number}]"),
+            legs,
+        )));
+    }
     let found = match BillingStatus::from_code(first.status) {
-        Some(BillingStatus::Ok) => {
-            let refunds = sent.legs.iter().map(|leg| leg.refund_of.map(|id| id.0));
-            return applied(views, sent.id, refunds, first.timestamp, parts);
+        Some(BillingStatus::Ok) if sent.transfer_count() == legs.len() => {
+            let mut details = TransactionDetails::default();
+            sent.plan(|planned| {
+                details.refunds.push(planned.refund_of.map(|id| id.0));
+                details.kinds.push(planned.kind);
+            });
+            return applied(views, sent.id, &details, first.timestamp, parts);
         }
+        // Below feature level 5, a settlement can book a further transfer.
+        Some(BillingStatus::Ok) => stored(views, sent.id, parts)?.map(|(fingerprint, result)| {
+            (
+                fingerprint,
+                v1::TransactionResult {
+                    replayed: false,
+                    ..result
+                },
+            )
+        }),
         Some(BillingStatus::Repeated) => match stored(views, sent.id, parts) {
             Err(error) => return refuse_if_archived(views, error),
             Ok(found) => found,
@@ -79,6 +104,21 @@ pub(super) fn finish(
         Some((fingerprint, result)) if fingerprint == sent.fingerprint => result,
         _ => status(KEY_CONFLICT),
     })
+}
+
+/// The refusal of a command that names a missing or closed account. One of `results` has the status that says which.
+pub(super) fn unusable_account(field: &str, results: &[ItemResult]) -> Refused {
+    let status = results
+        .iter()
+        .map(|result| result.status)
+        .find(|status| *status != 0);
+    let name = status_name(status.unwrap_or(0));
+    let advice = match name.ends_with("closed") {
+        true => "the account is closed; reopen it",
+        false => "the account does not exist; open it",
+    };
+    let why = format!("{name}: {advice}, then send this request again with the same key");
+    Refused::invalid(vec![FieldError::new(field, why)])
 }
 
 fn refused(refusal: Refused) -> v1::TransactionResult {
@@ -114,7 +154,7 @@ pub(super) fn get(
         movements: is_small,
     };
     for key in &request.references {
-        let id = secret.map(|secret| secret.transaction_id(&call.principal, key));
+        let id = secret.map(|secret| secret.transaction_id(&call.key_space, key));
         let found = id
             .map(|id| stored(views, id, parts))
             .transpose()
@@ -178,7 +218,7 @@ pub(super) fn stored(
             match TransactionDetails::from_bytes(&row.value) {
                 Some(details) => Some((
                     details.fingerprint,
-                    applied(views, id, details.refunds.into_iter(), row.timestamp, parts)?,
+                    applied(views, id, &details, row.timestamp, parts)?,
                 )),
                 None => None,
             }
@@ -228,12 +268,16 @@ fn declined(
         timestamp,
         ..status(status_name(outcome.status))
     };
-    if (parts.balances || exceeded.is_some())
+    if (parts.balances || exceeded.is_some() || decline.cause.is_some())
         && let Some(account) = views.reader.account(AccountId(*account))?
         && account.timestamp < timestamp
     {
         result.exceeded_limit =
             view::exceeded(views, account.ledger, account.id, exceeded.as_ref())?;
+        // The cause tells the state of the account.
+        if views.sees(account.ledger, account.id) || result.exceeded_limit.is_some() {
+            result.cause = decline.cause.map_or("", Cause::name).to_owned();
+        }
         if parts.balances
             && let Some(balances) = unless_archived(views.reader.balances_at_decline(&decline))?
         {
@@ -243,15 +287,17 @@ fn declined(
     Ok(Some((outcome.fingerprint, result)))
 }
 
-/// `refunds` has an item for each transfer: the one that it refunds, if any.
+/// It reads only the refunds and kinds of `details`.
 fn applied(
     views: &mut Views<'_>,
     id: u128,
-    refunds: impl ExactSizeIterator<Item = Option<u128>>,
+    details: &TransactionDetails<'_>,
     timestamp: u64,
-    parts: Parts,
+    mut parts: Parts,
 ) -> Result<v1::TransactionResult, Error> {
-    let legs = refunds.len();
+    let legs = details.refunds.len();
+    let is_share = |kind: &LegKind| matches!(kind, LegKind::Share | LegKind::ShareRefund);
+    parts.movements |= details.kinds.iter().any(is_share);
     let mut result = v1::TransactionResult {
         timestamp,
         transfer_ids: (0..legs as u128).map(|leg| format_id(id + leg)).collect(),
@@ -260,7 +306,8 @@ fn applied(
     if !parts.transfers && !parts.movements {
         return Ok(result);
     }
-    for (row, refund_of) in views.reader.legs(id, legs)?.iter().zip(refunds) {
+    for (position, row) in views.reader.legs(id, legs)?.iter().enumerate() {
+        let refund_of = details.refunds[position];
         let (transfer, scale) = (&row.transfer, views.scale(row.transfer.ledger)?);
         if parts.transfers {
             result
@@ -275,6 +322,7 @@ fn applied(
                 draw: wallet.to_wire(scale),
                 spender: wallet.spender.unwrap_or_default(),
                 suspended: transfer.code == SUSPENSE_CODE && refund_of.is_none(),
+                is_share: details.kinds.get(position).is_some_and(is_share),
             });
         }
         if parts.balances {

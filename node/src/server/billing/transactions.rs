@@ -1,16 +1,18 @@
 //! Turns keyed transactions into commands.
 
+use farthing_ledger::TransferId;
+use farthing_ledger::archive::ORIGINAL_ARCHIVED;
 use farthing_ledger::billing::{Command, LEGS_MAX, Transaction};
-use farthing_ledger::{SectionKind, TransferId};
 use farthing_proto::v1;
 
 use super::super::transfers::check_count;
 use super::commit::Prepared;
+use super::draft::{Draft, placeholder};
 use super::hashes::{Fingerprint, Secret};
 use super::input::{self, invalid};
-use super::wallets::plan::Plan;
+use super::results::{Parts, finish};
 use super::wallets::terms;
-use super::{Call, Failure, Views, inherit, originals};
+use super::{Call, Failure, Views, inherit};
 
 pub(super) async fn create(
     call: &Call,
@@ -23,13 +25,24 @@ pub(super) async fn create(
         transactions.iter().map(|it| 1 + it.transfers_max()).sum(),
     )?;
     let secret = call.secret().await?;
-    inherit::commit(call, transactions, secret, request.include_transfers).await
+    let mut sent = transactions.iter();
+    let committed = call.commit(
+        transactions,
+        |views, transaction| prepare(views, secret, transaction),
+        |views, done| {
+            let parts = sent
+                .next()
+                .map(|sent| Parts::of(sent, request.include_transfers));
+            Ok(finish(views, done, parts.unwrap_or(Parts::ALL))?)
+        },
+    );
+    let (results, log_index) = committed.await?;
+    Ok(v1::TransactionResults { results, log_index })
 }
 
-pub(super) fn prepare<'a>(
+fn prepare<'a>(
     views: &mut Views<'_>,
     secret: Secret,
-    principal: &str,
     message: &'a v1::Transaction,
 ) -> Result<Prepared<'a>, Failure> {
     let key = input::key(&message.key)?;
@@ -38,16 +51,15 @@ pub(super) fn prepare<'a>(
         return Err(invalid("legs", "a transaction must have 1 to 64 legs"));
     }
     let mut content = Fingerprint::new(&notes);
-    let (mut plan, mut archived) = (Plan::new(message)?, None);
+    let spender = terms::spender("spender", message.spender())?;
+    let (mut draft, mut archived) = (Draft::new(), None);
     for (number, leg) in message.legs.iter().enumerate() {
         let (leg, risk) = super::risk::split(leg)?;
         let leg = leg.as_ref();
-        let added = originals::with_id(views, secret, leg).and_then(|(leg, further)| {
-            plan.add(views, &leg, risk)?;
-            further
-                .iter()
-                .try_for_each(|leg| plan.add_further_refund(views, leg))
-        });
+        let added = match leg.spender.is_empty() || leg.spender == spender {
+            true => draft.add(views, secret, leg, risk),
+            false => Err(invalid("spender", "a transaction has one spender")),
+        };
         match added {
             Err(failure) if failure.archived_sequence().is_some() => archived = Some(failure),
             added => {
@@ -79,32 +91,70 @@ pub(super) fn prepare<'a>(
         }
     }
     terms::fingerprint(message, &mut content);
-    let (id, fingerprint) = (secret.transaction_id(principal, key), content.finish());
-    if let Some(failure) = archived {
+    let transaction = Transaction {
+        id: secret.transaction_id(&views.call.key_space, key),
+        fingerprint: content.finish(),
+        spender,
+        key,
+        notes,
+        ..Transaction::default()
+    };
+    match archived {
         // A repeat must get its first result. Otherwise the caller would book that refund again as a transfer.
-        if views.reader.find_ids(&[TransferId(id)])? == [None] {
-            views.has_missed = true;
-            return Err(failure.of_original(&views.call.context));
+        Some(failure) => {
+            let failure = failure.of_original(&views.call.context);
+            repeat_or(views, transaction, failure)
         }
-        plan = Plan::of_repeat();
+        None => complete(views, transaction, draft),
     }
-    let Plan {
-        legs,
-        options,
-        needs,
-        declined,
-        ..
-    } = plan;
-    Ok(Prepared {
-        options,
-        command: Command::Transaction(Transaction {
+}
+
+/// Gives a transaction the legs of its draft, and what it inherits.
+pub(super) fn complete<'a>(
+    views: &mut Views<'_>,
+    transaction: Transaction<'a>,
+    draft: Draft,
+) -> Result<Prepared<'a>, Failure> {
+    let Transaction {
+        id, fingerprint, ..
+    } = transaction;
+    let command = Command::Transaction(Transaction {
+        declined: draft.declined,
+        legs: draft.legs,
+        notes: inherit::notes(transaction.notes, &draft.originals),
+        ..transaction
+    });
+    if command.item_count() > 1 + LEGS_MAX {
+        let why = "these refunds book several transfers each, and a transaction has at most 64";
+        return Err(invalid("legs", why));
+    }
+    // The result needs no text, which the draft owns.
+    Ok(Prepared::new(views, command, draft.needs)?.map(|command| {
+        let legs = match command {
+            Command::Transaction(transaction) => transaction.legs,
+            _ => Vec::new(),
+        };
+        Command::Transaction(Transaction {
             id,
             fingerprint,
-            key,
-            declined,
             legs,
-            notes,
-        }),
-        needs: (SectionKind::Transfers, needs),
-    })
+            ..Transaction::default()
+        })
+    }))
+}
+
+/// Refuses a transaction with `failure`, unless its key is used. Then it only gets its first result, and books nothing.
+pub(super) fn repeat_or<'a>(
+    views: &mut Views<'_>,
+    transaction: Transaction<'a>,
+    failure: Failure,
+) -> Result<Prepared<'a>, Failure> {
+    if views.reader.find_ids(&[TransferId(transaction.id)])? == [None] {
+        views.has_missed = true;
+        return Err(failure);
+    }
+    let mut draft = Draft::new();
+    draft.decline(ORIGINAL_ARCHIVED);
+    draft.legs.push(placeholder());
+    complete(views, transaction, draft)
 }

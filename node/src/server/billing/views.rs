@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
 use farthing_ledger::billing::wallet::Draw;
-use farthing_ledger::billing::{AccountDetails, Notes, TransactionDetails, is_name};
+use farthing_ledger::billing::{AccountDetails, LegKind, Notes, TransactionDetails, is_name};
 use farthing_ledger::{
     Account, AccountFlags, AccountId, Ledger, PendingStatus, Record, Transfer, TransferFlags,
     TransferId, TransferRow,
@@ -15,6 +15,7 @@ use farthing_proto::convert::id::{format_id, format_optional_id, parse_id};
 use farthing_proto::error::Refused;
 use farthing_proto::{convert, v1};
 
+use super::hashes::Secret;
 use super::input::invalid;
 use super::labels::Labels;
 use super::lifecycle::State;
@@ -36,15 +37,13 @@ pub(super) struct Views<'a> {
     pub(super) labels: Labels<'a>,
     /// Whether any transfer has a draw to show, once read.
     has_draws: Option<bool>,
-    /// The last result of [`Views::find_transfer`], with the id that was asked for. A leg asks for its original several times.
-    last_found: Option<(TransferId, TransferRow)>,
     verb: Verb,
     search_until: Instant,
     ledgers: BTreeMap<u32, Option<Ledger>>,
     names: HashMap<AccountId, String>,
 }
 
-fn metadata(notes: &Notes<'_>) -> BTreeMap<String, String> {
+pub(super) fn metadata(notes: &Notes<'_>) -> BTreeMap<String, String> {
     notes
         .metadata
         .iter()
@@ -60,7 +59,6 @@ impl<'a> Views<'a> {
             has_missed: false,
             is_write: false,
             has_draws: None,
-            last_found: None,
             call,
             labels: Labels::new(reader),
             verb,
@@ -117,10 +115,7 @@ impl<'a> Views<'a> {
     ) -> Result<Option<Named>, Failure> {
         match is_name(reference) {
             true => self.find_named(reference),
-            false => Ok(self.find_account(field, reference)?.map(|account| Named {
-                id: account.id,
-                ledger: account.ledger,
-            })),
+            false => Ok(self.find_account(field, reference)?.map(Named::from)),
         }
     }
 
@@ -158,10 +153,21 @@ impl<'a> Views<'a> {
         id: &str,
     ) -> Result<Option<TransferRow>, Failure> {
         let id = TransferId(parse_id(id).map_err(|error| invalid(field, error))?);
-        if self.last_found.as_ref().is_none_or(|(last, _)| *last != id) {
-            self.last_found = self.reader.transfer_of_receipt(id)?.map(|row| (id, row));
-        }
-        Ok(self.noted(self.last_found.map(|(_, row)| row)))
+        let found = self.reader.transfer_of_receipt(id)?;
+        Ok(self.noted(found))
+    }
+
+    /// Whether the key of the transaction with this id is in the caller's key space.
+    pub(super) fn owns_key(&self, id: u128, details: &TransactionDetails<'_>) -> bool {
+        let call = self.call;
+        let is_shared = call.rights.everything || call.rights.key_space.is_some();
+        let derive = |secret| Secret(secret).transaction_id(&call.key_space, details.key);
+        let secret = || {
+            let known = call.context.secret().get().copied();
+            known.or_else(|| Some(self.reader.setup().ok()??.secret))
+        };
+        details.principal == call.principal
+            || (is_shared && !details.key.is_empty() && secret().map(derive) == Some(id))
     }
 
     pub(super) fn ledger(&mut self, number: u32) -> Result<Option<Ledger>, Error> {
@@ -329,11 +335,12 @@ impl<'a> Views<'a> {
             .unwrap_or_default();
         let details = details(&row.value, TransactionDetails::from_bytes)?;
         let refund_of = details.refunds.get(leg).copied().flatten();
-        let kind = match transfer.flags {
-            flags if flags.contains(TransferFlags::PENDING) => v1::LegKind::Hold,
-            flags if flags.contains(TransferFlags::POST_PENDING_TRANSFER) => v1::LegKind::Capture,
-            flags if flags.contains(TransferFlags::VOID_PENDING_TRANSFER) => v1::LegKind::Void,
-            _ if refund_of.is_some() => v1::LegKind::Refund,
+        let transaction_id = transfer.id.0 - leg as u128;
+        let kind = match details.kind(leg, transfer) {
+            LegKind::Hold | LegKind::Close => v1::LegKind::Hold,
+            LegKind::Capture | LegKind::Settle => v1::LegKind::Capture,
+            LegKind::Void => v1::LegKind::Void,
+            LegKind::Refund | LegKind::ShareRefund => v1::LegKind::Refund,
             _ => v1::LegKind::Transfer,
         };
         let scale = self.scale(transfer.ledger)?;
@@ -352,10 +359,15 @@ impl<'a> Views<'a> {
             debit_account_label,
             credit_account_name,
             credit_account_label,
-            transaction_id: format_id(transfer.id.0 - leg as u128),
+            transaction_id: format_id(transaction_id),
+            share_of: format_optional_id(
+                details
+                    .collector(leg)
+                    .map_or(0, |position| transaction_id + position as u128),
+            ),
             label: self.labels.transfer(transfer)?.to_owned(),
             payout_id: format_optional_id(self.labels.payout(transfer)?.unwrap_or(0)),
-            key: if details.principal == self.call.principal {
+            key: if self.owns_key(transaction_id, &details) {
                 details.key.to_owned()
             } else {
                 String::new()

@@ -2,8 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use farthing_ledger::billing::{CLOSURE_ACCOUNT_CODE, HoldControl, Row, closed_accounts};
-use farthing_ledger::{Account, AccountFlags, Order, Transfer, TransferId};
+use farthing_ledger::billing::{
+    CLOSURE_ACCOUNT_CODE, Freeze, HoldControl, Row, TransactionDetails, closed_accounts,
+};
+use farthing_ledger::{Account, AccountFlags, AccountId, Order, Transfer, TransferId};
 
 use super::Paging;
 use crate::storage::error::Error;
@@ -12,16 +14,38 @@ use crate::storage::reader::Reader;
 impl Reader {
     pub(crate) fn is_payee_hold(&self, hold: TransferId) -> Result<bool, Error> {
         let found = self.billing_row(Row::HoldControl(hold), |row| {
-            Some(HoldControl::from_bytes(&row.value)?.closed_by.is_none())
+            Some(HoldControl::from_bytes(&row.value)?.placed_by.is_none())
         })?;
         Ok(found == Some(true))
     }
 
-    /// The principal that placed a closing hold; `None` for a hold from below feature level 3.
-    pub(crate) fn closed_by(&self, hold: TransferId) -> Result<Option<String>, Error> {
+    /// The principal that placed a closing hold or a plain hold on a wallet; `None` if no row has it.
+    pub(crate) fn placed_by(&self, hold: TransferId) -> Result<Option<String>, Error> {
         self.billing_row(Row::HoldControl(hold), |row| {
-            Some(HoldControl::from_bytes(&row.value)?.closed_by?.to_owned())
+            Some(HoldControl::from_bytes(&row.value)?.placed_by?.to_owned())
         })
+    }
+
+    /// The principal that placed a hold which its payee does not control, if it is known.
+    pub(crate) fn placer(&self, hold: TransferId) -> Result<Option<String>, Error> {
+        let sequence = self.pending(hold)?.map_or(0, |hold| hold.sequence);
+        match self.transaction_of(hold, sequence)? {
+            Some((record, _)) => Ok(TransactionDetails::from_bytes(&record.value)
+                .map(|details| details.principal.to_owned())),
+            None => self.placed_by(hold),
+        }
+    }
+
+    /// `None` for a stream from below feature level 5.
+    pub(crate) fn stream_opener(&self, stream: u128) -> Result<Option<String>, Error> {
+        self.billing_row(Row::StreamOpener(stream), |row| {
+            String::from_utf8(row.value).ok()
+        })
+    }
+
+    pub(crate) fn freeze(&self, account: AccountId) -> Result<Freeze, Error> {
+        let row = self.billing_row(Row::Freeze(account), |row| Freeze::from_bytes(&row.value))?;
+        Ok(row.unwrap_or_default())
     }
 
     /// `None` if the account is open or was created closed. Only the parts of a divided payout can be newer than this hold.

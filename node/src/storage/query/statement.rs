@@ -54,9 +54,8 @@ impl Reader {
             timestamp_max: None,
             ..*filter
         };
-        let unposted = TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER);
         let matches = |row: &BalanceRow| match row.cause {
-            _ if selection.posted_only && row.transfer.flags.intersects(unposted) => false,
+            _ if selection.posted_only && !super::sums::is_settled(&row.transfer) => false,
             Cause::Transfer => row.sequence > start && any_time.matches(&row.transfer),
             Cause::Expiry => filter.matches(&Transfer {
                 timestamp: row.timestamp,

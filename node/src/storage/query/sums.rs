@@ -58,7 +58,7 @@ impl Sums {
 /// A transfer that settled something: neither a hold nor the end of one without payment.
 pub(super) fn is_settled(transfer: &Transfer) -> bool {
     let none = TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER);
-    !transfer.flags.intersects(none)
+    !transfer.flags.intersects(none) && !farthing_ledger::billing::marks_freeze(transfer)
 }
 
 impl Reader {

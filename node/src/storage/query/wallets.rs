@@ -1,9 +1,10 @@
 //! Reads the rows of wallets.
 
 use farthing_ledger::billing::wallet::{
-    Decline, Draw, Lapse, SpenderLimits, Sweep, Wallet, WalletExtension, remainder_account,
+    Decline, Draw, Grant, Lapse, Payee, SpenderLimits, Sweep, Wallet, WalletExtension,
+    remainder_account,
 };
-use farthing_ledger::billing::{Outcome, Refunds, Row};
+use farthing_ledger::billing::{Outcome, Row};
 use farthing_ledger::{
     Account, AccountId, Balances, Pending, PendingStatus, Record, Transfer, TransferId,
 };
@@ -21,6 +22,17 @@ impl Reader {
             .applied_transfer(grant)?
             .as_ref()
             .and_then(remainder_account))
+    }
+
+    /// What a grant may pay; none if it may pay any account.
+    pub(crate) fn payees(&self, grant: &Grant) -> Result<Vec<Payee>, Error> {
+        if !grant.has_listed_payees() {
+            return Ok(Vec::from_iter(
+                grant.payee.map(AccountId).map(Payee::Account),
+            ));
+        }
+        let row = self.billing_row(Row::Grant(grant.id), |row| Payee::of_row(&row.value))?;
+        Ok(row.unwrap_or_default())
     }
 
     pub(crate) fn whole_wallet(
@@ -86,11 +98,6 @@ impl Reader {
                 .map(u128::from_le_bytes)
         })?;
         id.map_or(Ok(None), |id| self.applied_transfer(id))
-    }
-
-    pub(crate) fn is_refund(&self, id: TransferId) -> Result<bool, Error> {
-        let row = self.billing_row(Row::Refunds(id), |row| Refunds::from_bytes(&row.value))?;
-        Ok(row.is_some_and(|row| row.total.is_none()))
     }
 
     pub(crate) fn applied_transfer(&self, id: u128) -> Result<Option<Transfer>, Error> {

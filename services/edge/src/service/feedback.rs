@@ -115,7 +115,7 @@ impl Handle {
                 // A payment of zero would make a device known for free.
                 if let Some(transfer) = transfer
                     && transfer.amount > 0
-                    && !transfer.flags.resolves_pending()
+                    && (payment.total.is_some() || !transfer.flags.resolves_pending())
                 {
                     payment.learn(&mut engine, &transfer, &now, &mut writes)?;
                     count += 1;

@@ -1,5 +1,6 @@
 //! Declined transactions, and why they were declined.
 
+use farthing_ledger::billing::wallet::Cause;
 use farthing_ledger::billing::{CLOSE_CODE, DeclinedPayment, FREEZE_CODE, Row};
 use farthing_ledger::{AMOUNT_MAX, AccountId, Record};
 use farthing_proto::access::SUPPORT;
@@ -152,10 +153,16 @@ fn describe(
             }
         }
     }
-    let exceeded = views
+    let stored = views
         .reader
         .decline(payment.id)?
-        .and_then(|(_, decline, _)| decline.exceeded);
+        .map(|(_, decline, _)| decline)
+        .unwrap_or_default();
+    let exceeded = stored.exceeded;
+    // The cause tells the state of the account.
+    let sees_payer = sides[0].is_some_and(|payer| views.sees(payer.ledger, payer.id));
+    let cause = stored.cause.filter(|_| sees_payer);
+    shown.cause = cause.map_or("", Cause::name).to_owned();
     if let Some(payer) = sides[0] {
         shown.exceeded_limit = view::exceeded(views, payer.ledger, payer.id, exceeded.as_ref())?;
     }
@@ -169,11 +176,18 @@ fn describe(
         None => None,
     };
     let state = match hold.map(|hold| hold.code) {
+        _ if cause == Some(Cause::Freeze) => "frozen",
         Some(FREEZE_CODE) => "frozen",
         Some(CLOSE_CODE) => "closed",
         _ => "frozen or closed",
     };
-    shown.reason = reason(status, shown.exceeded_limit.as_ref(), state);
+    shown.reason = match cause {
+        Some(Cause::UnusableCredit) => {
+            "The paying account had enough only with credit that this payment could not use"
+                .to_owned()
+        }
+        _ => reason(status, shown.exceeded_limit.as_ref(), state),
+    };
     Ok(shown)
 }
 

@@ -1,8 +1,10 @@
 //! Finds a transaction by its id, or by the key of any client.
 
+use std::collections::BTreeSet;
+
 use farthing_ledger::billing::{KEY_BYTES_MAX, TransactionDetails};
-use farthing_ledger::{Transfer, TransferId, TransferRow};
-use farthing_proto::access::{NAMESPACE, SUPPORT};
+use farthing_ledger::{RecordKey, Transfer, TransferId, TransferRow};
+use farthing_proto::access::{Member, NAMESPACE, SUPPORT, id_source};
 use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::services::payout_id;
 use farthing_proto::v1;
@@ -88,14 +90,20 @@ fn by_key(
         }
     };
     let secret = reader.setup()?.map(|setup| Secret(setup.secret));
-    let mut transactions = Vec::new();
+    let (mut transactions, mut searched_spaces) = (Vec::new(), BTreeSet::new());
     for principal in principals {
-        let is_own = principal == call.principal;
+        let key_space = key_space(views, &principal)?;
+        let is_own = key_space == call.key_space;
+        // Edge payments belong to a principal, and everything else to its key space.
+        let secret = secret.filter(|_| searched_spaces.insert(key_space.clone()));
         let may_see = |leg: &Transfer| is_own || supports(&call.rights, leg);
         let mut rows = reader.edge_payments(&principal, key, call.until, may_see)?;
         let mut found = Vec::new();
-        let ids = secret.map(|secret| secret.transaction_id(&principal, key));
-        for id in ids.into_iter().chain([payout_id::derive(&principal, key)]) {
+        let ids = secret.map(|secret| secret.transaction_id(&key_space, key));
+        for id in ids
+            .into_iter()
+            .chain(secret.map(|_| payout_id::derive(&key_space, key)))
+        {
             match reader.transfer(TransferId(id))? {
                 Some(Lead::Transfer(row)) => rows.push(row),
                 Some(Lead::Refused) => found.extend(declined(views, id, is_own)?),
@@ -103,7 +111,7 @@ fn by_key(
             }
         }
         // A stream command's payment has its id, and its deposit or refund the next.
-        let stream = secret.map(|secret| secret.stream_change_id(&principal, key));
+        let stream = secret.map(|secret| secret.stream_change_id(&key_space, key));
         for id in stream.into_iter().flat_map(|id| [id, id + 1]) {
             let row = reader.transfer(TransferId(id))?.and_then(|lead| lead.row());
             if let Some(row) = row.filter(|row| may_see(&row.transfer)) {
@@ -116,9 +124,14 @@ fn by_key(
             found
                 .extend(applied(views, &row, is_own)?.filter(|it| is_payout || !it.key.is_empty()));
         }
-        let named = |view| v1::TransactionView {
+        let named = |view: v1::TransactionView| v1::TransactionView {
             key: key.to_owned(),
-            client: principal.clone(),
+            // A payout or stream command does not say who in the key space sent it.
+            client: if view.client.is_empty() {
+                principal.clone()
+            } else {
+                view.client.clone()
+            },
             ..view
         };
         transactions.extend(found.into_iter().map(named));
@@ -135,6 +148,19 @@ fn by_key(
             "Searched {searched}. Account updates, and stream commands that moved no money, are not searched."
         ),
     })
+}
+
+/// What the ids of a principal's keys derive from.
+fn key_space(views: &Views<'_>, principal: &str) -> Result<String, Error> {
+    let key = RecordKey::new(NAMESPACE, principal.as_bytes());
+    let record = key
+        .map(|key| views.reader.record(&key))
+        .transpose()?
+        .flatten();
+    let key_space = record.and_then(|record| Member::read(&record.value).ok()?.key_space);
+    Ok(key_space
+        .as_deref()
+        .map_or_else(|| principal.to_owned(), id_source))
 }
 
 /// Every principal that can have sent a key. Removing a client's roles leaves its record.
@@ -160,7 +186,7 @@ fn all_principals(views: &Views<'_>) -> Result<Vec<String>, Failure> {
     Ok(principals)
 }
 
-fn supports(rights: &Rights, leg: &Transfer) -> bool {
+pub(super) fn supports(rights: &Rights, leg: &Transfer) -> bool {
     [leg.debit_account_id, leg.credit_account_id]
         .into_iter()
         .any(|id| rights.may_support(leg.ledger, id))
@@ -185,7 +211,7 @@ fn applied(
     if legs.is_empty() && !is_own {
         return Ok(None);
     }
-    let shows_key = details.principal == call.principal
+    let shows_key = views.owns_key(id, &details)
         || legs.iter().any(|leg| supports(&call.rights, &leg.transfer));
     let shown = |text: &str| {
         if shows_key {

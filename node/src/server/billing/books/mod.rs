@@ -12,6 +12,7 @@ mod journal_text;
 mod liabilities;
 mod lookups;
 mod pacing;
+mod payment;
 mod periods;
 mod report;
 mod selection;
@@ -41,6 +42,20 @@ impl Call {
         let result = self.read(consistency, page).await;
         turn.end(began.elapsed(), state.applied_index() != index);
         self.reply(result)
+    }
+}
+
+impl Service {
+    /// Another client's key needs `support`.
+    async fn lookup(
+        &self,
+        request: Request<v1::FindTransactionsRequest>,
+    ) -> Result<(Call, v1::FindTransactionsRequest), Status> {
+        let access = Access::of(&request)?;
+        if lookups::named_client(request.get_ref()).is_some_and(|it| it != access.principal()) {
+            access.require(lookups::denial).await?;
+        }
+        Ok(self.call(request).await?)
     }
 }
 
@@ -94,13 +109,20 @@ impl Books for Service {
         &self,
         request: Request<v1::FindTransactionsRequest>,
     ) -> Result<Response<v1::FoundTransactions>, Status> {
-        let access = Access::of(&request)?;
-        if lookups::named_client(request.get_ref()).is_some_and(|it| it != access.principal()) {
-            access.require(lookups::denial).await?;
-        }
-        let (call, request) = self.call(request).await?;
+        let (call, request) = self.lookup(request).await?;
         call.reply(
             call.read(request.consistency, |views| lookups::find(views, &request))
+                .await,
+        )
+    }
+
+    async fn find_payments(
+        &self,
+        request: Request<v1::FindTransactionsRequest>,
+    ) -> Result<Response<v1::FoundPayments>, Status> {
+        let (call, request) = self.lookup(request).await?;
+        call.reply(
+            call.read(request.consistency, |views| payment::find(views, &request))
                 .await,
         )
     }

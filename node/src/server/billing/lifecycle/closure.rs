@@ -1,16 +1,16 @@
-//! Freezes and closes an account with a closing hold of zero from its ledger's closure account, and reopens it with a void.
+//! Freezes and closes accounts, and undoes that. The other side of each entry is the ledger's closure account.
 
 use farthing_ledger::billing::{
-    BillingStatus, CLOSE_CODE, CLOSURE_ACCOUNT_CODE, Command, FREEZE_CODE, Leg, Options,
-    Transaction, closed_accounts,
+    BillingStatus, CLOSE_CODE, CLOSURE_ACCOUNT_CODE, Close, Command, FREEZE_CODE, Intent, Leg,
+    Route, Transaction, closed_accounts,
 };
 use farthing_ledger::{
-    AMOUNT_MAX, Account, AccountFlags, AccountId, CreateTransferStatus, SectionKind, Transfer,
-    TransferFlags,
+    Account, AccountFlags, AccountId, CreateTransferStatus, SectionKind, Transfer,
 };
 use farthing_proto::v1::{self, AccountAction as Action};
 
-use super::super::commit::Prepared;
+use super::super::commit::{Needs, Prepared};
+use super::super::draft::placeholder;
 use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
 use super::super::results::{Parts, finish};
@@ -33,6 +33,7 @@ impl State {
         match closing_hold {
             Some(hold) if hold.code == FREEZE_CODE => Self::Frozen,
             _ if account.flags.contains(AccountFlags::CLOSED) => Self::Closed,
+            _ if account.is_frozen() => Self::Frozen,
             _ => Self::Open,
         }
     }
@@ -52,12 +53,12 @@ struct Plan {
     declined: Option<u32>,
     /// The closing hold to void. A new one replaces it, so that a tenant's own freeze cannot pre-empt an operator's.
     lifted: Option<Transfer>,
+    /// The author of the freeze that it ends or replaces.
+    frozen_by: Option<String>,
     sweep: Option<Transfer>,
-    closing: Option<Transfer>,
+    legs: Vec<Leg>,
     /// The ledger's closure account, if it does not exist yet.
     new_account: Option<Account>,
-    /// ns. The time of the state in which a closure found no stream.
-    planned_at: u64,
 }
 
 pub(super) async fn change(
@@ -73,7 +74,7 @@ pub(super) async fn change(
         return Err(invalid("sweep_to", "is only for closing an account"));
     }
     let secret = call.secret().await?;
-    let id = secret.transaction_id(&call.principal, key);
+    let id = secret.transaction_id(&call.key_space, key);
     let fingerprint = Fingerprint::new(&notes)
         .text(Some("account state"))
         .number(request.action.unsigned_abs())
@@ -94,15 +95,12 @@ pub(super) async fn change(
         return Ok(reply);
     }
 
-    let needs = (
-        SectionKind::Accounts,
-        plan.account.iter().flat_map(Account::to_bytes).collect(),
-    );
+    let needs = Needs::account(plan.account.as_ref());
 
     // `open_prepaid` may only lift a closing hold of its own.
     if let (Some(account), Action::Freeze | Action::Close) = (&plan.account, request.action()) {
         let refusal = |rights: &Rights| {
-            (!rights.may_close(account))
+            (!rights.may_close(account.ledger, account.id))
                 .then(|| "freezing or closing an account needs `open_accounts` for it".to_owned())
         };
         call.access.require(refusal).await?;
@@ -117,8 +115,11 @@ pub(super) async fn change(
             ));
         }
     }
+    if let Some(author) = &plan.frozen_by {
+        call.access.check_unfreezing(author).await?;
+    }
     if let Some(sweep) = plan.sweep {
-        call.authorise_part(&(SectionKind::Transfers, sweep.to_bytes().to_vec()))
+        call.authorise_part(&Needs::transfers(sweep.to_bytes().to_vec()))
             .await?;
     }
     if let Some(account) = plan.new_account {
@@ -128,28 +129,18 @@ pub(super) async fn change(
             .await?;
     }
 
-    let legs = plan.legs();
-    let mut options = Options::default();
-    options.closure_planned_at = plan.planned_at;
-    options.closed_debits = u64::from(plan.closing.is_some()) << (legs.len() - 1);
-    let declined = plan.declined.map(|status| (0, status));
     let command = [Command::Transaction(Transaction {
         id,
         fingerprint,
         key,
-        declined,
-        legs,
+        declined: plan.declined.map(|status| (0, status)),
+        spender: "",
+        legs: plan.legs,
         notes,
     })];
     let committed = call.commit(
         &command,
-        |_, command| {
-            Ok(Prepared {
-                command: command.clone(),
-                options: options.clone(),
-                needs: needs.clone(),
-            })
-        },
+        |views, command| Prepared::new(views, command.clone(), needs.clone()),
         |views, done| Ok(finish(views, done, Parts::ALL)?),
     );
     committed.await.map(response)
@@ -180,6 +171,7 @@ impl Plan {
             Ok(Self {
                 account: found,
                 declined: Some(status),
+                legs: vec![placeholder()],
                 ..Self::default()
             })
         };
@@ -221,72 +213,56 @@ impl Plan {
         if recipient == Some(None) {
             return declined(CreateTransferStatus::CreditAccountNotFound.code());
         }
-        let reopening = Self {
-            account: found,
-            lifted,
-            ..Self::default()
-        };
-        let code = match request.action() {
-            Action::Freeze => FREEZE_CODE,
-            Action::Close => CLOSE_CODE,
-            _ => return Ok(reopening),
-        };
-        let ledger = account.ledger;
         let closure_account = Account {
-            id: AccountId(secret.closure_account_id(ledger)),
-            ledger,
+            id: AccountId(secret.closure_account_id(account.ledger)),
+            ledger: account.ledger,
             code: CLOSURE_ACCOUNT_CODE,
             flags: AccountFlags::CLOSED,
             ..Account::default()
         };
-        let base = Transfer {
-            ledger,
-            code,
-            ..Transfer::default()
+        let route = Route {
+            payer: closure_account.id,
+            payee: account.id,
+            ledger: account.ledger,
+            code: FREEZE_CODE,
+            user_data: None,
         };
-        Ok(Self {
-            sweep: recipient.flatten().map(|credit_account_id| Transfer {
-                debit_account_id: account.id,
-                credit_account_id,
-                amount: AMOUNT_MAX,
-                flags: TransferFlags::BALANCING_DEBIT,
-                ..base
-            }),
-            closing: Some(Transfer {
-                debit_account_id: closure_account.id,
-                credit_account_id: account.id,
-                flags: TransferFlags::PENDING.with(TransferFlags::CLOSING_CREDIT),
-                ..base
-            }),
-            new_account: views
-                .reader
-                .account(closure_account.id)?
-                .is_none()
-                .then_some(closure_account),
-            planned_at: if code == CLOSE_CODE {
-                views.reader.applied().clock.timestamp
-            } else {
-                0
-            },
-            ..reopening
-        })
-    }
-
-    /// Never empty: a declined transaction has a placeholder.
-    fn legs(&self) -> Vec<Leg> {
-        let void = self.lifted.map(|hold| Transfer {
-            pending_id: hold.id,
-            flags: TransferFlags::VOID_PENDING_TRANSFER,
-            ..Transfer::default()
-        });
-        let placeholder = self.declined.map(|_| Transfer::default());
-        [placeholder, void, self.sweep, self.closing]
-            .into_iter()
-            .flatten()
-            .map(|transfer| Leg {
-                transfer,
-                refund_of: None,
-            })
-            .collect()
+        let mut plan = Self {
+            account: found,
+            lifted,
+            ..Self::default()
+        };
+        let mut add = |route: Route, intent: Intent| plan.legs.push(Leg { route, intent });
+        if let Some(hold) = lifted {
+            add(Route::of(&hold), Intent::Void(hold.id));
+        }
+        let action = request.action();
+        if account.is_frozen() && matches!(action, Action::Unfreeze | Action::Close) {
+            add(route.between(route.payee, route.payer), Intent::Unfreeze);
+        }
+        if action == Action::Freeze {
+            add(route, Intent::Freeze);
+        }
+        if action == Action::Close {
+            let route = Route {
+                code: CLOSE_CODE,
+                ..route
+            };
+            let close = Close {
+                sweep_to: recipient.flatten(),
+                planned_at: views.reader.applied().clock.timestamp,
+            };
+            add(route, Intent::Close(close));
+            plan.sweep = close.sweep_to.map(|recipient| route.sweep(recipient));
+        }
+        if account.is_frozen() && action != Action::Reopen {
+            plan.frozen_by = Some(views.reader.freeze(account.id)?.by);
+        }
+        if matches!(action, Action::Freeze | Action::Close)
+            && views.reader.account(closure_account.id)?.is_none()
+        {
+            plan.new_account = Some(closure_account);
+        }
+        Ok(plan)
     }
 }

@@ -4,6 +4,7 @@
 //! declines the transaction. Its fingerprint covers the request and not the plan, so that a retry is recognised.
 
 mod closure;
+pub(super) mod freezes;
 pub(super) mod payouts;
 mod refund;
 mod statement;

@@ -1,18 +1,17 @@
-//! Refunds a whole transaction with one ordinary refund leg for each payment that has something left.
+//! Refunds a whole transaction with one refund leg for each payment that has something left.
 
-use std::ops::ControlFlow;
-
-use farthing_ledger::Transfer;
-use farthing_ledger::billing::{BillingStatus, Command};
-use farthing_proto::convert::id::format_id;
+use farthing_ledger::billing::{BillingStatus, LegKind, Route, Transaction};
 use farthing_proto::v1;
 
-use super::super::hashes::Fingerprint;
+use super::super::commit::Prepared;
+use super::super::draft::{Draft, placeholder};
+use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
+use super::super::originals::{self, Original};
+use super::super::payments::{self, Payment};
 use super::super::results::{Parts, finish};
-use super::super::transactions::prepare;
+use super::super::transactions::complete;
 use super::super::{Call, Failure, Views};
-use super::super::{edges, originals, payments};
 use super::{replay, response};
 
 pub(super) async fn create(
@@ -22,7 +21,6 @@ pub(super) async fn create(
     let key = input::key(&request.key)?;
     let notes = input::notes(&request.description, &request.metadata)?;
     let secret = call.secret().await?;
-    let id = secret.transaction_id(&call.principal, key);
     let mut content = Fingerprint::new(&notes);
     content
         .text(Some("whole refund"))
@@ -30,123 +28,125 @@ pub(super) async fn create(
     if !request.original_key.is_empty() {
         content.text(Some(&request.original_key));
     }
-    let fingerprint = content.finish();
-    let planned = call
-        .read(None, |views| {
-            // First, because the original may have been archived since.
-            if let Some(reply) = replay(views, id, fingerprint)? {
-                return Ok(ControlFlow::Break(reply));
-            }
-            let mut planned = || {
-                let original_id = match request.original_key.as_str() {
-                    "" => request.original_id.clone(),
-                    key => {
-                        format_id(originals::by_key(views, secret, key, &request.original_id)?.0)
-                    }
-                };
-                Ok(ControlFlow::Continue((
-                    plan(views, &original_id, !request.original_key.is_empty())?,
-                    original_id,
-                )))
-            };
-            planned().map_err(|failure: Failure| failure.of_original(&call.context))
-        })
-        .await?;
-    let (plan, original_id) = match planned {
-        ControlFlow::Continue(planned) => planned,
-        ControlFlow::Break(reply) => {
-            call.access.pay(1)?;
-            return Ok(reply);
+    if request.incurred {
+        content.text(None).text(Some("incurred"));
+    }
+    let transaction = Transaction {
+        id: secret.transaction_id(&call.key_space, key),
+        fingerprint: content.finish(),
+        key,
+        notes,
+        ..Transaction::default()
+    };
+    let replayed = call.read(None, |views| {
+        // First, because the original may have been archived since.
+        let reply = replay(views, transaction.id, transaction.fingerprint)?;
+        if reply.is_none() {
+            // A request that names no valid original fails as a whole.
+            plan(views, secret, request).map_err(|failure| failure.of_original(&call.context))?;
         }
-    };
-    let declined = plan.as_ref().err().map(|status| (0, status.code()));
-    // A decline still needs the permission to refund the named transfer.
-    let originals = plan.unwrap_or_else(|_| vec![original_id]);
-    let leg = |original_id| v1::Leg {
-        kind: v1::LegKind::Refund.into(),
-        original_id,
-        ..Default::default()
-    };
-    let transaction = [v1::Transaction {
-        key: request.key.clone(),
-        legs: originals.into_iter().map(leg).collect(),
-        description: request.description.clone(),
-        metadata: request.metadata.clone(),
-    }];
+        Ok(reply)
+    });
+    if let Some(reply) = replayed.await? {
+        call.access.pay(1)?;
+        return Ok(reply);
+    }
+    let transactions = [transaction];
     let committed = call.commit(
-        &transaction,
+        &transactions,
         |views, transaction| {
-            let mut prepared = prepare(views, secret, &call.principal, transaction)?;
-            if let Command::Transaction(command) = &mut prepared.command {
-                command.fingerprint = fingerprint;
-                command.declined = declined.or(command.declined);
-            }
-            Ok(prepared)
+            let prepared = prepare(views, secret, request, transaction.clone());
+            prepared.map_err(|failure| failure.of_original(&call.context))
         },
         |views, done| Ok(finish(views, done, Parts::ALL)?),
     );
     committed.await.map(response)
 }
 
-/// The transfers to refund, last first: a later leg may have spent what an earlier one paid.
-fn plan(
+fn prepare<'a>(
     views: &mut Views<'_>,
-    original_id: &str,
-    is_by_key: bool,
-) -> Result<Result<Vec<String>, BillingStatus>, Failure> {
-    let Some(named) = edges::original(views, original_id)? else {
-        return Ok(Err(BillingStatus::OriginalNotFound));
+    secret: Secret,
+    request: &v1::TransactionRefund,
+    transaction: Transaction<'a>,
+) -> Result<Prepared<'a>, Failure> {
+    let leg = v1::Leg {
+        kind: v1::LegKind::Refund.into(),
+        incurred: request.incurred,
+        ..Default::default()
     };
-    let why = "this transfer is not part of a keyed transaction; refund it as a single transfer";
-    let transfers =
-        payments::siblings(views, &named)?.ok_or_else(|| invalid("original_id", why))?;
-    let payments = if is_by_key {
-        complete_payments(views, &transfers)?
-    } else {
-        payments::of(views, &transfers)?
-            .unwrap_or_default()
-            .concat()
-    };
-    if payments.is_empty() {
-        return Ok(Err(BillingStatus::NotRefundable));
+    let (payments, declined) = plan(views, secret, request)?;
+    let mut draft = Draft::new();
+    if let Some(status) = declined {
+        draft.decline(status.code());
     }
-    let mut ids = Vec::new();
-    for payment in payments.iter().rev() {
-        if views.reader.refunded(payment.id)? < payment.amount {
-            ids.push(format_id(payment.id.0));
+    for payment in payments {
+        if let Err(status) = draft.add_refund(views, &leg, Route::default(), payment)? {
+            draft.decline(status);
+            draft.legs.push(placeholder());
         }
     }
-    Ok(if ids.is_empty() {
-        Err(BillingStatus::ExceedsRefundable)
-    } else {
-        Ok(ids)
+    complete(views, transaction, draft)
+}
+
+/// The payments to refund, last first: a later leg may have spent what an earlier one paid.
+///
+/// A decline has the named transfer instead, because it still needs the permission to refund that.
+fn plan(
+    views: &mut Views<'_>,
+    secret: Secret,
+    request: &v1::TransactionRefund,
+) -> Result<(Vec<Payment>, Option<BillingStatus>), Failure> {
+    let named = match request.original_key.as_str() {
+        "" => originals::by_id(views, &request.original_id)?,
+        key => originals::by_key(views, secret, key, &request.original_id)?,
+    };
+    let Some(named) = named else {
+        return Ok((vec![Vec::new()], Some(BillingStatus::OriginalNotFound)));
+    };
+    if named.is_plain() {
+        let why =
+            "this transfer is not part of a keyed transaction; refund it as a single transfer";
+        return Err(invalid("original_id", why));
+    }
+    let transfers = named.siblings(views)?;
+    let payments = match request.original_key.is_empty() {
+        true => payments::of(views, &transfers)?.unwrap_or_default(),
+        false => complete_payments(views, &transfers)?,
+    };
+    if payments.iter().all(Vec::is_empty) {
+        return Ok((vec![vec![named]], Some(BillingStatus::NotRefundable)));
+    }
+    let mut left = Vec::new();
+    for payment in payments.into_iter().rev() {
+        let mut has_rest = false;
+        for transfer in payment.iter().map(|part| &part.row.transfer) {
+            has_rest |= views.reader.refunded(transfer.id)? < transfer.amount;
+        }
+        left.extend(has_rest.then_some(payment));
+    }
+    Ok(match left.is_empty() {
+        true => (vec![vec![named]], Some(BillingStatus::ExceedsRefundable)),
+        false => (left, None),
     })
 }
 
-/// Refuses to refund a hold's settlement without what was booked with it, such as a fee split.
+/// Refuses to refund a hold's settlement without the other legs that were booked with it.
 fn complete_payments(
     views: &mut Views<'_>,
-    transfers: &[Transfer],
-) -> Result<Vec<Transfer>, Failure> {
-    let paid = payments::of_settled(views, transfers)?.concat();
-    for settlement in paid.iter().filter(|payment| !transfers.contains(payment)) {
-        let Some(row) = views
-            .reader
-            .transfer(settlement.id)?
-            .and_then(|lead| lead.row())
-        else {
-            continue;
-        };
-        if payments::siblings(views, &row)?
-            .iter()
-            .flatten()
-            .any(|leg| !paid.contains(leg))
-        {
+    transfers: &[Original],
+) -> Result<Vec<Payment>, Failure> {
+    let payments = payments::of_settled(views, transfers)?;
+    let paid = || payments.iter().flatten();
+    let is_named = |part: &&Original| transfers.iter().any(|named| named.row == part.row);
+    for settlement in paid().filter(|part| !is_named(part)) {
+        let is_covered =
+            |leg: &Original| leg.kind() == LegKind::Share || paid().any(|part| part.row == leg.row);
+        if !settlement.siblings(views)?.iter().all(is_covered) {
             return Err(invalid(
                 "original_key",
                 "that hold was settled together with other legs; use the key of its settlement",
             ));
         }
     }
-    Ok(paid)
+    Ok(payments)
 }

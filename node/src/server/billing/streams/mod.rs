@@ -3,7 +3,7 @@
 mod prepare;
 
 use farthing_ledger::AccountId;
-use farthing_ledger::billing::{BillingStatus, Command, Stream, StreamState};
+use farthing_ledger::billing::{ACCOUNT_UNUSABLE, BillingStatus, Command, Stream, StreamState};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::amount::format_amount;
 use farthing_proto::convert::id::{format_id, parse_id};
@@ -16,7 +16,7 @@ use super::commit::{Done, REFUSED};
 use super::input::{self, invalid};
 use super::lifecycle::UNKNOWN_ACCOUNT;
 use super::lists::page_of;
-use super::results::{KEY_CONFLICT, status_name};
+use super::results::{KEY_CONFLICT, status_name, unusable_account};
 use super::wallets::view::exceeded;
 use super::{Call, Failure, Service, Views};
 use crate::server::forward;
@@ -69,12 +69,18 @@ fn finish(views: &mut Views<'_>, done: Done<'_, '_>) -> Result<v1::StreamResult,
         status: name.to_owned(),
         ..Default::default()
     };
-    let Ok((Command::Stream(sent), [first, ..])) = &done else {
+    let Ok((Command::Stream(sent), [first, rest @ ..])) = &done else {
         return Ok(v1::StreamResult {
             refusal: done.err(),
             ..status(REFUSED)
         });
     };
+    if first.status == ACCOUNT_UNUSABLE {
+        return Ok(v1::StreamResult {
+            refusal: Some(unusable_account("payer or payee", rest).into()),
+            ..status(REFUSED)
+        });
+    }
     // Only a malformed command has no receipt.
     let Some((receipt, timestamp)) = views.reader.stream_receipt(sent.id)? else {
         return Ok(status(status_name(first.status)));
@@ -165,7 +171,8 @@ pub(super) fn list(
     let found = views.reader.streams(&scopes, &asked.paging, |stream| {
         party.is_none_or(|party| [stream.payer, stream.payee].contains(&party.id.0))
             && [0, stream.ledger].contains(&request.ledger)
-            && (request.state.is_empty() || request.state == state(&stream.at(now)))
+            && (request.state.is_empty()
+                || at(views, stream, now).is_ok_and(|stream| request.state == state(&stream)))
             && is_visible(views, stream)
     })?;
     let mut streams = Vec::with_capacity(found.rows.len());
@@ -186,6 +193,16 @@ fn is_visible(views: &Views<'_>, stream: &Stream) -> bool {
         .any(|party| views.sees(stream.ledger, AccountId(party)))
 }
 
+/// The stream at a time. It shows as paused while its payer is frozen.
+fn at(views: &Views<'_>, stream: &Stream, now: u64) -> Result<Stream, Error> {
+    let freeze = views.reader.freeze(AccountId(stream.payer))?;
+    let mut stream = stream.under(&freeze, now);
+    if freeze.since.is_some() && stream.state == StreamState::Running {
+        stream.state = StreamState::Paused;
+    }
+    Ok(stream)
+}
+
 fn state(stream: &Stream) -> &'static str {
     match stream.state {
         StreamState::Closed => "closed",
@@ -198,7 +215,7 @@ fn state(stream: &Stream) -> &'static str {
 /// `None` if the stream does not exist or the caller may read neither party.
 fn view(views: &mut Views<'_>, id: u128, now: u64) -> Result<Option<v1::StreamView>, Error> {
     let found = views.reader.stream(id)?.filter(|it| is_visible(views, it));
-    let Some(stream) = found.map(|it| it.at(now)) else {
+    let Some(stream) = found.map(|it| at(views, &it, now)).transpose()? else {
         return Ok(None);
     };
     let scale = views.scale(stream.ledger)?;

@@ -1,14 +1,14 @@
 //! Validates and resolves a stream change, and determines the permission that it needs.
 
 use farthing_ledger::billing::{
-    BillingStatus, Command, Notes, Options, RATE_DECIMALS, StreamAction as Action, StreamChange,
+    BillingStatus, Command, Notes, RATE_DECIMALS, StreamAction as Action, StreamChange,
 };
-use farthing_ledger::{AccountId, CreateTransferStatus, SCALE_MAX, SectionKind, Transfer};
+use farthing_ledger::{AccountId, CreateTransferStatus, SCALE_MAX, Transfer};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::id::parse_id;
 use farthing_proto::v1;
 
-use super::super::commit::Prepared;
+use super::super::commit::{Needs, Permission, Prepared};
 use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
 use super::super::{Call, Failure, Views};
@@ -27,7 +27,7 @@ pub(super) fn prepare<'a>(
     secret: Secret,
     message: &'a v1::StreamChange,
 ) -> Result<Prepared<'a>, Failure> {
-    let id = secret.stream_change_id(&call.principal, input::key(&message.key)?);
+    let id = secret.stream_change_id(&call.key_space, input::key(&message.key)?);
     let action = check_fields(message)?;
     let (stream, found) = if action == Action::Open {
         (id, find_accounts(views, message)?)
@@ -61,15 +61,23 @@ pub(super) fn prepare<'a>(
         amount: positive("amount", &message.amount, scale)?,
         rate: rate(&message.rate, scale)?,
     };
-    let mut needs = Vec::new();
+    let mut needs = Needs::transfers(Vec::new());
     if found.is_ok() {
-        equivalent_transfer(call, &change, deposit_max).write_to(&mut needs);
+        needs.add(&equivalent_transfer(call, &change, deposit_max));
+        let needs_control = match action {
+            Action::SetRate | Action::Pause | Action::Resume => true,
+            // A payee may always stop being paid.
+            Action::Close => !call.rights.may_with(Verb::Transfer, ledger, payee),
+            _ => false,
+        };
+        if needs_control && !call.rights.debits_all_of(ledger) {
+            let opener = views.reader.stream_opener(stream)?;
+            needs
+                .others
+                .extend(opener.map(|opener| Permission::Control(opener, ledger)));
+        }
     }
-    Ok(Prepared {
-        command: Command::Stream(change),
-        options: Options::default(),
-        needs: (SectionKind::Transfers, needs),
-    })
+    Prepared::new(views, Command::Stream(change), needs)
 }
 
 /// The plain transfer that the caller must be allowed to make.

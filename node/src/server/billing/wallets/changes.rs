@@ -1,20 +1,22 @@
-//! Grants and revocations become transactions of one leg. Limits and alerts become account updates.
+//! Grants and revocations become transactions of one leg. Limits and alerts share the keys of account updates.
 
 mod grants;
 
-use farthing_ledger::billing::wallet::{Alert, LimitChange, Period, SERVICE_CODES_FROM, Schedule};
-use farthing_ledger::billing::{
-    BillingStatus, Command, Leg, Notes, Options, Row, Transaction, UpdateAccount,
+use farthing_ledger::Account;
+use farthing_ledger::billing::wallet::{
+    Alert, LimitChange, Period, SERVICE_CODES_FROM, Schedule, UpdateWallet, WalletSetting,
 };
-use farthing_ledger::{Account, SectionKind, Transfer};
+use farthing_ledger::billing::{BillingStatus, Command, Leg, Notes, Row, Transaction};
 use farthing_proto::v1::{self, wallet_change::Action};
 
 pub(super) use self::grants::reverse;
-use super::super::commit::{Done, Prepared};
+use super::super::commit::{Done, Needs, Permission, Prepared};
+use super::super::draft::placeholder;
 use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
 use super::super::lifecycle::response;
 use super::super::results::{self, KEY_CONFLICT, Parts, status, status_name};
+use super::super::transactions::repeat_or;
 use super::super::{Call, Failure, Views};
 use super::terms::{is_limited_spender, spender};
 
@@ -39,13 +41,11 @@ struct Draft {
     wallet: Option<Account>,
     scale: Option<u8>,
     content: Fingerprint,
-    options: Options,
-    /// The transfers whose permissions a grant needs.
-    needs: Vec<u8>,
+    needs: Needs,
 }
 
-/// The transfer to book, or the status of a decline.
-type Booking = Result<Transfer, u32>;
+/// The leg to book, or the status of a decline.
+type Booking = Result<Leg, u32>;
 
 fn prepare<'a>(
     views: &mut Views<'_>,
@@ -78,65 +78,76 @@ fn prepare<'a>(
             .map(|wallet| views.scale(wallet.ledger))
             .transpose()?,
         content: Fingerprint::new(&notes),
-        options: Options::default(),
-        needs: Vec::new(),
+        needs: Needs::transfers(Vec::new()),
     };
     draft
         .content
         .text(Some("wallet change"))
         .reference(&sent.account);
-    let booking = match action {
-        Action::Grant(grant) => Some(draft.grant(views, grant)?),
-        Action::Revoke(id) => Some(draft.revoke(views, id, !sent.account.is_empty())?),
-        _ if notes != Notes::default() => {
+    let mut transaction = Transaction {
+        id: secret.transaction_id(&views.call.key_space, key),
+        key,
+        notes,
+        ..Transaction::default()
+    };
+    let update_id = secret.update_id(&views.call.key_space, key);
+    let setting = match action {
+        Action::Grant(grant) => {
+            let booking = draft.grant(views, grant)?;
+            if grant.payee.is_empty() && grant.payees.is_empty() {
+                // Such a grant was valid below feature level 5, and its repeat must replay.
+                transaction.fingerprint = draft.content.finish();
+                let why = "is required: name the accounts or prefixes that the credit may pay";
+                return repeat_or(views, transaction, invalid("payee", why));
+            }
+            return draft.book(views, transaction, booking);
+        }
+        Action::Revoke(id) => {
+            let booking = draft.revoke(views, id, !sent.account.is_empty())?;
+            return draft.book(views, transaction, booking);
+        }
+        _ if transaction.notes != Notes::default() => {
             return Err(invalid(
                 "description",
                 "a description and metadata are only for a grant or revocation",
             ));
         }
-        Action::Limit(limit) => draft.limit(views, limit).map(|()| None)?,
-        Action::Alert(alert) => draft.alert(alert).map(|()| None)?,
+        Action::Limit(limit) => draft.limit(views, limit)?,
+        Action::Alert(alert) => draft.alert(views, update_id, alert)?,
     };
-    let (principal, fingerprint, options) =
-        (&views.call.principal, draft.content.finish(), draft.options);
-    Ok(match booking {
-        Some(booking) => Prepared {
-            command: Command::Transaction(Transaction {
-                id: secret.transaction_id(principal, key),
-                fingerprint,
-                key,
-                declined: booking.err().map(|status| (0, status)),
-                legs: vec![Leg {
-                    transfer: booking.unwrap_or_default(),
-                    refund_of: None,
-                }],
-                notes,
-            }),
-            needs: (SectionKind::Transfers, draft.needs),
-            options,
-        },
-        None => Prepared {
-            command: Command::Update(UpdateAccount {
-                id: secret.update_id(principal, key),
-                fingerprint,
-                account: wallet.map_or(0, |wallet| wallet.id.0),
-                ..UpdateAccount::default()
-            }),
-            needs: (
-                SectionKind::Accounts,
-                wallet.iter().flat_map(Account::to_bytes).collect(),
-            ),
-            options,
-        },
-    })
+    let update = UpdateWallet {
+        id: update_id,
+        fingerprint: draft.content.finish(),
+        account: wallet.unwrap_or_default().id,
+        setting,
+    };
+    let mut needs = Needs::account(wallet.as_ref());
+    needs
+        .others
+        .extend(wallet.map(|wallet| Permission::ManageWallet(wallet.ledger, wallet.id, 0)));
+    Prepared::new(views, Command::Wallet(update), needs)
 }
 
 impl Draft {
-    fn limit(
+    fn book<'a>(
+        self,
+        views: &Views<'_>,
+        mut transaction: Transaction<'a>,
+        booking: Booking,
+    ) -> Result<Prepared<'a>, Failure> {
+        transaction.fingerprint = self.content.finish();
+        transaction.declined = booking.as_ref().err().map(|status| (0, *status));
+        transaction
+            .legs
+            .push(booking.unwrap_or_else(|_| placeholder()));
+        Prepared::new(views, Command::Transaction(transaction), self.needs)
+    }
+
+    fn limit<'a>(
         &mut self,
         views: &mut Views<'_>,
-        sent: &v1::SpendingLimitChange,
-    ) -> Result<(), Failure> {
+        sent: &'a v1::SpendingLimitChange,
+    ) -> Result<WalletSetting<'a>, Failure> {
         let period = Period::ALL
             .into_iter()
             .find(|period| period.name() == sent.period);
@@ -165,12 +176,12 @@ impl Draft {
             .as_deref()
             .map(|amount| input::amount("amount", amount, self.scale))
             .transpose()?;
-        self.options.spender = spender("spender", &sent.spender)?;
-        self.options.limit = Some(Box::new(LimitChange {
+        let spender = spender("spender", &sent.spender)?;
+        let change = LimitChange {
             period,
             amount,
             schedule,
-        }));
+        };
         self.content
             .text(Some("limit"))
             .text(Some(&sent.period))
@@ -186,40 +197,45 @@ impl Draft {
         {
             return Err(call.access.deny("a client with a spending limit on an account cannot change that account's limits").into());
         }
-        Ok(())
+        Ok(WalletSetting::Limit(spender, change))
     }
 
-    fn alert(&mut self, sent: &v1::LowBalanceAlert) -> Result<(), Failure> {
-        self.options.alert_ignores_holds = sent.ignore_holds;
+    fn alert(
+        &mut self,
+        views: &Views<'_>,
+        id: u128,
+        sent: &v1::LowBalanceAlert,
+    ) -> Result<WalletSetting<'static>, Failure> {
         let threshold = input::amount("below", &sent.below, self.scale)?;
         let rearm_at = match sent.rearm_at.as_str() {
-            // Only holds make the funds fluctuate.
-            "" if sent.ignore_holds => threshold,
-            "" => threshold.saturating_add(threshold.div_ceil(5)),
+            "" => threshold,
             level => input::amount("rearm_at", level, self.scale)?,
         };
         if rearm_at < threshold && self.wallet.is_some() {
             return Err(invalid("rearm_at", "must not be below the threshold"));
         }
-        self.options.alert = Some(Box::new(Alert {
+        // Stored fingerprints have either name, by whether the alert ignored holds.
+        let [content, other] = ["alert", "posted alert"].map(|name| {
+            let mut content = self.content.clone();
+            content
+                .text(Some(name))
+                .amount(Some(&sent.below))
+                .amount(Some(&sent.rearm_at));
+            content
+        });
+        let stored = views.reader.outcome(Row::Outcome(id))?;
+        let is_other = stored.is_some_and(|(outcome, _)| outcome.fingerprint == other.finish());
+        self.content = if is_other { other } else { content };
+        Ok(WalletSetting::Alert(Alert {
             threshold,
             rearm_at,
             is_low: false,
-        }));
-        self.content
-            .text(Some(if sent.ignore_holds {
-                "posted alert"
-            } else {
-                "alert"
-            }))
-            .amount(Some(&sent.below))
-            .amount(Some(&sent.rearm_at));
-        Ok(())
+        }))
     }
 }
 
 fn finish(views: &mut Views<'_>, done: Done<'_, '_>) -> Result<v1::TransactionResult, Failure> {
-    let Ok((Command::Update(sent), [result])) = &done else {
+    let Ok((Command::Wallet(sent), [result])) = &done else {
         return Ok(results::finish(views, done, Parts::ALL)?);
     };
     Ok(match views.reader.outcome(Row::Outcome(sent.id))? {

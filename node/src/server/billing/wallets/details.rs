@@ -34,7 +34,9 @@ impl WalletDetails {
             spender = Self::of(views, &charge, None)?.spender;
         }
         let wallet = match draw.kind {
-            DrawKind::Granted | DrawKind::Restored => transfer.credit_account_id,
+            DrawKind::Granted | DrawKind::Restored | DrawKind::Unspent => {
+                transfer.credit_account_id
+            }
             _ => transfer.debit_account_id,
         };
         Ok(Self {

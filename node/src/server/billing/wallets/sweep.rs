@@ -3,15 +3,17 @@
 use std::time::{Duration, Instant};
 
 use farthing_ledger::billing::wallet::Sweep;
-use farthing_ledger::billing::{Command, Leg, Notes, Options, Transaction};
+use farthing_ledger::billing::{Command, Intent, Leg, Notes, Transaction};
+use farthing_proto::access::Verb;
 
+use super::super::commit::{Needs, Prepared};
 use super::super::hashes::Secret;
-use super::super::{Call, Failure};
+use super::super::{Call, Failure, Views, convert_freezes};
 use super::changes::reverse;
 use crate::admission::Priority;
 use crate::server::access::Access;
 use crate::server::context::Context;
-use crate::storage::{Error, Reader};
+use crate::storage::Error;
 
 const IDLE_PAUSE: Duration = Duration::from_millis(500);
 const BATCH_SWEEPS: usize = 1_000;
@@ -19,7 +21,12 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Ends only on a node that serves an archive.
 pub(in crate::server) async fn keep_sweeping(context: Context) {
+    let mut has_converted = false;
     while context.require_writable().is_ok() {
+        // The leader that raised the feature level may have stopped before it was done.
+        if !has_converted && context.consensus().is_leader() {
+            has_converted = convert_freezes(&context).await.unwrap_or(false);
+        }
         let started = Instant::now();
         let has_more = context.consensus().is_leader()
             && sweep(&context).await.unwrap_or_else(|failure| {
@@ -55,50 +62,43 @@ async fn sweep(context: &Context) -> Result<bool, Failure> {
     // The queue is only read forwards, and entries can still be added after the applied time.
     let settled = due.iter().filter(|sweep| sweep.due_at <= applied);
     let mut commands: Vec<_> = tokio::task::block_in_place(|| {
+        let views = Views::new(&call, &reader, Verb::Read);
         settled
-            .map(|sweep| command(&reader, secret, *sweep))
+            .map(|sweep| prepare(&views, secret, *sweep))
             .collect::<Result<_, _>>()
     })?;
     drop(reader);
     let has_more = commands.len() == BATCH_SWEEPS || commands.is_empty();
     if commands.is_empty() {
         // A repeated setup only advances the time of an idle log.
-        commands.push((Command::Setup(secret.0), Options::default()));
+        commands.push(Prepared::setup(secret.0));
     }
-    call.propose(
-        commands
-            .iter()
-            .map(|(command, options)| (command, options))
-            .collect(),
-        Priority::New,
-    )
-    .await?;
+    call.propose(&Vec::from_iter(&commands), Priority::New)
+        .await?;
     Ok(has_more)
 }
 
-fn command(
-    reader: &Reader,
-    secret: Secret,
-    sweep: Sweep,
-) -> Result<(Command<'static>, Options), Error> {
-    let grant = reader
+fn prepare(views: &Views<'_>, secret: Secret, sweep: Sweep) -> Result<Prepared<'static>, Failure> {
+    let grant = views
+        .reader
         .applied_transfer(sweep.grant)?
         .ok_or_else(|| Error::damaged("transfers", "a credit grant is missing"))?;
-    let mut options = Options::default();
-    options.sweep = Some(Box::new(sweep));
     let transaction = Transaction {
         id: secret.sweep_id(sweep),
-        fingerprint: 0,
         key: "credit-expiry",
-        declined: None,
         legs: vec![Leg {
-            transfer: reverse(&grant),
-            refund_of: None,
+            route: reverse(&grant),
+            intent: Intent::Expire(sweep),
         }],
         notes: Notes {
             description: "Expired credit",
             metadata: Vec::new(),
         },
+        ..Transaction::default()
     };
-    Ok((Command::Transaction(transaction), options))
+    Prepared::new(
+        views,
+        Command::Transaction(transaction),
+        Needs::transfers(Vec::new()),
+    )
 }

@@ -2,15 +2,18 @@
 
 use farthing_ledger::AccountId;
 use farthing_ledger::billing::wallet::{SERVICE_CODES_FROM, is_spender, spender_of};
-use farthing_proto::v1;
+use farthing_proto::v1::{self, share::Size};
 
 use super::super::hashes::Fingerprint;
 use super::super::input::invalid;
 use super::super::{Failure, Views};
 
-pub(super) fn spender(field: &str, label: &str) -> Result<String, Failure> {
+pub(in crate::server::billing) fn spender<'a>(
+    field: &str,
+    label: &'a str,
+) -> Result<&'a str, Failure> {
     match label.is_empty() || is_spender(label) {
-        true => Ok(label.to_owned()),
+        true => Ok(label),
         false => Err(invalid(
             field,
             "a spender has up to 47 ASCII letters, digits and characters of \":_-.@+\"",
@@ -29,6 +32,21 @@ pub(in crate::server::billing) fn fingerprint(sent: &v1::Transaction, content: &
                 .reference(&leg.suspense_account)
                 .text(Some(&leg.original_key))
                 .number(leg.original_index.map_or(u64::MAX, u64::from));
+        }
+        if leg.payee_bears {
+            content.text(Some("payee bears")).number(number);
+        }
+        for share in &leg.shares {
+            let (unit, size) = match &share.size {
+                Some(Size::Percent(percent)) => ("percent share", percent.as_str()),
+                Some(Size::Amount(amount)) => ("share", amount.as_str()),
+                None => ("share", ""),
+            };
+            content
+                .text(Some(unit))
+                .number(number)
+                .reference(&share.account)
+                .amount(Some(size));
         }
     }
     if sent.spender().is_empty()
@@ -55,7 +73,10 @@ pub(in crate::server::billing) fn fingerprint(sent: &v1::Transaction, content: &
 }
 
 /// Whether the caller itself has a spending limit on the account. The admin is exempt, so that it cannot lock itself out.
-pub(super) fn is_limited_spender(views: &Views<'_>, account: AccountId) -> Result<bool, Failure> {
+pub(in crate::server::billing) fn is_limited_spender(
+    views: &Views<'_>,
+    account: AccountId,
+) -> Result<bool, Failure> {
     let Some(own) = spender_of(&views.call.principal).filter(|_| !views.call.rights.everything)
     else {
         return Ok(false);

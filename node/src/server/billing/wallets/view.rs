@@ -1,7 +1,7 @@
 //! The messages that show wallets.
 
 use farthing_ledger::AccountId;
-use farthing_ledger::billing::wallet::{Exceeded, Grant, Limit, NEVER, spender_of};
+use farthing_ledger::billing::wallet::{Exceeded, Grant, Limit, NEVER, Payee, spender_of};
 use farthing_proto::convert::amount::format_difference;
 use farthing_proto::convert::id::format_id;
 use farthing_proto::v1;
@@ -64,7 +64,21 @@ fn grant(views: &Views<'_>, grant: &Grant, scale: u8) -> Result<v1::CreditGrant,
         held: fixed(grant.held, scale),
         expires_at: or_zero(grant.expires_at),
         priority: grant.priority.into(),
-        payee_id: grant.payee.map(format_id).unwrap_or_default(),
+        payee_id: grant
+            .payee
+            .filter(|_| !grant.has_listed_payees())
+            .map(format_id)
+            .unwrap_or_default(),
+        payees: Vec::from_iter(
+            views
+                .reader
+                .payees(grant)?
+                .into_iter()
+                .map(|payee| match payee {
+                    Payee::Account(id) => format_id(id.0),
+                    Payee::Prefix(prefix) => prefix,
+                }),
+        ),
         remainder_to_id: views
             .reader
             .remainder_account(grant.id)?
@@ -89,14 +103,14 @@ pub(super) fn get(
             applied_index,
         });
     };
-    let ((wallet, extension), scale, now) = (
-        reader.whole_wallet(&account)?,
+    let (wallet, scale, now) = (
+        reader.wallet(&account)?,
         views.scale(account.ledger)?,
         views.now(),
     );
     let spenders = match wallet.spender_count {
         0 => Vec::new(),
-        _ => reader.spenders(account.id, &from, PAGE_SPENDERS + 1)?,
+        _ => reader.spenders(account.id, from, PAGE_SPENDERS + 1)?,
     };
     views.call.access.charge(spenders.len());
     let own = from.is_empty().then_some(("", &wallet.limits));
@@ -133,7 +147,6 @@ pub(super) fn get(
             below: fixed(alert.threshold, scale),
             rearm_at: fixed(alert.rearm_at, scale),
             is_low: alert.is_low,
-            ignore_holds: extension.alert_ignores_holds,
         }),
     };
     Ok(v1::GetWalletReply {

@@ -5,7 +5,7 @@ use std::collections::hash_map::Entry;
 
 use farthing_ledger::billing::wallet::Notice;
 use farthing_ledger::billing::{
-    AccountDetails, BillingEvent, RATE_DECIMALS, Row, Stream, StreamState,
+    AccountDetails, BillingEvent, RATE_DECIMALS, Row, Stream, StreamState, marks_freeze,
 };
 use farthing_ledger::custody::payout_id;
 use farthing_ledger::{Account, AccountFlags, AccountId, EventBody, Ledger, Record, TransferFlags};
@@ -81,6 +81,15 @@ pub(super) fn non_empty(text: String) -> Option<String> {
     (!text.is_empty()).then_some(text)
 }
 
+/// Whether a node has only changed the form of a freeze.
+fn is_conversion(group: &[Change]) -> bool {
+    let [Change::Event(event), _, Change::Transfer(last)] = group else {
+        return false;
+    };
+    marks_freeze(&last.transfer)
+        && matches!(BillingEvent::of(event), Some(BillingEvent::Transaction(_, details)) if details.key.is_empty())
+}
+
 impl<'a, 'v> Decoder<'a, 'v> {
     pub(super) fn new(call: &'a Call, views: &'a mut Views<'v>, filter: &'a Filter) -> Self {
         Self {
@@ -151,6 +160,7 @@ impl<'a, 'v> Decoder<'a, 'v> {
         origin: &'c Option<(Record, usize)>,
     ) -> Option<Described<'c>> {
         let event = match group.last()? {
+            Change::Transfer(_) if is_conversion(group) => return None,
             Change::Transfer(row) => return Some(self.transfers(group, row)),
             Change::Event(event) => event,
         };
@@ -282,7 +292,7 @@ impl<'a, 'v> Decoder<'a, 'v> {
         stream: &Stream,
         version: u64,
     ) -> Described<'static> {
-        self.add_legs(group, &[])?;
+        self.add_legs(group, &Default::default())?;
         self.party(stream.ledger, escrow)?;
         let kind = match group.first() {
             _ if version == 1 => Kind::StreamOpened,

@@ -1,6 +1,6 @@
 //! Decodes transactions, with their legs and resulting balances.
 
-use farthing_ledger::billing::{BillingEvent, FREEZE_CODE, TransactionDetails};
+use farthing_ledger::billing::{BillingEvent, FREEZE_CODE, LegKind as Booked, TransactionDetails};
 use farthing_ledger::{Balances, EventBody, Record, Transfer, TransferFlags, TransferRow};
 use farthing_proofs::Change;
 use farthing_proto::access::Verb;
@@ -27,7 +27,7 @@ impl Decoder<'_, '_> {
                 _ => return Err(Error::damaged("events", "malformed transaction details")),
             },
         };
-        self.add_legs(group, &details.refunds)?;
+        self.add_legs(group, &details)?;
         if group.len() == 1
             && let Some(deposit) = self.deposit(&last.transfer)?
         {
@@ -60,7 +60,7 @@ impl Decoder<'_, '_> {
         after: [&Balances; 2],
         origin: Option<&'c (Record, usize)>,
     ) -> Described<'c> {
-        self.add_leg(LegKind::Expiry, hold, hold.id.0, after)?;
+        self.add_leg(None, hold, hold.id.0, after)?;
         let details = origin.and_then(|(record, _)| TransactionDetails::from_bytes(&record.value));
         let id = hold.id.0 - origin.map_or(0, |(_, position)| *position as u128);
         Ok(self.transaction(id, details.unwrap_or_default(), false))
@@ -73,16 +73,22 @@ impl Decoder<'_, '_> {
         linked: bool,
     ) -> (Kind, Object<'c>) {
         let draft = &mut self.draft;
-        draft
-            .kinds
-            .extend(draft.legs.iter().map(|leg| match leg.kind {
-                LegKind::Transfer => Kind::TransactionCreated,
-                LegKind::Refund => Kind::RefundCreated,
-                LegKind::Hold => Kind::HoldCreated,
-                LegKind::Capture => Kind::HoldCaptured,
-                LegKind::Void => Kind::HoldVoided,
-                LegKind::Expiry => Kind::HoldExpired,
-            }));
+        draft.kinds.extend(
+            draft
+                .legs
+                .iter()
+                .filter(|leg| !leg.marks_freeze)
+                .filter_map(|leg| match leg.kind {
+                    LegKind::Transfer => Some(Kind::TransactionCreated),
+                    LegKind::Refund => Some(Kind::RefundCreated),
+                    LegKind::Hold => Some(Kind::HoldCreated),
+                    LegKind::Capture => Some(Kind::HoldCaptured),
+                    LegKind::Void => Some(Kind::HoldVoided),
+                    LegKind::Expiry => Some(Kind::HoldExpired),
+                    // It is part of its payment.
+                    LegKind::Share => None,
+                }),
+        );
         draft.kinds.dedup();
         let mut kind = match draft.kinds[..] {
             [only] => only,
@@ -104,7 +110,7 @@ impl Decoder<'_, '_> {
         }
         // A caller without limits can read every key in the raw events anyway.
         let shows_key =
-            details.principal == self.call.principal || self.call.rights.may_anywhere(Verb::Follow);
+            self.call.rights.may_anywhere(Verb::Follow) || self.views.owns_key(id, &details);
         let shown = |text: &'c str| (shows_key && !text.is_empty()).then_some(text);
         let transaction = Transaction {
             id: Id(id),
@@ -117,26 +123,23 @@ impl Decoder<'_, '_> {
         (kind, Object::Transaction(transaction))
     }
 
-    /// Adds the transfers of a group. `refunds` has the original of each that is a refund.
+    /// Adds the transfers of a group, which has these details.
     pub(super) fn add_legs(
         &mut self,
         group: &[Change],
-        refunds: &[Option<u128>],
+        details: &TransactionDetails<'_>,
     ) -> Result<(), Error> {
-        let mut refunds = refunds.iter();
-        for change in group {
-            let Change::Transfer(row) = change else {
-                continue;
-            };
-            let refund_of = refunds.next().copied().flatten();
-            let kind = match row.transfer.flags {
-                flags if flags.contains(TransferFlags::PENDING) => LegKind::Hold,
-                flags if flags.contains(TransferFlags::POST_PENDING_TRANSFER) => LegKind::Capture,
-                flags if flags.contains(TransferFlags::VOID_PENDING_TRANSFER) => LegKind::Void,
-                _ if refund_of.is_some() => LegKind::Refund,
-                _ => LegKind::Transfer,
-            };
-            let original = refund_of.unwrap_or(row.transfer.pending_id.0);
+        let rows = group.iter().filter_map(|change| match change {
+            Change::Transfer(row) => Some(row),
+            Change::Event(_) => None,
+        });
+        for (position, row) in rows.enumerate() {
+            let refund_of = details.refunds.get(position).copied().flatten();
+            let collector = details.collector(position);
+            let shared =
+                collector.map(|collector| row.transfer.id.0 - (position - collector) as u128);
+            let original = refund_of.or(shared).unwrap_or(row.transfer.pending_id.0);
+            let kind = Some(details.kind(position, &row.transfer));
             self.add_leg(
                 kind,
                 &row.transfer,
@@ -148,9 +151,10 @@ impl Decoder<'_, '_> {
     }
 
     /// Adds a leg if the caller may see one of its accounts, and the balances of those that it may see. An edge's reservation is left out.
+    /// `booked` is `None` for an expiry.
     fn add_leg(
         &mut self,
-        kind: LegKind,
+        booked: Option<Booked>,
         transfer: &Transfer,
         original: u128,
         [debit_after, credit_after]: [&Balances; 2],
@@ -169,6 +173,15 @@ impl Decoder<'_, '_> {
         if !debit.is_visible && !credit.is_visible {
             return Ok(());
         }
+        let kind = match booked {
+            Some(Booked::Hold | Booked::Close) => LegKind::Hold,
+            Some(Booked::Capture | Booked::Settle) => LegKind::Capture,
+            Some(Booked::Void) => LegKind::Void,
+            Some(Booked::Refund | Booked::ShareRefund) => LegKind::Refund,
+            Some(Booked::Share) => LegKind::Share,
+            Some(_) => LegKind::Transfer,
+            None => LegKind::Expiry,
+        };
         let scale = self.views.scale(ledger)?;
         let voided = match kind {
             LegKind::Void => self.views.reader.pending(transfer.pending_id)?,
@@ -189,11 +202,14 @@ impl Decoder<'_, '_> {
                     credits_posted: Decimal::new(after.credits_posted, scale),
                     debits_pending: Decimal::new(after.debits_pending, scale),
                     credits_pending: Decimal::new(after.credits_pending, scale),
-                    state: closes(hold, id).then_some(match kind {
-                        LegKind::Hold if hold.code == FREEZE_CODE => State::Frozen,
-                        LegKind::Hold => State::Closed,
-                        _ => State::Open,
-                    }),
+                    state: match (booked, kind) {
+                        (Some(Booked::Freeze), _) if id == credit_account_id => Some(State::Frozen),
+                        (Some(Booked::Unfreeze), _) if id == debit_account_id => Some(State::Open),
+                        _ if !closes(hold, id) => None,
+                        (_, LegKind::Hold) if hold.code == FREEZE_CODE => Some(State::Frozen),
+                        (_, LegKind::Hold) => Some(State::Closed),
+                        _ => Some(State::Open),
+                    },
                 });
             }
         }
@@ -222,6 +238,7 @@ impl Decoder<'_, '_> {
             debt: draw.debt.and_then(unless_zero),
             id: Id(transfer.id.0),
             kind,
+            marks_freeze: matches!(booked, Some(Booked::Freeze | Booked::Unfreeze)),
             amount: Decimal::new(transfer.amount, scale),
             currency: non_empty(self.views.currency(ledger)?),
             ledger,

@@ -90,12 +90,16 @@ pub(super) enum LegKind {
     Capture,
     Void,
     Expiry,
+    Share,
 }
 
 #[derive(Serialize)]
 pub(super) struct Leg {
     pub(super) id: Id,
     pub(super) kind: LegKind,
+    /// It only marks the beginning or end of a freeze.
+    #[serde(skip)]
+    pub(super) marks_freeze: bool,
     pub(super) amount: Decimal,
     pub(super) currency: Option<String>,
     pub(super) ledger: u32,

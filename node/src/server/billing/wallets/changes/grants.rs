@@ -1,30 +1,69 @@
 //! Resolves grants and revocations.
 
-use farthing_ledger::billing::BillingStatus;
 use farthing_ledger::billing::wallet::{
-    DrawKind, GRANT_CODE, NewGrant, RETURN_CODE, SUSPENSE_CODE, remainder_account,
+    DrawKind, GRANT_CODE, PAYEES_MAX, Payee, RETURN_CODE, SUSPENSE_CODE, remainder_account,
 };
-use farthing_ledger::{CreateTransferStatus, NS_PER_S, Transfer};
+use farthing_ledger::billing::{BillingStatus, Credit, Grant, Intent, Leg, Pay, Route};
+use farthing_ledger::{Account, CreateTransferStatus, NS_PER_S, Transfer};
 use farthing_proto::v1;
 
 use super::super::terms::other_account;
 use super::{Booking, Draft};
+use crate::server::billing::commit::Permission;
 use crate::server::billing::input::{self, invalid};
 use crate::server::billing::{Failure, Views};
 
 const PRIORITY_DEFAULT: u32 = 50;
 const PRIORITY_MAX: u32 = 100;
 
-/// The transfer that takes a grant's credit back. The state machine sets the amount.
-pub(in crate::server::billing) fn reverse(grant: &Transfer) -> Transfer {
-    Transfer {
+/// The route that takes a grant's credit back.
+pub(in crate::server::billing) fn reverse(grant: &Transfer) -> Route {
+    Route::of(&Transfer {
         debit_account_id: grant.credit_account_id,
         credit_account_id: remainder_account(grant).unwrap_or(grant.debit_account_id),
         user_data_128: grant.id.0,
         ledger: grant.ledger,
         code: RETURN_CODE,
         ..Transfer::default()
+    })
+}
+
+/// What a grant to this wallet may pay.
+fn payees(
+    views: &mut Views<'_>,
+    sent: &v1::NewCreditGrant,
+    wallet: &Account,
+) -> Result<Vec<Payee>, Failure> {
+    let texts = std::iter::once(&sent.payee)
+        .filter(|text| !text.is_empty())
+        .chain(&sent.payees);
+    if texts.clone().count() > PAYEES_MAX {
+        return Err(invalid("payees", format!("the limit is {PAYEES_MAX}")));
     }
+    let name = views
+        .call
+        .context
+        .names()
+        .name_in(views.reader, wallet.id)?;
+    let mut payees = Vec::new();
+    for text in texts {
+        let payee = if text.ends_with(|last: char| last.is_ascii_punctuation()) {
+            input::name_prefix("payee", text)?;
+            Payee::Prefix(text.clone())
+        } else {
+            let found = views
+                .find_with_ledger("payee", text)?
+                .filter(|payee| payee.ledger == wallet.ledger);
+            let why = "no such account on the wallet's ledger; a prefix ends with punctuation, as in revenue:";
+            Payee::Account(found.ok_or_else(|| invalid("payee", why))?.id)
+        };
+        // The customer's other wallets would receive the credit as cash.
+        if payee.covers(wallet.id, &name) {
+            return Err(invalid("payee", "must not cover the wallet itself"));
+        }
+        payees.push(payee);
+    }
+    Ok(payees)
 }
 
 impl Draft {
@@ -79,6 +118,10 @@ impl Draft {
                 .reference(&sent.remainder_to)
                 .reference(&sent.suspense_account);
         }
+        for payee in &sent.payees {
+            self.content.text(Some("payee")).reference(payee);
+        }
+        let mut diverts_to = None;
         if let Some(source) = source
             && let Some(suspense) = other_account(
                 views,
@@ -98,14 +141,22 @@ impl Draft {
                 code: SUSPENSE_CODE,
                 ..Transfer::default()
             };
-            diverted.write_to(&mut self.needs);
+            self.needs.add(&diverted);
             if self
                 .wallet
                 .is_none_or(|wallet| wallet.ledger != source.ledger)
             {
-                return Ok(Ok(diverted));
+                let pay = Pay {
+                    amount,
+                    credit: Credit::None,
+                    ..Pay::default()
+                };
+                return Ok(Ok(Leg {
+                    route: Route::of(&diverted),
+                    intent: Intent::Pay(pay),
+                }));
             }
-            self.options.suspense.push((0, suspense.0));
+            diverts_to = Some(suspense);
         }
         let funder = views.find_id("from_account", from_account)?;
         let Some(wallet) = self.wallet else {
@@ -114,26 +165,7 @@ impl Draft {
         let Some(debit_account_id) = funder else {
             return Ok(Err(CreateTransferStatus::DebitAccountNotFound.code()));
         };
-        let payee = match sent.payee.as_str() {
-            "" => None,
-            payee => {
-                let found = views
-                    .find_with_ledger("payee", payee)?
-                    .filter(|payee| payee.ledger == wallet.ledger);
-                Some(
-                    found
-                        .ok_or_else(|| invalid("payee", "no such account on the wallet's ledger"))?
-                        .id
-                        .0,
-                )
-            }
-        };
-        self.options.grant = Some(Box::new(NewGrant {
-            expiry,
-            is_relative,
-            priority: priority as u8,
-            payee,
-        }));
+        let payees = payees(views, sent, &wallet)?;
         let remainder = other_account(views, "remainder_to", &sent.remainder_to, wallet.ledger)?;
         if remainder.is_some_and(|id| id == wallet.id || id == debit_account_id) {
             return Err(invalid(
@@ -141,23 +173,33 @@ impl Draft {
                 "must differ from the wallet and from_account",
             ));
         }
-        let grant = Transfer {
-            debit_account_id,
-            credit_account_id: wallet.id,
-            amount,
-            user_data_128: remainder.map_or(0, |id| id.0),
+        let route = Route {
+            payer: debit_account_id,
+            payee: wallet.id,
             ledger: wallet.ledger,
             code: GRANT_CODE,
-            ..Transfer::default()
+            user_data: None,
         };
-        for credit_account_id in std::iter::once(wallet.id).chain(remainder) {
-            Transfer {
-                credit_account_id,
-                ..grant
-            }
-            .write_to(&mut self.needs);
+        for payee in std::iter::once(wallet.id).chain(remainder) {
+            self.needs
+                .add(&route.between(route.payer, payee).transfer(amount));
         }
-        Ok(Ok(grant))
+        self.needs
+            .others
+            .push(Permission::ManageWallet(wallet.ledger, wallet.id, amount));
+        let grant = Grant {
+            amount,
+            expiry,
+            is_relative,
+            priority: priority as u8,
+            payees,
+            remainder,
+            suspense: diverts_to,
+        };
+        Ok(Ok(Leg {
+            route,
+            intent: Intent::Grant(Box::new(grant)),
+        }))
     }
 
     pub(super) fn revoke(
@@ -174,8 +216,12 @@ impl Draft {
                     .wallet
                     .is_some_and(|wallet| wallet.id == grant.credit_account_id))
         {
-            self.options.revoke = Some(Box::new(grant.id.0));
-            return Ok(Ok(reverse(&grant)));
+            let permission = Permission::ManageWallet(grant.ledger, grant.credit_account_id, 0);
+            self.needs.others.push(permission);
+            return Ok(Ok(Leg {
+                route: reverse(&grant),
+                intent: Intent::Revoke(grant.id.0),
+            }));
         }
         Ok(Err(BillingStatus::GrantNotFound.code()))
     }

@@ -3,14 +3,14 @@
 //! The id of the first leg stands for the key: it is used up whatever the result, so the index of transfer ids finds repeats.
 
 use super::leg::Legs;
-use super::{declines, holds, put, record};
 use crate::archive::ORIGINAL_ARCHIVED;
-use crate::billing::{
-    BillingStatus as Status, Leg, Options, Outcome, Row, Transaction, TransactionDetails,
-};
+use crate::billing::legacy::{Leg, Options, Transaction};
+use crate::billing::wallet::{Decline, Exceeded};
+use crate::billing::{BillingStatus as Status, DeclinedPayment, Outcome, Row, TransactionDetails};
 use crate::event::EventBody;
-use crate::ids::TransferId;
+use crate::ids::{AccountId, TransferId};
 use crate::result::ItemResult;
+use crate::state::billing::{declines, holds, put, record};
 use crate::state::policy::LegResult;
 use crate::state::{Broken, Overlay, View, wallet};
 use crate::transfer::TransferFlags;
@@ -56,15 +56,23 @@ pub(super) fn apply<V: View>(
     .to_bytes();
     if holds::is_enabled(overlay) {
         let tried = &transaction.legs[..=usize::from(leg)];
-        row.extend(
-            wallet::legs::decline(overlay, tried, options, exceeded, overlay.clock.timestamp)
-                .to_bytes(),
-        );
+        row.extend(decline(overlay, tried, options, exceeded).to_bytes());
     }
     put(overlay, Row::Declined(id), row, now);
     if options.sweep.is_none() {
-        let texts = [principal, &options.spender, description];
-        declines::list(overlay, &transaction, (leg, status), texts, now);
+        let listed = DeclinedPayment {
+            principal,
+            key: transaction.key,
+            spender: &options.spender,
+            description,
+            ..declines::entry(id, status, &transaction.legs[usize::from(leg)].transfer)
+        };
+        declines::list(
+            overlay,
+            listed,
+            transaction.legs[0].transfer.debit_account_id,
+            now,
+        );
     }
     legs[usize::from(leg)].status = status;
     Ok(status)
@@ -113,6 +121,7 @@ fn attempt<V: View>(
         key,
         refunds,
         notes: std::mem::take(notes),
+        kinds: Vec::new(),
     };
     overlay.add_event(
         now,
@@ -150,4 +159,37 @@ fn attempt<V: View>(
         }
     }
     Ok(None)
+}
+
+/// What to store with a decline, once its transaction is undone. `legs` ends with the declined one.
+fn decline<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    legs: &[Leg],
+    options: &Options,
+    exceeded: Option<Box<Exceeded>>,
+) -> Decline {
+    let account = legs
+        .last()
+        .map_or(AccountId::ZERO, |leg| leg.transfer.debit_account_id);
+    let is_added = |(number, leg): (u8, &Leg)| {
+        let previous = legs[..usize::from(number)].last();
+        let is_supplement = (options.incurred >> number) & 1 == 1
+            && leg.refund_of.is_none()
+            && previous.is_none_or(|post| post.transfer.pending_id != leg.transfer.pending_id);
+        let overruns = if leg.transfer.flags.resolves_pending() || is_supplement {
+            0
+        } else {
+            options.settles
+        };
+        u8::from(((options.takes_rest | overruns) >> number) & 1 == 1)
+    };
+    let exceeded =
+        exceeded.and_then(|exceeded| wallet::limits::after_decline(overlay, account, *exceeded));
+    Decline {
+        account: account.0,
+        sequence: overlay.clock.sequence,
+        added_legs: (0..).zip(legs).map(is_added).sum(),
+        exceeded,
+        cause: None,
+    }
 }

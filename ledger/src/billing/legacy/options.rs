@@ -3,12 +3,9 @@
 //! Each is a tag and a value, in ascending order of tags, and is left out at its default. A command without options therefore
 //! has the bytes of level 2. A replica stops at a tag that it does not know, as it does at an unknown command.
 
-use super::encoding::Field;
-use super::wallet::{Alert, LimitChange, NewGrant, Sweep};
 use crate::AccountId;
-
-/// The feature level that a command with options needs.
-pub const OPTIONS_FEATURE_LEVEL: u16 = 3;
+use crate::billing::encoding::Field;
+use crate::billing::wallet::{Alert, LimitChange, NewGrant, Sweep};
 
 /// Declares the options. Tags are part of the disk format: never change or reuse one.
 macro_rules! options {
@@ -73,7 +70,7 @@ options! {
     /// The update changes the alert, and no details.
     27 => alert: Option<Box<Alert>>,
     /// Bit n is set if leg n records what has happened, so that funds, limits and closures cannot decline it. This and the
-    /// following need [`super::wallet::RULES_FEATURE_LEVEL`].
+    /// following need [`crate::billing::wallet::RULES_FEATURE_LEVEL`].
     32 => incurred: u64,
     /// Legs by number, each with the account that it credits if its own cannot take the amount.
     33 => suspense: Vec<(u8, u128)>,

@@ -1,16 +1,19 @@
 //! One leg of a keyed transaction: its policy, and the command that its options select.
 
-use super::{holds, put};
-use crate::billing::wallet::{Notice, remainder_account};
-use crate::billing::{BillingStatus as Status, Leg, Options, Refunds, Row};
+use super::settle::settle;
+use crate::billing::Credit;
+use crate::billing::legacy::{Leg, Options};
+use crate::billing::wallet::Notice;
+use crate::billing::{BillingStatus, is_closing};
 use crate::setting::POLICY_FEATURE_LEVEL;
+use crate::state::billing::holds;
 use crate::state::create_transfer::create_transfer;
 use crate::state::policy::{Access, Funds, LegResult, Limiting, Policy, WalletTerms};
 use crate::state::wallet::holds::Carry;
 use crate::state::wallet::sales::Reclaim;
-use crate::state::wallet::{grants, legs, mark_used, suspense};
-use crate::state::{Broken, Overlay, Seen, View};
-use crate::{AMOUNT_MAX, Transfer, TransferFlags, TransferId};
+use crate::state::wallet::{grants, mark_used, refunds, suspense};
+use crate::state::{Broken, Overlay, View};
+use crate::{PendingStatus, Transfer, TransferFlags, TransferId};
 
 /// Books the legs of one transaction in order. It holds everything that a leg can learn from earlier ones.
 pub(super) struct Legs<'a> {
@@ -89,7 +92,11 @@ impl<'a> Legs<'a> {
             wallet: WalletTerms {
                 always: options.needs_wallets(),
                 spender: &options.spender,
-                spends_credit: is_charge && !cash_only,
+                credit: if is_charge && !cash_only {
+                    Credit::Any
+                } else {
+                    Credit::None
+                },
                 cash_only,
                 up_to: is_set(options.up_to, number) && !options.moves_credit(),
                 has_fallback: is_set(options.takes_rest >> 1, number),
@@ -114,7 +121,7 @@ impl<'a> Legs<'a> {
             is_set(options.takes_rest, number) && leg.refund_of == Some(reclaim.grant)
         });
         let counted = leg.refund_of.map(|original| {
-            count_refund(
+            refunds::count(
                 overlay,
                 &mut transfer,
                 original,
@@ -129,11 +136,11 @@ impl<'a> Legs<'a> {
         };
         let mut policy = self.policy(&leg, number);
         if is_set(options.closed_debits, number) && !is_incurred {
-            policy.debit_access =
-                match holds::debit_access(overlay, &transfer, options.closure_planned_at) {
-                    Ok(access) => access,
-                    Err(status) => return Ok(status.into()),
-                };
+            policy.debit_access = match debit_access(overlay, &transfer, options.closure_planned_at)
+            {
+                Ok(access) => access,
+                Err(status) => return Ok(status.into()),
+            };
         }
         if policy.wallet.always {
             mark_used(overlay, now);
@@ -143,7 +150,7 @@ impl<'a> Legs<'a> {
         }
 
         let mut result = if let Some(original) = leg.refund_of {
-            legs::refund(overlay, &transfer, &policy, original, now)?
+            refunds::refund(overlay, &transfer, &policy, original, now)?
         } else if let Some(sweep) = &options.sweep {
             let part = grants::lapse(overlay, **sweep).unwrap_or_default().part;
             grants::book_return(overlay, &transfer, &policy, part, Notice::Expired, now)?
@@ -157,7 +164,7 @@ impl<'a> Legs<'a> {
         } else if let Some(id) = &options.revoke {
             grants::revoke(overlay, &transfer, &policy, **id, now)?
         } else if policy.settles.is_some() {
-            legs::settle(overlay, transfer, &policy, now)?
+            settle(overlay, transfer, &policy, now)?
         } else {
             create_transfer(overlay, &transfer, &policy, now)?
         };
@@ -169,11 +176,7 @@ impl<'a> Legs<'a> {
             holds::give_to_payee(overlay, transfer.id, now);
         }
         if leg.refund_of.is_some() {
-            let marker = Refunds { total: None };
-            put(overlay, Row::Refunds(transfer.id), marker.to_bytes(), now);
-        }
-        if excess > 0 {
-            legs::report_excess(overlay, transfer.id, excess, now);
+            refunds::mark(overlay, transfer.id, excess, now);
         }
         self.shortfall = result.shortfall;
         self.reclaim = result.reclaim.take();
@@ -190,72 +193,24 @@ impl<'a> Legs<'a> {
     }
 }
 
-/// Fixes the amount of a refund and adds it to the original's total.
-///
-/// An incurred refund is cut to what remains, so that the payee cannot block it with a small refund of its own. Returns what was cut.
-fn count_refund<V: View>(
+/// The access of a leg that asks to debit a closed account. It may do so only if it takes no unreserved funds.
+fn debit_access<V: View>(
     overlay: &mut Overlay<'_, V>,
-    refund: &mut Transfer,
-    id: TransferId,
-    reclaim: Option<&Reclaim>,
-    is_incurred: bool,
-    now: u64,
-) -> Result<u128, Status> {
-    let Some(Seen::Applied {
-        transfer: original, ..
-    }) = overlay.seen(id)
-    else {
-        return Err(Status::OriginalNotFound);
-    };
-    let moved_nothing = original
-        .flags
-        .intersects(TransferFlags::PENDING.with(TransferFlags::VOID_PENDING_TRANSFER));
-    let payer = match reclaim {
-        Some(reclaim) => {
-            refund.amount = reclaim.amount;
-            remainder_account(&original)
-        }
-        None => Some(original.credit_account_id),
-    };
-    let reverses = Some(refund.debit_account_id) == payer
-        && refund.credit_account_id == original.debit_account_id
-        && TransferFlags::LINKED.contains(refund.flags);
-    if moved_nothing || !reverses {
-        return Err(Status::NotRefundable);
+    leg: &Transfer,
+    planned_at: u64,
+) -> Result<Access, BillingStatus> {
+    if let Some(status) = holds::obstacle_to_closing(overlay, leg, planned_at) {
+        return Err(status);
     }
-    let refunded = match overlay.record(&Row::Refunds(id).key()) {
-        Some(row) => Refunds::from_bytes(&row.value)
-            .and_then(|it| it.total)
-            .ok_or(Status::NotRefundable)?,
-        None => 0,
-    };
-    let rest = original.amount.saturating_sub(refunded);
-    if refund.amount == AMOUNT_MAX && rest > 0 {
-        refund.amount = rest;
-    }
-    let most = if is_incurred && rest > 0 {
-        original.amount
+    let is_capture = leg.flags.contains(TransferFlags::POST_PENDING_TRANSFER)
+        && leg.pending_id != TransferId::ZERO
+        && overlay.find_pending(leg.pending_id).is_some_and(|slot| {
+            let hold = overlay.pending(slot);
+            hold.status == PendingStatus::Pending && !is_closing(&hold.transfer)
+        });
+    Ok(if is_capture || holds::is_closure(leg) {
+        Access::Any
     } else {
-        rest
-    };
-    if refund.amount > most {
-        return Err(Status::ExceedsRefundable);
-    }
-    let excess = refund.amount.saturating_sub(rest);
-    refund.amount -= excess;
-    let refunded = if crate::planted("refund-total-overwritten") {
-        0
-    } else {
-        refunded
-    };
-    put(
-        overlay,
-        Row::Refunds(id),
-        Refunds {
-            total: Some(refunded + refund.amount),
-        }
-        .to_bytes(),
-        now,
-    );
-    Ok(excess)
+        Access::Open
+    })
 }

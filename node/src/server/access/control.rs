@@ -1,0 +1,150 @@
+//! Whoever places a hold or opens a stream controls it, and a role that only reaches an account cannot take it below zero.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use farthing_ledger::{AccountId, SectionKind, Transfer};
+use farthing_proto::access::{COMPANY, Grant, IdRange, Verb, has_prefix};
+use farthing_proto::error::Refused;
+use farthing_tls::Principal;
+
+use super::{Access, FIRST, READ_MAX, Rights};
+
+impl Access {
+    /// Refuses unless the caller controls what `placer` has placed on this ledger.
+    pub(in crate::server) async fn check_control(
+        &self,
+        placer: &str,
+        ledger: u32,
+    ) -> Result<(), Refused> {
+        if placer == self.principal() {
+            return Ok(());
+        }
+        let known = self.context.known();
+        let theirs: Arc<Rights> = match placer.parse::<Principal>() {
+            Ok(principal) if principal != Principal::Client(FIRST.to_owned()) => {
+                let until = Instant::now() + READ_MAX;
+                known
+                    .rights(&self.context, &principal, false, until)
+                    .await?
+            }
+            _ => known.all(),
+        };
+        let why = "another client placed this hold or stream, and its role reaches accounts that this one does not";
+        self.require(|rights| (!rights.controls(&theirs, ledger)).then(|| why.to_owned()))
+            .await
+            .map(drop)
+    }
+}
+
+impl Rights {
+    fn transfers_on(&self, ledger: u32) -> impl Iterator<Item = &Grant> {
+        let gives =
+            move |grant: &&Grant| grant.gives(Verb::Transfer) && grant.covers_ledger(ledger);
+        self.grants.iter().filter(gives)
+    }
+
+    /// Whether `transfer` covers every account of the ledger.
+    pub(in crate::server) fn debits_all_of(&self, ledger: u32) -> bool {
+        let is_unlimited = |grant: &Grant| grant.prefixes.is_none() && grant.accounts.is_none();
+        self.everything || self.transfers_on(ledger).any(is_unlimited)
+    }
+
+    fn is_company(&self) -> bool {
+        self.everything || self.key_space.as_deref() == Some(COMPANY)
+    }
+
+    /// Whether these permissions belong to the same party as the placer's, or reach at least as far.
+    fn controls(&self, placer: &Self, ledger: u32) -> bool {
+        if self.is_company() || self.debits_all_of(ledger) {
+            return true;
+        }
+        if self.key_space.is_some() && self.key_space == placer.key_space {
+            return true;
+        }
+        // Nothing is known about a placer that has lost its role.
+        let mut theirs = placer.transfers_on(ledger).peekable();
+        !placer.is_company()
+            && theirs.peek().is_some()
+            && theirs.all(|grant| self.contains(grant, ledger))
+    }
+
+    fn contains(&self, other: &Grant, ledger: u32) -> bool {
+        let own = || self.transfers_on(ledger);
+        let has_names = |prefix: &String| {
+            own().any(|grant| grant.accounts.is_none() && grant.covers_name(prefix))
+        };
+        let has_ids = |range: &IdRange| {
+            let covers = |own: &IdRange| own.from <= range.from && range.to <= own.to;
+            own().any(|grant| {
+                grant.prefixes.is_none() && grant.accounts.iter().flatten().any(covers)
+            }) || (range.from == range.to && self.may_with(Verb::Transfer, ledger, range.from))
+        };
+        own().any(|grant| (&grant.prefixes, &grant.accounts) == (&other.prefixes, &other.accounts))
+            || other
+                .prefixes
+                .as_ref()
+                .is_some_and(|prefixes| prefixes.iter().all(has_names))
+            || other
+                .accounts
+                .as_ref()
+                .is_some_and(|ranges| ranges.iter().all(has_ids))
+    }
+
+    /// Whether the caller is a customer, and the hold pays another account of that customer.
+    pub(in crate::server) fn pays_itself(&self, hold: &Transfer) -> bool {
+        let (ledger, sides) = (hold.ledger, [hold.debit_account_id, hold.credit_account_id]);
+        let has_both = |grant: &Grant| {
+            let has_names = |prefix: &String| {
+                sides.iter().all(|id| {
+                    self.name(id.0)
+                        .is_some_and(|name| has_prefix(&name, prefix))
+                })
+            };
+            sides.iter().all(|id| grant.covers_account(id.0))
+                && grant
+                    .prefixes
+                    .as_ref()
+                    .is_none_or(|prefixes| prefixes.iter().any(has_names))
+        };
+        !self.is_company()
+            && !self.debits_all_of(ledger)
+            && self.transfers_on(ledger).any(has_both)
+            && !self.may_close(ledger, sides[0])
+            && !self.may_manage_wallet(ledger, sides[0], 0)
+            && !self.may_record_debt(&Transfer { amount: 0, ..*hold })
+    }
+
+    /// The debit accounts of these sections that the caller reaches only through a shorter prefix. Wallets have their own limit.
+    pub(in crate::server) fn funded_only(
+        &self,
+        sections: &[(SectionKind, usize, &[u8])],
+    ) -> Vec<AccountId> {
+        let mut accounts = Vec::new();
+        if !self.grants.iter().any(|grant| grant.prefixes.is_some()) {
+            return accounts;
+        }
+        for transfer in super::reservations::transfers(sections) {
+            let (ledger, id) = (transfer.ledger, transfer.debit_account_id);
+            if transfer.flags.resolves_pending() {
+                continue;
+            }
+            let Some(name) = self.name(id.0).filter(|name| !self.is_known_wallet(name)) else {
+                continue;
+            };
+            let names_it = |grant: &Grant| {
+                let prefixes = grant.prefixes.as_ref();
+                grant.covers_account(id.0)
+                    && prefixes
+                        .is_none_or(|prefixes| prefixes.iter().any(|prefix| *prefix == *name))
+            };
+            // `open_accounts` could give it any overdraft anyway.
+            if !self.transfers_on(ledger).any(names_it) && !self.may_close(ledger, id) {
+                accounts.push(id);
+            }
+        }
+        accounts.sort_unstable();
+        accounts.dedup();
+        accounts
+    }
+}

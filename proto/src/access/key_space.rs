@@ -1,0 +1,76 @@
+//! Which clients share idempotency keys.
+
+use std::collections::BTreeSet;
+
+use sha2::{Digest as _, Sha256};
+
+use super::Grant;
+
+/// The key space that the company's clients share with the administrator.
+pub const COMPANY: &str = "company";
+/// Bytes of a key space's name.
+pub const KEY_SPACE_BYTES_MAX: usize = 128;
+
+/// The default key space of a client with these grants: the company's if they cover every account, and otherwise one for each set of
+/// accounts. `None` if they concern no account, so that the client's keys are its own.
+#[must_use]
+pub fn key_space_of(grants: &[Grant]) -> Option<String> {
+    let concerns_accounts = |grant: &&Grant| {
+        Grant::ACCOUNT_VERBS.iter().any(|verb| grant.gives(*verb)) || grant.moves_money()
+    };
+    let grants: Vec<&Grant> = grants.iter().filter(concerns_accounts).collect();
+    let mut limits = BTreeSet::new();
+    for grant in &grants {
+        // Tenants that differ only by their ledgers may use the same prefixes.
+        let ledgers = grant.ledgers.iter().flatten();
+        limits.extend(ledgers.map(|ledger| format!("ledger={ledger}")));
+        let prefixes = grant.prefixes.iter().flatten();
+        limits.extend(prefixes.map(|prefix| format!("prefix={prefix}")));
+        let ranges = grant.accounts.iter().flatten();
+        limits.extend(ranges.map(|range| format!("accounts={}", String::from(*range))));
+    }
+    let text = Vec::from_iter(limits).join(" ");
+    match text.len() {
+        _ if grants.is_empty() => None,
+        0 => Some(COMPANY.to_owned()),
+        1..=KEY_SPACE_BYTES_MAX => Some(text),
+        _ => {
+            let hash = Sha256::digest(text);
+            let number = u128::from_be_bytes(std::array::from_fn(|at| hash[at]));
+            Some(format!("limits={number:032x}"))
+        }
+    }
+}
+
+/// The text that ids derive from. That of the company is the administrator's principal, whose keys are older than key spaces.
+#[must_use]
+pub fn id_source(key_space: &str) -> String {
+    match key_space {
+        COMPANY => "client/admin".to_owned(),
+        name => format!("keys/{name}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::access::Verb;
+
+    #[test]
+    fn clients_with_the_same_limits_share_keys() {
+        let grant = |verb, prefixes: &[&str]| Grant {
+            verbs: vec![verb],
+            prefixes: (!prefixes.is_empty())
+                .then(|| prefixes.iter().map(|it| (*it).into()).collect()),
+            ..Grant::default()
+        };
+        let space = |grants: &[Grant]| key_space_of(grants).unwrap_or_default();
+        assert_eq!(space(&[grant(Verb::Transfer, &[])]), COMPANY);
+        assert_eq!(key_space_of(&[grant(Verb::Operate, &[])]), None);
+        let tenant = [grant(Verb::Read, &[]), grant(Verb::Transfer, &["b:", "a:"])];
+        assert_eq!(space(&tenant), "prefix=a: prefix=b:");
+        let [one, other] =
+            ["a", "b"].map(|name| space(&[grant(Verb::Transfer, &[&name.repeat(200)])]));
+        assert!(one != other && one.len() <= KEY_SPACE_BYTES_MAX);
+    }
+}
