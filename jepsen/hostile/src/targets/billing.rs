@@ -1,8 +1,9 @@
 //! Billing commands and rows: each has one encoding, and no count in it causes a large allocation.
 
+use farthing_ledger::billing::legacy::{Leg, Transaction};
 use farthing_ledger::billing::{
-    AccountDetails, BillingEvent, Command, Leg, Name, Notes, OpenAccount, Outcome, Refunds, Setup,
-    Transaction, TransactionDetails, UpdateAccount,
+    AccountDetails, BillingEvent, Command, Name, Notes, OpenAccount, Outcome, Refunds, Setup,
+    TransactionDetails, UpdateAccount,
 };
 use farthing_ledger::{
     Account, AccountFlags, AccountId, EntryBuilder, RequestBuilder, Transfer, TransferId,
@@ -116,7 +117,7 @@ pub(super) fn entry() -> Vec<u8> {
     let commands = [
         Command::Setup(7),
         Command::Open(open()),
-        Command::Transaction(transaction()),
+        Command::Legacy(transaction()),
         Command::Update(update()),
     ];
     let mut items = Vec::new();

@@ -6,8 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use farthing_ledger::archive::{
     ARCHIVED, ORIGINAL_ARCHIVED, SETTING_ARCHIVED, SETTING_SEALED, SETTING_SEALED_TIME,
 };
+use farthing_ledger::billing::legacy::Transaction;
 use farthing_ledger::billing::wallet::GRANT_CODE;
-use farthing_ledger::billing::{BillingStatus, Command, Transaction, decode};
+use farthing_ledger::billing::{BillingStatus, Command, decode};
 use farthing_ledger::custody::RAIL_CODE;
 use farthing_ledger::{
     AccountId, Applied, Changes, CreateTransferStatus as Status, EntryReader, PendingStatus,
@@ -84,7 +85,7 @@ impl Checker {
                 let status = results.sections[0][first].status;
                 first += decoded.item_count;
                 match &decoded.command {
-                    Some(Command::Transaction(transaction)) => self
+                    Some(Command::Legacy(transaction)) => self
                         .transaction(transaction, status, changes)
                         .map_err(|why| format!("{why}: {transaction:?} got {status}"))?,
                     other if [ARCHIVED, ORIGINAL_ARCHIVED].contains(&status) => {

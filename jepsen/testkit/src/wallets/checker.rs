@@ -1,9 +1,8 @@
 //! Compares what the ledger did with the workload's wallet commands to what the model allows.
 
+use farthing_ledger::billing::legacy::{Options, Transaction};
 use farthing_ledger::billing::wallet::Wallet;
-use farthing_ledger::billing::{
-    Command, Options, Row, StreamAction, StreamChange, Transaction, UpdateAccount, decode,
-};
+use farthing_ledger::billing::{Command, Row, StreamAction, StreamChange, UpdateAccount, decode};
 use farthing_ledger::{
     AccountId, Applied, CreateTransferStatus, EntryReader, EventBody, ItemResult, MemoryState,
     TransferId, View as _,
@@ -50,7 +49,7 @@ impl Checker {
                     Some(Command::Update(update)) if results[0].status == 0 => {
                         self.update(update, &decoded.options, results[0].timestamp)
                     }
-                    Some(Command::Transaction(transaction))
+                    Some(Command::Legacy(transaction))
                         if transaction.legs[0].transfer.ledger == LEDGER =>
                     {
                         self.transaction(transaction, &decoded.options, results, state)

@@ -1,11 +1,11 @@
 //! Builds wallet commands as a node does.
 
+use farthing_ledger::billing::legacy::{Leg, Options, Transaction};
 use farthing_ledger::billing::wallet::{
     Alert, GRANT_CODE, Lapse, LimitChange, NewGrant, Period, RETURN_CODE, Sweep, remainder_account,
 };
 use farthing_ledger::billing::{
-    Command, LEGS_MAX, Leg, NAMESPACE, Name, OpenAccount, Options, StreamAction, StreamChange,
-    Transaction, UpdateAccount,
+    Command, LEGS_MAX, NAMESPACE, Name, OpenAccount, StreamAction, StreamChange, UpdateAccount,
 };
 use farthing_ledger::{
     Account, AccountFlags, AccountId, MemoryState, Seen, Transfer, TransferFlags, TransferId,
@@ -95,7 +95,7 @@ impl Order {
                 refund_of: None,
             })
             .collect();
-        Command::Transaction(Transaction {
+        Command::Legacy(Transaction {
             legs,
             ..Transaction::default()
         })
@@ -141,7 +141,7 @@ impl Order {
             transfer: payment(payer, grant.debit_account_id.0, amount),
             refund_of: Some(grant.id),
         });
-        Self::from(Command::Transaction(Transaction {
+        Self::from(Command::Legacy(Transaction {
             legs: legs.to_vec(),
             ..Transaction::default()
         }))
@@ -229,7 +229,7 @@ impl Order {
             original.debit_account_id.0,
             amount,
         );
-        Command::Transaction(Transaction {
+        Command::Legacy(Transaction {
             legs: vec![Leg {
                 transfer,
                 refund_of: Some(original.id),
@@ -295,7 +295,7 @@ impl Order {
     /// Sets the id that stands for its idempotency key.
     pub fn keyed(mut self, id: u128) -> Self {
         match &mut self.command {
-            Command::Transaction(transaction) => transaction.id = id,
+            Command::Legacy(transaction) => transaction.id = id,
             Command::Update(update) => update.id = id,
             Command::Stream(change) => change.id = id,
             _ => {}

@@ -1,7 +1,8 @@
 //! One transaction in the model, compared leg by leg with what the ledger booked.
 
+use farthing_ledger::billing::Row;
+use farthing_ledger::billing::legacy::{Leg, Options};
 use farthing_ledger::billing::wallet::Draw;
-use farthing_ledger::billing::{Leg, Options, Row};
 use farthing_ledger::{MemoryState, Seen, Transfer, TransferFlags, TransferId, View as _};
 
 use super::model::{Coin, Credit, Model, PLENTY, Payment};
