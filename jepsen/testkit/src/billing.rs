@@ -1,8 +1,8 @@
 //! A seeded workload of billing, stream and wallet commands. It uses few accounts and recent ids, so that commands interact.
 
+use farthing_ledger::billing::legacy::{Leg, Transaction};
 use farthing_ledger::billing::{
-    Command, LEGS_MAX, Leg, Name, Notes, OpenAccount, StreamAction, StreamChange, Transaction,
-    UpdateAccount,
+    Command, LEGS_MAX, Name, Notes, OpenAccount, StreamAction, StreamChange, UpdateAccount,
 };
 use farthing_ledger::{
     AMOUNT_MAX, Account, AccountFlags, AccountId, MemoryState, RequestBuilder, Transfer,
@@ -135,7 +135,7 @@ impl Workload {
                 ..UpdateAccount::default()
             }),
             2..6 => Command::Stream(self.stream(id)),
-            _ => Command::Transaction(Transaction {
+            _ => Command::Legacy(Transaction {
                 id,
                 key: "key",
                 legs: (0..=self.random.below(2))

@@ -1,8 +1,9 @@
 //! The bytes of billing commands, rows and keys, spelled out. Logs and disks hold them, so they must not change.
 
+use farthing_ledger::billing::legacy::{Leg, Transaction};
 use farthing_ledger::billing::{
-    AccountDetails, BillingStatus, Command, Leg, Name, Notes, OpenAccount, Outcome, Refunds, Row,
-    Setup, Transaction, TransactionDetails, UpdateAccount, commands,
+    AccountDetails, BillingStatus, Command, Name, Notes, OpenAccount, Outcome, Refunds, Row, Setup,
+    TransactionDetails, UpdateAccount, commands,
 };
 use farthing_ledger::{Account, AccountId, EntryReader, RequestBuilder, Transfer, TransferId};
 
@@ -175,7 +176,7 @@ fn billing_commands_keep_their_bytes() {
             "2/16 3/16 4/16 1/1 5/8 0/1 1/1 6/16 1/1 1/2 'd 1/2 1/2 'r 1/2 1/2 'k 1/2 'v",
         ),
         (
-            Command::Transaction(transaction),
+            Command::Legacy(transaction),
             4,
             2,
             "128/16 3/16 3/2 'key 1/1 0/1 21/4 1/2 64/4 5/8 1/1 6/16 NOTES",

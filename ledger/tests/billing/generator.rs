@@ -2,9 +2,8 @@
 
 use std::sync::LazyLock;
 
-use farthing_ledger::billing::{
-    BillingStatus, Command, Leg, Name, Notes, OpenAccount, Transaction, UpdateAccount,
-};
+use farthing_ledger::billing::legacy::{Leg, Transaction};
+use farthing_ledger::billing::{BillingStatus, Command, Name, Notes, OpenAccount, UpdateAccount};
 use farthing_ledger::{Account, AccountFlags, AccountId, Transfer, TransferFlags, TransferId};
 use farthing_testkit::Random;
 
@@ -168,7 +167,7 @@ impl Generator {
                     .random
                     .one_in(30)
                     .then_some((count - 1, BillingStatus::OriginalNotFound.code()));
-                Command::Transaction(Transaction {
+                Command::Legacy(Transaction {
                     id: self.id(),
                     fingerprint,
                     key: "order-1",

@@ -1,6 +1,7 @@
 //! Imported transfers share their ids with plain ones, and may precede their accounts.
 
-use farthing_ledger::billing::{BillingEvent, BillingStatus, Command, Notes, Options, Transaction};
+use farthing_ledger::billing::legacy::{Options, Transaction};
+use farthing_ledger::billing::{BillingEvent, BillingStatus, Command, Notes};
 use farthing_ledger::{
     Account, AccountFlags, AccountId, Applier, CreateTransferStatus as Status, MemoryState,
     RequestBuilder, Transfer, TransferFlags, TransferId, invariants,
@@ -63,7 +64,7 @@ fn plain(transfer: Transfer) -> RequestBuilder {
 fn imported(transfer: Transfer) -> RequestBuilder {
     let (mut options, mut items) = (Options::default(), Vec::new());
     options.imported = true;
-    Command::Transaction(Transaction::importing(transfer, Notes::default()))
+    Command::Legacy(Transaction::importing(transfer, Notes::default()))
         .write_with(&options, &mut items);
     RequestBuilder::new(b"client/b").billing(2, &items)
 }

@@ -1,8 +1,7 @@
 //! Billing entries that are damaged or cut short.
 
-use farthing_ledger::billing::{
-    BillingStatus, Command, Leg, Name, Notes, OpenAccount, Transaction,
-};
+use farthing_ledger::billing::legacy::{Leg, Transaction};
+use farthing_ledger::billing::{BillingStatus, Command, Name, Notes, OpenAccount};
 use farthing_ledger::{
     Applier, EntryReader, MemoryState, RequestBuilder, View as _, WriteRecordStatus, apply,
     invariants,
@@ -99,7 +98,7 @@ fn commands_beyond_the_limits_are_malformed_and_change_nothing() {
     let (mut state, mut applier) = (MemoryState::new(), Applier::new());
     for command in transactions
         .into_iter()
-        .map(Command::Transaction)
+        .map(Command::Legacy)
         .chain([Command::Open(misnamed)])
     {
         let applied = step(

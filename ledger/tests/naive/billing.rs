@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use farthing_ledger::billing::{
-    BillingStatus as S, Command, Leg, OpenAccount, Transaction, UpdateAccount,
-};
+use farthing_ledger::billing::legacy::{Leg, Transaction};
+use farthing_ledger::billing::{BillingStatus as S, Command, OpenAccount, UpdateAccount};
 use farthing_ledger::{CreateAccountStatus, TransferId};
 
 use super::{Answer, Naive};
@@ -75,7 +74,7 @@ impl Naive {
                     .insert(it.id, (it.fingerprint, status, 0));
                 vec![status]
             }
-            Command::Transaction(it) => self.transaction(it, now),
+            Command::Legacy(it) => self.transaction(it, now),
             other => panic!("the model does not know {other:?}"),
         };
         self.clock = now + statuses.len() as u64 - 1;

@@ -1,7 +1,8 @@
 //! From feature level 4, one leg's terms do not reach another. Level 3 keeps its released results.
 
+use farthing_ledger::billing::legacy::{Leg, Options, Transaction};
 use farthing_ledger::billing::wallet::{Alert, NEVER, NewGrant};
-use farthing_ledger::billing::{Command, Leg, Options, Transaction, UpdateAccount};
+use farthing_ledger::billing::{Command, UpdateAccount};
 use farthing_ledger::custody::{TRANSIT_CODE, payout_key};
 use farthing_ledger::invariants::{LimitAudit, Rows as _, check_all};
 use farthing_ledger::{
@@ -147,7 +148,7 @@ impl Books {
             legs: legs.collect(),
             ..Transaction::default()
         };
-        self.command(&Command::Transaction(transaction), set);
+        self.command(&Command::Legacy(transaction), set);
     }
 
     fn payer(&self) -> Account {

@@ -1,11 +1,12 @@
 //! Billing commands with any of their options.
 
+use farthing_ledger::billing::legacy::{Leg, Options, Transaction};
 use farthing_ledger::billing::wallet::{
     Alert, GRANT_CODE, Lapse, LimitChange, NEVER, NewGrant, Period, Schedule, Sweep, Wallet,
 };
 use farthing_ledger::billing::{
-    Command, LEGS_MAX, Leg, Name, Notes, OpenAccount, Options, Row, StreamAction as Action,
-    StreamChange, Transaction, UpdateAccount, is_closing,
+    Command, LEGS_MAX, Name, Notes, OpenAccount, Row, StreamAction as Action, StreamChange,
+    UpdateAccount, is_closing,
 };
 use farthing_ledger::{
     AMOUNT_MAX, AccountId, NS_PER_S, RequestBuilder, Transfer, TransferFlags, TransferId, View as _,
@@ -107,7 +108,7 @@ impl History<'_> {
                 ..leg.transfer
             });
         }
-        Command::Transaction(Transaction {
+        Command::Legacy(Transaction {
             id,
             declined: self.choices.mostly(None, &[Some((0, 21)), Some((1, 54))]),
             legs,
@@ -318,6 +319,6 @@ impl History<'_> {
         }
         options.imported = true;
         self.sent.push(transfer);
-        Command::Transaction(Transaction::importing(transfer, Notes::default()))
+        Command::Legacy(Transaction::importing(transfer, Notes::default()))
     }
 }

@@ -1,6 +1,7 @@
 //! The level 3 rules for closed accounts, and that they leave escrow accounts and lower levels alone.
 
-use farthing_ledger::billing::{Leg, Options, Transaction, UpdateAccount};
+use farthing_ledger::billing::UpdateAccount;
+use farthing_ledger::billing::legacy::{Leg, Options, Transaction};
 use farthing_ledger::{
     AMOUNT_MAX, CreateTransferStatus as Status, SETTING_FEATURE_LEVEL, SectionKind, Setting,
     TransferFlags as Flags,
@@ -39,7 +40,7 @@ impl World {
             transfer,
             refund_of: None,
         }];
-        Command::Transaction(Transaction {
+        Command::Legacy(Transaction {
             id: self.id(),
             legs,
             ..Transaction::default()

@@ -1,6 +1,7 @@
 //! Only stream changes move the funding, and neither party can block the other.
 
-use farthing_ledger::billing::{Leg, Transaction, UpdateAccount};
+use farthing_ledger::billing::UpdateAccount;
+use farthing_ledger::billing::legacy::{Leg, Transaction};
 use farthing_ledger::{CreateTransferStatus as Status, TransferFlags as Flags};
 
 use super::*;
@@ -70,7 +71,7 @@ fn no_other_command_reaches_the_escrow_account() {
             ..Transaction::default()
         };
         assert_eq!(
-            world.submit(request(&[Command::Transaction(refund)])),
+            world.submit(request(&[Command::Legacy(refund)])),
             status.code()
         );
     }

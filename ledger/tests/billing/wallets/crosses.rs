@@ -1,6 +1,7 @@
 //! Wallets with streams, payouts, edges, frozen accounts and imports.
 
-use farthing_ledger::billing::{Command, Notes, StreamAction, Transaction};
+use farthing_ledger::billing::legacy::Transaction;
+use farthing_ledger::billing::{Command, Notes, StreamAction};
 use farthing_ledger::custody::{TRANSIT_CODE, payout_key};
 use farthing_ledger::{Account, RecordFlags, RecordItem, VERSION_ANY};
 
@@ -212,7 +213,7 @@ fn a_backdated_import_takes_cash_and_counts_now() {
             timestamp: 9 * NS_PER_S,
             ..payment(WALLET, REVENUE, amount)
         };
-        let import = Order::from(Command::Transaction(Transaction::importing(
+        let import = Order::from(Command::Legacy(Transaction::importing(
             transfer,
             Notes::default(),
         )));

@@ -1,10 +1,11 @@
 //! The bytes of wallet rows, events and options, which must never change.
 
+use farthing_ledger::billing::legacy::Options;
 use farthing_ledger::billing::wallet::{
     Alert, Decline, Draw, DrawKind, Exceeded, Grant, Lapse, Limit, LimitChange, Part, PostedCredit,
     Schedule, SpenderLimits, Sweep, Wallet,
 };
-use farthing_ledger::billing::{Command, DeclinedPayment, Options, decode, has_unknown_command};
+use farthing_ledger::billing::{Command, DeclinedPayment, decode, has_unknown_command};
 use farthing_ledger::{EventBody, RecordItem, Request};
 
 use super::*;

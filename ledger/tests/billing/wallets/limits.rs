@@ -1,6 +1,7 @@
 //! Spending limits of accounts and spenders.
 
-use farthing_ledger::billing::{Command, Leg, Transaction};
+use farthing_ledger::billing::Command;
+use farthing_ledger::billing::legacy::{Leg, Transaction};
 
 use super::*;
 
@@ -122,7 +123,7 @@ fn a_decline_does_not_name_the_limit_of_an_earlier_request() {
         refund_of: None,
     }];
     world.send(
-        Command::Transaction(Transaction {
+        Command::Legacy(Transaction {
             declined: Some((0, DECLINED)),
             legs,
             ..Transaction::default()

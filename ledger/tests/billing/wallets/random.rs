@@ -123,7 +123,7 @@ fn odd_options_break_no_invariant_and_read_only_prefetched_rows() {
             if random.one_in(8) {
                 odd.options = order(random, &world.state, &held).options;
             }
-            if let Command::Transaction(transaction) = &mut odd.command {
+            if let Command::Legacy(transaction) = &mut odd.command {
                 transaction.declined = random.one_in(30).then_some((0, DECLINED));
                 let options = &mut odd.options;
                 for mask in [
