@@ -84,6 +84,7 @@ fn rows_are_frozen() {
         account: 1,
         sequence: 2,
         added_legs: 3,
+        cause: None,
         exceeded: Some(Exceeded {
             spender: "a".into(),
             limit,
