@@ -89,6 +89,7 @@ const (
 	WriteRecordStatus_WRITE_RECORD_STATUS_NOT_FOUND                        WriteRecordStatus = 13
 	WriteRecordStatus_WRITE_RECORD_STATUS_VERSION_MISMATCH                 WriteRecordStatus = 14
 	WriteRecordStatus_WRITE_RECORD_STATUS_NAMESPACE_FULL                   WriteRecordStatus = 15
+	WriteRecordStatus_WRITE_RECORD_STATUS_ACCOUNT_FROZEN                   WriteRecordStatus = 16
 )
 
 // Enum value maps for WriteRecordStatus.
@@ -110,6 +111,7 @@ var (
 		13: "WRITE_RECORD_STATUS_NOT_FOUND",
 		14: "WRITE_RECORD_STATUS_VERSION_MISMATCH",
 		15: "WRITE_RECORD_STATUS_NAMESPACE_FULL",
+		16: "WRITE_RECORD_STATUS_ACCOUNT_FROZEN",
 	}
 	WriteRecordStatus_value = map[string]int32{
 		"WRITE_RECORD_STATUS_WRITTEN":                          0,
@@ -128,6 +130,7 @@ var (
 		"WRITE_RECORD_STATUS_NOT_FOUND":                        13,
 		"WRITE_RECORD_STATUS_VERSION_MISMATCH":                 14,
 		"WRITE_RECORD_STATUS_NAMESPACE_FULL":                   15,
+		"WRITE_RECORD_STATUS_ACCOUNT_FROZEN":                   16,
 	}
 )
 
@@ -737,7 +740,7 @@ const file_farthing_v1_records_proto_rawDesc = "" +
 	"RecordFlag\x12\x1b\n" +
 	"\x17RECORD_FLAG_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12RECORD_FLAG_LINKED\x10\x01\x12\x16\n" +
-	"\x12RECORD_FLAG_DELETE\x10\x02*\xd7\x05\n" +
+	"\x12RECORD_FLAG_DELETE\x10\x02*\xff\x05\n" +
 	"\x11WriteRecordStatus\x12\x1f\n" +
 	"\x1bWRITE_RECORD_STATUS_WRITTEN\x10\x00\x12+\n" +
 	"'WRITE_RECORD_STATUS_LINKED_EVENT_FAILED\x10\x01\x12/\n" +
@@ -755,7 +758,8 @@ const file_farthing_v1_records_proto_rawDesc = "" +
 	"1WRITE_RECORD_STATUS_EXISTS_WITH_DIFFERENT_CONTENT\x10\f\x12!\n" +
 	"\x1dWRITE_RECORD_STATUS_NOT_FOUND\x10\r\x12(\n" +
 	"$WRITE_RECORD_STATUS_VERSION_MISMATCH\x10\x0e\x12&\n" +
-	"\"WRITE_RECORD_STATUS_NAMESPACE_FULL\x10\x0f2\xb0\x01\n" +
+	"\"WRITE_RECORD_STATUS_NAMESPACE_FULL\x10\x0f\x12&\n" +
+	"\"WRITE_RECORD_STATUS_ACCOUNT_FROZEN\x10\x102\xb0\x01\n" +
 	"\aRecords\x12P\n" +
 	"\fWriteRecords\x12 .farthing.v1.WriteRecordsRequest\x1a\x1e.farthing.v1.WriteRecordsReply\x12S\n" +
 	"\rLookupRecords\x12!.farthing.v1.LookupRecordsRequest\x1a\x1f.farthing.v1.LookupRecordsReplyb\x06proto3"

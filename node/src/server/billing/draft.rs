@@ -12,7 +12,7 @@ use farthing_proto::v1::{self, LegKind};
 
 use super::commit::{Needs, Permission};
 use super::hashes::Secret;
-use super::input::{self, invalid};
+use super::input::invalid;
 use super::originals::{self, Original};
 use super::wallets::terms::{is_limited_spender, other_account};
 use super::{Failure, Views, fields, shares};

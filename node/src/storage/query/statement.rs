@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use farthing_ledger::{AccountId, Balances, Transfer, TransferFilter, TransferFlags};
+use farthing_ledger::{AccountId, Balances, Transfer, TransferFilter};
 
 use super::balances::balance_row;
 use super::walk::Walk;

@@ -32,6 +32,7 @@ class WriteRecordStatus(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     WRITE_RECORD_STATUS_NOT_FOUND: _ClassVar[WriteRecordStatus]
     WRITE_RECORD_STATUS_VERSION_MISMATCH: _ClassVar[WriteRecordStatus]
     WRITE_RECORD_STATUS_NAMESPACE_FULL: _ClassVar[WriteRecordStatus]
+    WRITE_RECORD_STATUS_ACCOUNT_FROZEN: _ClassVar[WriteRecordStatus]
 RECORD_FLAG_UNSPECIFIED: RecordFlag
 RECORD_FLAG_LINKED: RecordFlag
 RECORD_FLAG_DELETE: RecordFlag
@@ -51,6 +52,7 @@ WRITE_RECORD_STATUS_EXISTS_WITH_DIFFERENT_CONTENT: WriteRecordStatus
 WRITE_RECORD_STATUS_NOT_FOUND: WriteRecordStatus
 WRITE_RECORD_STATUS_VERSION_MISMATCH: WriteRecordStatus
 WRITE_RECORD_STATUS_NAMESPACE_FULL: WriteRecordStatus
+WRITE_RECORD_STATUS_ACCOUNT_FROZEN: WriteRecordStatus
 
 class RecordItem(_message.Message):
     __slots__ = ("operation_id", "namespace", "key", "value", "expected_version", "flags")
