@@ -2,6 +2,10 @@
 //!
 //! The names, order and defaults of the fields are a disk format, described in `docs/internals/disk.md`.
 
+mod request;
+
+pub use request::NewPayout;
+
 use farthing_ledger::{AccountId, Transfer, TransferFlags, TransferId};
 use serde::{Deserialize, Serialize};
 
@@ -119,6 +123,12 @@ pub struct AttemptSummary {
 pub struct NoteSummary {
     /// The kind of failure.
     pub class: String,
+    /// The rail's name.
+    #[serde(default)]
+    pub rail: String,
+    /// The rail's code for it.
+    #[serde(default)]
+    pub code: String,
 }
 
 impl Record {

@@ -1,13 +1,11 @@
 //! The `request_payouts` permission. Workers trust a payout's record, so a request must be exactly that of a new payout.
 
-use farthing_ledger::billing::wallet::SERVICE_CODES_FROM;
 use farthing_ledger::custody::{TRANSIT_CODE, payout_id, payout_key};
 use farthing_ledger::{
     Account, Record, RecordFlags, RecordItem, RecordKey, SectionKind, VERSION_ABSENT,
 };
+use farthing_proto::services::payout::NewPayout;
 use farthing_proto::services::{account, currency_digits, payout};
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
 
 use super::{DIRECTORY, is_slot, listed};
 use crate::server::access::Rights;
@@ -20,62 +18,6 @@ const PAGE_SLOTS: u32 = 4_096;
 const SHARED_ACCOUNTS: [(&str, u16); 2] = [("transit", TRANSIT_CODE), ("rail fees", 60_002)];
 
 type Sections<'a> = [(SectionKind, usize, &'a [u8])];
-
-type NewPayout = payout::Record<FirstPhase, ()>;
-
-#[derive(Serialize, Deserialize)]
-struct FirstPhase {
-    is: String,
-    at: u64,
-}
-
-/// The fields that only workers use. They are parsed to refuse repeated ones, which a [`Value`] would hide.
-#[derive(Deserialize)]
-struct WorkerFields {
-    safety: Safety,
-    #[serde(default, rename = "details")]
-    _details: Value,
-}
-
-#[derive(Deserialize)]
-struct Safety {
-    orders: u32,
-}
-
-/// Accepts only the JSON that a worker would write for the parsed payout, so that both read the same from it.
-fn parse_exactly(text: &[u8]) -> Option<NewPayout> {
-    let payout: NewPayout = serde_json::from_slice(text).ok()?;
-    let WorkerFields { safety, .. } = serde_json::from_slice(text).ok()?;
-    let mut expected = serde_json::to_value(&payout).ok()?;
-    expected["safety"] = json!({"orders": safety.orders});
-    let mut given: Map<String, Value> = serde_json::from_slice(text).ok()?;
-    given.remove("details");
-    // Workers read these spellings alike: any form of the account's id, and a null rail.
-    let payment = given.get_mut("payment")?.as_object_mut()?;
-    payment.insert("account".into(), expected["payment"]["account"].clone());
-    payment.retain(|_, value| !value.is_null());
-    (safety.orders == 0 && expected.as_object() == Some(&given)).then_some(payout)
-}
-
-fn is_untouched(payout: &NewPayout) -> bool {
-    let payment = &payout.payment;
-    let parties = [&payment.debtor, &payment.creditor].into_iter();
-    let mut texts = parties
-        .flat_map(|party| [&party.name, &party.account, &party.bank])
-        .chain([&payment.remittance])
-        .chain(&payment.rail);
-    payout.hold == payout.id
-        && (payout.phase.is.as_str(), payout.phase.at) == ("ready", payout.since)
-        && (payout.attempts, payout.patience, payout.shares) == (0, 0, 0)
-        && payout.avoid.is_empty()
-        && payout.history.is_empty()
-        && payment.amount > 0
-        // Events and forecasts would take it for a deposit or a treasury move.
-        && payment.code < SERVICE_CODES_FROM
-        && payment.currency.len() == 3
-        && payment.currency.bytes().all(|letter| letter.is_ascii_uppercase())
-        && !texts.any(|text| text.contains(char::is_control))
-}
 
 fn pages(reader: &Reader) -> Result<u32, Error> {
     let found = shared(reader, b"pages")?;
@@ -167,13 +109,12 @@ fn new_payout(rights: &Rights, records: &[u8], transfer: &[u8]) -> Option<NewPay
     let (record, rest) = RecordItem::split_from(records)?;
     let (slot, _) = RecordItem::split_from(rest)?;
     let text = Some(record.value).filter(|text| text.len() <= RECORD_BYTES_MAX)?;
-    let payout = parse_exactly(text)?;
+    let payout = NewPayout::parse_request(text)?;
     let hold = payout.hold_transfer();
     let creates = |item: &RecordItem<'_>| {
         item.expected_version == VERSION_ABSENT && item.flags == RecordFlags::LINKED
     };
-    let is_exact = is_untouched(&payout)
-        && creates(&record)
+    let is_exact = creates(&record)
         && creates(&slot)
         && record.record_key() == payout_key(hold.id.0)
         && slot.key == payout.slot.to_be_bytes()

@@ -5,9 +5,8 @@ use farthing_ledger::{AccountId, Transfer};
 use farthing_proto::access::Verb;
 use farthing_proto::convert::amount::format_amount;
 use farthing_proto::convert::id::format_id;
-use farthing_proto::services::payout::{PHASES, PhaseSummary, Record};
+use farthing_proto::services::payout::{NoteSummary, PHASES, Record};
 use farthing_proto::{services, v1};
-use serde::Deserialize;
 
 use super::super::input::invalid;
 use super::super::lists::page_of;
@@ -114,23 +113,12 @@ pub(super) fn list(
     })
 }
 
-/// The part of a failure that a view shows.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Note {
-    rail: String,
-    class: String,
-    code: String,
-}
-
-impl Note {
-    /// Two classes would mislead someone who answers the payer.
-    fn kind(&self) -> &str {
-        match (self.class.as_str(), self.code.as_str()) {
-            (_, "told") => "recorded_by_operator",
-            ("insufficient_funds", _) => "our_bank_account_lacks_funds",
-            (class, _) => class,
-        }
+/// Two classes would mislead someone who answers the payer.
+fn failure_kind(note: &NoteSummary) -> &str {
+    match (note.class.as_str(), note.code.as_str()) {
+        (_, "told") => "recorded_by_operator",
+        ("insufficient_funds", _) => "our_bank_account_lacks_funds",
+        (class, _) => class,
     }
 }
 
@@ -144,8 +132,7 @@ fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>
         return Ok(None);
     };
     // A malformed record must not hide the funds that its payout holds.
-    let mut record: Record<PhaseSummary, Note> =
-        serde_json::from_slice(&row.value).unwrap_or_default();
+    let mut record = Record::parse(&row.value).unwrap_or_default();
     let failure = record.history.pop().filter(|_| record.phase.is != "paid");
     let failure = failure.unwrap_or_default();
     let rail = match record.phase.attempt {
@@ -169,7 +156,7 @@ fn view(views: &mut Views<'_>, hold: &Transfer) -> Result<Option<v1::PayoutView>
         debit_account_name: views.name(hold.ledger, hold.debit_account_id)?,
         rail,
         attempts: record.attempts,
-        last_failure: failure.kind().to_owned(),
+        last_failure: failure_kind(&failure).to_owned(),
         part_ids: record.phase.parts,
     }))
 }
