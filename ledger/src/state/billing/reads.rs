@@ -179,9 +179,10 @@ impl Overdrafts {
     pub(in crate::state) fn rows(self, view: &impl View) -> impl Iterator<Item = RecordKey> {
         let may_overdraw = |(id, sum): &(AccountId, u128)| {
             view.account(*id).is_none_or(|it| {
-                sum.saturating_add(it.debits_pending)
-                    .saturating_add(it.debits_posted)
-                    > it.credits_posted
+                let debits = sum
+                    .saturating_add(it.debits_pending)
+                    .saturating_add(it.debits_posted);
+                debits > it.credits_posted || debits == u128::MAX
             })
         };
         self.debits

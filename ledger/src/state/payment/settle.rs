@@ -114,8 +114,13 @@ pub(super) fn capture<V: View>(
 ) -> Step {
     let mut policy = booking.policy(leg.credit, Shortfall::Decline);
     policy.debit_access = Access::ExceptServices;
-    booking.book(route.post(leg.hold, leg.amount), policy)?;
-    pay_shares(booking, route, &leg.shares, leg.amount, Shortfall::Decline)
+    let post = route.post(leg.hold, leg.amount);
+    booking.book(post, policy)?;
+    // The largest amount stands for the whole hold.
+    let (_, hold) =
+        find_hold(booking.overlay, leg.hold).map_err(|status| decline(&post, status))?;
+    let collected = leg.amount.min(hold.transfer.amount);
+    pay_shares(booking, route, &leg.shares, collected, Shortfall::Decline)
 }
 
 pub(super) fn void<V: View>(
