@@ -67,6 +67,8 @@ fn every_status_of_every_kind_comes_up() {
         let missing: Vec<_> = all(kind)
             .into_iter()
             .filter(|name| !coverage[kind].contains(name))
+            // A table cannot freeze an account. See `a_freeze_stops_only_money_that_leaves`.
+            .filter(|name| *name != WriteRecordStatus::AccountFrozen.name())
             .collect();
         assert!(missing.is_empty(), "{kind}: no table has {missing:?}");
     }

@@ -38,7 +38,8 @@ fn the_reader_names_what_is_wrong() {
         EntryError::ReservedNotZero,
         "a billing request without commands"
     );
-    assert_eq!(error(20, 2), EntryError::ReservedNotZero, "unknown flag");
+    assert_eq!(error(20, 4), EntryError::ReservedNotZero, "unknown flag");
+    assert_eq!(error(20, 2), EntryError::Truncated, "missing accounts");
     assert_eq!(error(26, 7), EntryError::UnknownKind(7));
     assert_eq!(error(26, 0), EntryError::UnknownKind(0));
     assert_eq!(

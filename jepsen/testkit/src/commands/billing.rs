@@ -16,7 +16,7 @@ use super::History;
 use super::choices::Feature;
 use super::plain::BANK;
 
-const SPENDERS: [&str; 6] = ["", "", "", "a", "b", "c"];
+pub(super) const SPENDERS: [&str; 6] = ["", "", "", "a", "b", "c"];
 
 fn leg(transfer: Transfer) -> Leg {
     Leg {
@@ -33,7 +33,9 @@ impl History<'_> {
         for _ in 0..=self.choices.below(if is_burst { 48 } else { 3 }) {
             let mut options = Options::default();
             let kind = if is_burst { 16 } else { self.choices.below(32) };
-            let command = match kind {
+            let is_typed = self.has_payments() && !self.choices.one_in(8);
+            let mut command = match kind {
+                0..=21 if is_typed => self.typed_transaction(kind >= 16),
                 0..=15 => {
                     let legs = self.legs(&mut options);
                     self.transaction(legs, &mut options)
@@ -53,6 +55,9 @@ impl History<'_> {
                     ..OpenAccount::default()
                 }),
             };
+            if is_typed {
+                command = self.typed(command, &mut options);
+            }
             command.write_with(&options, &mut items);
             count += command.item_count();
         }
@@ -168,7 +173,7 @@ impl History<'_> {
         legs
     }
 
-    fn refund(&mut self) -> Leg {
+    pub(super) fn refund(&mut self) -> Leg {
         let original = if self.choices.one_in(4) {
             self.choices.recent(self.sent.iter())
         } else {
@@ -186,7 +191,7 @@ impl History<'_> {
     }
 
     /// Grants, revokes or sweeps credit.
-    fn credit(&mut self, options: &mut Options) -> Transfer {
+    pub(super) fn credit(&mut self, options: &mut Options) -> Transfer {
         let (wallet, funder) = (self.payer(), self.payee());
         match self.choices.below(6) {
             0..=2 => {

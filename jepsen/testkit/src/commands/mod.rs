@@ -7,13 +7,14 @@ mod announced;
 mod billing;
 mod choices;
 mod edge;
+mod payments;
 mod plain;
 
 pub use announced::step;
 
-use farthing_ledger::billing::{Row, StreamChange};
+use farthing_ledger::billing::{PAYMENTS_FEATURE_LEVEL, Row, StreamChange};
 use farthing_ledger::{
-    Applier, EntryBuilder, FEATURE_LEVEL_MAX, MemoryState, NS_PER_S, RequestBuilder,
+    AccountId, Applier, EntryBuilder, FEATURE_LEVEL_MAX, MemoryState, NS_PER_S, RequestBuilder,
     SETTING_FEATURE_LEVEL, Setting, Transfer, View as _, invariants,
 };
 
@@ -95,7 +96,10 @@ impl History<'_> {
         }
         let mut has_pulse = false;
         for _ in 0..self.choices.pick(&[1, 1, 2, 5]) {
-            let request = RequestBuilder::new(self.choices.pick(&PRINCIPALS).as_bytes());
+            let mut request = RequestBuilder::new(self.choices.pick(&PRINCIPALS).as_bytes());
+            if self.has_payments() && self.choices.one_in(8) {
+                request = request.funded_only(&[AccountId(self.choices.pick(&[4, 6, 8, 1]))]);
+            }
             push(match self.choices.below(32) {
                 0..=6 => self.chain(request),
                 7..=12 if self.choices.has(Feature::Payouts) => self.payout_step(request),
@@ -120,8 +124,17 @@ impl History<'_> {
         self.state.setting(SETTING_FEATURE_LEVEL) >= Some(crate::wallets::LEVEL.value)
     }
 
+    fn has_payments(&self) -> bool {
+        self.state.setting(SETTING_FEATURE_LEVEL) >= Some(PAYMENTS_FEATURE_LEVEL.into())
+    }
+
     fn level(&mut self) -> Setting {
-        let level = self.choices.pick(&[3, 3, 3, 4, 4, FEATURE_LEVEL_MAX, 2, 1]);
+        let mut level = self.choices.pick(&[3, 3, 3, 4, 4, FEATURE_LEVEL_MAX, 2, 1]);
+        // Most histories that may reach the level of typed legs do, and many on the way from level 4.
+        if self.level_max >= PAYMENTS_FEATURE_LEVEL && (self.has_rules() || self.choices.one_in(3))
+        {
+            level = self.level_max;
+        }
         Setting {
             setting: SETTING_FEATURE_LEVEL,
             reserved: 0,

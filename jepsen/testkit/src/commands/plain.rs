@@ -3,7 +3,7 @@
 use farthing_ledger::billing::{CLOSE_CODE, CLOSURE_ACCOUNT_CODE, FREEZE_CODE, STREAM_CODE};
 use farthing_ledger::custody::{
     ADJUSTMENT_CODE, CASH_BOOK_NAMESPACES, INCURRED_ADJUSTMENT_CODE, RAIL_CODE, TRANSIT_CODE,
-    owner, payout_key,
+    owner, payout_key, unfrozen_guard,
 };
 use farthing_ledger::{
     AMOUNT_MAX, Account, AccountFlags, AccountId, Ledger, PendingStatus, RecordFlags, RecordItem,
@@ -16,7 +16,7 @@ use super::choices::Feature;
 pub(super) const BANK: AccountId = AccountId(4);
 const TRANSIT: AccountId = AccountId(5);
 const RAIL: AccountId = AccountId(6);
-const CLOSURE: AccountId = AccountId(7);
+pub(super) const CLOSURE: AccountId = AccountId(7);
 const PREPAID: AccountFlags = AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS;
 /// The codes and flags of accounts 1 to 8. Accounts 9 to 15 are left to later commands and to streams.
 const KINDS: [(u16, AccountFlags); 8] = [
@@ -305,6 +305,9 @@ impl History<'_> {
         let payout = hold.map_or(1, |hold| hold.user_data_128);
         let payer = hold.map_or_else(|| self.payer(), |hold| hold.debit_account_id);
         let mut request = self.record(request, payout, true);
+        if self.has_payments() && self.choices.one_in(4) {
+            request = request.records(&[unfrozen_guard(payer)]);
+        }
         let mut is_open = true;
         for left in (0..=self.choices.below(4)).rev() {
             let transfer = match (self.choices.below(12), hold) {

@@ -6,7 +6,7 @@ use farthing_ledger::{Changes, RecordChange, invariants};
 use super::*;
 
 /// The invariant that fails with these values.
-fn violated(world: &World, rows: &[(Row<'_>, Vec<u8>)]) -> u8 {
+pub(super) fn violated(world: &World, rows: &[(Row<'_>, Vec<u8>)]) -> u8 {
     let mut state = world.state.clone();
     let records = rows
         .iter()

@@ -26,7 +26,7 @@ const ALERT: Alert = Alert {
 };
 
 /// Each word is one byte, or `value:width` for a little-endian number.
-fn bytes(layout: &str) -> Vec<u8> {
+pub(super) fn bytes(layout: &str) -> Vec<u8> {
     layout
         .split_whitespace()
         .flat_map(|word| {

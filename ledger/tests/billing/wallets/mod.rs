@@ -10,6 +10,7 @@ mod formats;
 mod grants;
 mod incurred;
 mod limits;
+mod payments;
 mod random;
 mod returns;
 mod sales;

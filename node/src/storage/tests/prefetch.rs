@@ -40,8 +40,8 @@ fn an_unannounced_read_of_any_kind_is_an_error() {
 
 #[test]
 fn arbitrary_commands_pass_the_guard_and_verify() {
-    // Seed 66 is too short for a flush, so all of it is read from memory.
-    for seed in (0..sized(12, 300)).chain([66]) {
+    // Seed 80 is too short for a flush, so all of it is read from memory.
+    for seed in (0..sized(12, 300)).chain([80]) {
         let (entries, state) = commands::run(&commands::seeded(seed));
         // As in Raft, entry 0 has no commands. Storage relies on that: index 0 also means that nothing is flushed.
         let mut log = vec![Entry::Blank];
