@@ -243,17 +243,14 @@ impl From<Error> for Problem {
 
 /// Gives the refusal of a missing or closed account a code of its own.
 fn account_refusal(error: &Error) -> Option<Problem> {
-    let Error::Refused(refused) = error else {
+    let Error::InvalidRequest { violations } = error else {
         return None;
     };
-    if refused.reason != Some(Reason::InvalidField) {
-        return None;
-    }
-    let (code, status) = refused
-        .message
-        .split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_')
-        .find_map(|word| ACCOUNT_REFUSALS.into_iter().find(|(code, _)| *code == word))?;
-    Some(Problem::new(status, code, &refused.message))
+    let (name, _) = violations.first()?.description.split_once(':')?;
+    let (code, status) = ACCOUNT_REFUSALS
+        .into_iter()
+        .find(|(code, _)| *code == name)?;
+    Some(Problem::new(status, code, error.to_string()))
 }
 
 /// The cause names nodes and files, so only the log gets it.

@@ -61,10 +61,10 @@ def test_the_guides_allowance_leaves_the_wallet_usable(cluster, api, books):
         assert api.funds(books.wallet) == ("50.00", "49.37")
         assert edge.pay(books, "more-than-reserved", "5")["paid_by"] == "edge"
         edge.run("edge", "settle")
-        # A quarter of what is left above the alert.
-        assert api.funds(books.wallet) == ("45.00", "44.00")
+        # A quarter of what the limit has left.
+        assert api.funds(books.wallet) == ("45.00", "41.25")
         assert "limit of 20.00" in edge.pay(books, "over-the-limit", "19", status=1)
-        assert api.funds(books.wallet) == ("45.00", "44.00")
+        assert api.funds(books.wallet) == ("45.00", "41.25")
         api.post("transfers", books.charge("0.01"))
         assert kinds(events(api, start, account=books.wallet)) == ["transaction.created"] * 2
         # A client cannot hide a hold by copying a reservation's marks.

@@ -46,7 +46,7 @@ def test_an_import_keeps_periods_parties_tenants_and_references(tmp_path):
         ),
         ("read,open_accounts;transfer accounts={}:wallet", "new", "--named-accounts", "line 3: the transfer needs"),
         ("read,open_accounts;transfer prefix={}:", "new", "--named-accounts", ""),
-        ("read,transfer prefix={}:", "shop", "--named-accounts", ""),
+        ("read,transfer", "shop", "--named-accounts", ""),
     ],
 )
 def test_a_dry_run_needs_the_permissions_of_the_import(

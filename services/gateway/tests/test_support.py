@@ -43,7 +43,7 @@ def test_another_clients_key_needs_support_and_no_advice_pays_twice(cluster, api
     assert missing["data"] == [] and "only the keys of client/" in missing["searched"]
     operator.get(f"lookup/keys/{key}", 403, client=found["client"])
     advice = cluster.run(*flags, "transaction", "get", "--key", key, status=2)
-    assert "only the keys of client/" in advice and "Only the client that sent it" in advice
+    assert "only the keys of client/" in advice and "the same key space" in advice
     staff[0].post("transfers", books.charge("1"), 403)
 
 

@@ -252,10 +252,7 @@ impl Usage<'_> {
             .notes
             .metadata;
         let value = |wanted: &String| {
-            // A refund with stored kinds has inherited its original's pairs, and its events show the result.
-            let own = details.notes.metadata.iter();
-            let first = own.clone().filter(|_| !details.kinds.is_empty());
-            let mut pairs = first.chain(&inherited).chain(own);
+            let mut pairs = inherited.iter().chain(&details.notes.metadata);
             pairs
                 .find(|(key, _)| key == wanted)
                 .map(|(_, value)| (*value).to_owned())
