@@ -14,7 +14,8 @@ use farthing_ledger::{
     AMOUNT_MAX, Account, AccountFlags, AccountId, RequestBuilder, Transfer, TransferFlags,
     TransferId,
 };
-use farthing_testkit::billing::Workload;
+use farthing_testkit::billing::{Batch, Workload};
+use farthing_testkit::wallets::{LEVEL, PAYMENTS_LEVEL, Payments};
 
 use crate::messages::{Order, Reply};
 use crate::node::host;
@@ -37,6 +38,8 @@ const TRIES_MAX: u64 = 12;
 pub struct Callers {
     plan: Arc<Plan>,
     billing: RefCell<Workload>,
+    /// From the upgrade on.
+    payments: RefCell<Option<Payments>>,
     tags: Cell<u64>,
     leader: Cell<u64>,
     pendings: RefCell<Vec<TransferId>>,
@@ -48,6 +51,7 @@ impl Callers {
     pub fn new(plan: Arc<Plan>) -> Self {
         Self {
             billing: RefCell::new(Workload::new(plan.seed)),
+            payments: RefCell::default(),
             plan,
             tags: Cell::new(0),
             leader: Cell::new(1),
@@ -67,7 +71,7 @@ pub async fn run(callers: Rc<Callers>) -> turmoil::Result {
     let port = Port::open(99, 1, Arc::new(AtomicBool::new(true)), None).await?;
     let opening = Caller::new(&callers, &port, 0);
     opening.open_books().await;
-    let mut all = Vec::new();
+    let mut all = vec![tokio::task::spawn_local(opening.upgrade())];
     for number in 1..=callers.plan.workers {
         let caller = Caller::new(&callers, &port, number);
         all.push(tokio::task::spawn_local(caller.work()));
@@ -137,7 +141,7 @@ impl Caller {
             .is_none()
         {}
         while self
-            .submit(&|builder| builder.settings(&[farthing_testkit::wallets::LEVEL]))
+            .submit(&|builder| builder.settings(&[LEVEL]))
             .await
             .is_none()
         {}
@@ -149,17 +153,38 @@ impl Caller {
         {}
     }
 
+    async fn upgrade(self) {
+        tokio::time::sleep(self.shared.plan.upgrade_after).await;
+        while self
+            .submit(&|builder| builder.settings(&[PAYMENTS_LEVEL]))
+            .await
+            .is_none()
+        {}
+        let payments = Payments::new(self.shared.plan.seed);
+        self.shared.payments.replace(Some(payments));
+    }
+
+    /// Commands of level 4 continue after the upgrade, because a log can hold them on either side of it.
+    fn batch(&self, is_any_age: bool) -> Batch {
+        let mut billing = self.shared.billing.borrow_mut();
+        match &mut *self.shared.payments.borrow_mut() {
+            Some(payments) if self.below(2) == 0 => payments.batch(is_any_age),
+            _ if is_any_age => billing.batch_of_any_age(),
+            _ => billing.batch(),
+        }
+    }
+
     async fn work(self) {
         loop {
             let pause = self.below(60);
             tokio::time::sleep(Duration::from_millis(pause)).await;
             match self.below(100) {
                 0..25 => self.read().await,
-                25..45 => {
-                    let batch = self.shared.billing.borrow_mut().batch();
+                25..55 => {
+                    let batch = self.batch(false);
                     self.submit(&|builder| batch.add_to(builder)).await;
                 }
-                45..48 => {
+                55..58 => {
                     if let Some(batch) = oracle::sweeps() {
                         self.submit(&|builder| batch.add_to(builder)).await;
                     }

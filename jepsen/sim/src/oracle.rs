@@ -295,6 +295,10 @@ impl Oracle {
                 Err(why) => format!("{finding}; {why}"),
             });
         }
+        self.wallets
+            .take_reached()
+            .into_iter()
+            .for_each(trace::reached);
         for change in &applied.changes.accounts {
             let versions = self.accounts.entry(change.after.id.0).or_default();
             versions.push((index, change.after));

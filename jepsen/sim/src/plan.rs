@@ -76,6 +76,8 @@ pub struct Plan {
     pub commit_interval: Duration,
     /// Whether operators seal and archive history, and nodes prune it.
     pub archives: bool,
+    /// How long the cluster stays at feature level 4.
+    pub upgrade_after: Duration,
 }
 
 impl Plan {
@@ -106,6 +108,7 @@ impl Plan {
             log_keep_bytes: random.pick(&[24 << 10, 64 << 10, 1 << 20]),
             commit_interval: random.millis(50, 1_500),
             archives: seed % 3 == 1,
+            upgrade_after: Duration::from_secs(random.pick(&[0, 0, 2, 5])),
         }
     }
 }

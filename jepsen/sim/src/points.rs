@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use farthing_testkit::wallets;
+
 /// Seeds from which on a campaign that misses a point has failed.
 pub const SEEDS_MIN: u64 = 200;
 
-/// All of them.
+/// All but those of the wallets' checker.
 pub const REQUIRED: [&str; 55] = [
     "all lost power",
     "archive setting refused",
@@ -67,5 +69,9 @@ pub const REQUIRED: [&str; 55] = [
 /// Those that were not reached.
 pub fn missing(reached: &BTreeMap<String, u64>) -> Vec<&'static str> {
     let is_missing = |point: &&str| !reached.contains_key(*point);
-    REQUIRED.into_iter().filter(is_missing).collect()
+    REQUIRED
+        .into_iter()
+        .chain(wallets::POINTS)
+        .filter(is_missing)
+        .collect()
 }

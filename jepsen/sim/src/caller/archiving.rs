@@ -1,9 +1,9 @@
 //! The extra callers of a seed that archives: operators that seal history, and a client that refers to it.
 
 use farthing_ledger::archive::{
-    FEATURE_LEVEL, SETTING_ARCHIVED, SETTING_RETENTION, SETTING_SEALED, SETTING_SEALED_TIME,
+    SETTING_ARCHIVED, SETTING_RETENTION, SETTING_SEALED, SETTING_SEALED_TIME,
 };
-use farthing_ledger::{SETTING_FEATURE_LEVEL, Setting, Transfer, TransferFlags};
+use farthing_ledger::{Setting, Transfer, TransferFlags};
 
 use super::Caller;
 use crate::oracle;
@@ -19,10 +19,7 @@ impl Caller {
             reserved: 0,
             value,
         };
-        let mut sent = vec![vec![
-            setting(SETTING_FEATURE_LEVEL, FEATURE_LEVEL.into()),
-            setting(SETTING_RETENTION, 1),
-        ]];
+        let mut sent = vec![vec![setting(SETTING_RETENTION, 1)]];
         self.submit(&|builder| builder.settings(&sent[0])).await;
         loop {
             self.pause(1_500).await;
@@ -63,7 +60,7 @@ impl Caller {
                 1 | 2 => self.resolution(self.id()),
                 3 | 4 => self.repetition(),
                 _ => {
-                    let batch = self.shared.billing.borrow_mut().batch_of_any_age();
+                    let batch = self.batch(true);
                     self.submit(&|builder| batch.add_to(builder)).await;
                     continue;
                 }

@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use farthing_ledger::archive::{
     ARCHIVED, ORIGINAL_ARCHIVED, SETTING_ARCHIVED, SETTING_SEALED, SETTING_SEALED_TIME,
 };
-use farthing_ledger::billing::legacy::Transaction;
 use farthing_ledger::billing::wallet::GRANT_CODE;
 use farthing_ledger::billing::{BillingStatus, Command, decode};
 use farthing_ledger::custody::RAIL_CODE;
@@ -84,15 +83,29 @@ impl Checker {
             for decoded in decode(&request) {
                 let status = results.sections[0][first].status;
                 first += decoded.item_count;
-                match &decoded.command {
-                    Some(Command::Legacy(transaction)) => self
-                        .transaction(transaction, status, changes)
-                        .map_err(|why| format!("{why}: {transaction:?} got {status}"))?,
+                let (key, originals): (_, Vec<_>) = match &decoded.command {
+                    Some(Command::Transaction(it)) => {
+                        let mut originals = Vec::new();
+                        it.plan(|planned| {
+                            originals.push((planned.refund_of, planned.transfer.pending_id))
+                        });
+                        (it.id, originals)
+                    }
+                    Some(Command::Legacy(it)) => {
+                        let legs = it.legs.iter();
+                        (
+                            it.id,
+                            legs.map(|leg| (leg.refund_of, leg.transfer.pending_id))
+                                .collect(),
+                        )
+                    }
                     other if [ARCHIVED, ORIGINAL_ARCHIVED].contains(&status) => {
                         return Err(format!("{other:?} got {status}"));
                     }
-                    _ => {}
-                }
+                    _ => continue,
+                };
+                self.transaction(TransferId(key), &originals, status, changes)
+                    .map_err(|why| format!("{why}: {:?} got {status}", decoded.command))?;
             }
         }
         self.note_transfers(changes);
@@ -159,13 +172,14 @@ impl Checker {
         Ok(())
     }
 
+    /// `originals` has, for each transfer, the payment that it refunds and the hold that it ends.
     fn transaction(
         &self,
-        transaction: &Transaction<'_>,
+        key: TransferId,
+        originals: &[(Option<TransferId>, TransferId)],
         status: u32,
         changes: &Changes,
     ) -> Result<(), &'static str> {
-        let (key, legs) = (TransferId(transaction.id), &transaction.legs);
         if self.is_used(key) {
             if self.is_archived(key) {
                 trace::reached("archived key repeated");
@@ -175,10 +189,9 @@ impl Checker {
                 "a used key must get `repeated`",
             );
         }
-        let mut originals = legs.iter().filter_map(|leg| leg.refund_of);
-        let is_refund = originals.any(|id| self.is_archived(id));
-        let mut holds = legs.iter().map(|leg| leg.transfer.pending_id);
-        let is_settlement = holds.any(|id| self.is_archived(id));
+        let mut refunded = originals.iter().filter_map(|(payment, _)| *payment);
+        let is_refund = refunded.any(|id| self.is_archived(id));
+        let is_settlement = originals.iter().any(|(_, hold)| self.is_archived(*hold));
         require(
             status != ARCHIVED && (status == ORIGINAL_ARCHIVED) == (is_refund || is_settlement),
             "exactly the archived originals must get `original_archived`",
@@ -190,8 +203,8 @@ impl Checker {
             true => "archived refund refused",
             false => "archived settlement refused",
         });
-        (transaction.id..)
-            .take(legs.len())
+        (key.0..)
+            .take(originals.len())
             .try_for_each(|id| require_no_effect(TransferId(id), changes))
     }
 

@@ -1,6 +1,6 @@
 //! A naive model of wallets. Every unit of money is a coin that knows its grant, and limits are recounted from all payments.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use farthing_ledger::NS_PER_S;
 use farthing_ledger::billing::wallet::Period;
@@ -25,7 +25,8 @@ pub(super) struct Credit {
     pub(super) priority: u8,
     /// ns. Zero once it was revoked or swept.
     pub(super) ends_at: u64,
-    pub(super) payee: Option<u128>,
+    /// Empty if it may pay any account.
+    pub(super) payees: Vec<u128>,
     /// Coins that holds list, but that charges have exchanged for cash.
     pub(super) exchanged: usize,
     /// What its remainder account has.
@@ -34,19 +35,31 @@ pub(super) struct Credit {
     pub(super) paid_back: usize,
 }
 
+/// The grants that a payment may use.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(super) enum Uses {
+    CashOnly,
+    NamedGrants,
+    #[default]
+    AnyGrant,
+}
+
 #[derive(Clone, Default, Debug)]
 pub(super) struct Payment {
     pub(super) payer: u128,
     pub(super) payee: u128,
     pub(super) spender: String,
     pub(super) time: u64,
+    pub(super) uses: Uses,
+    /// What it moved or reserved, before any refund.
+    pub(super) amount: usize,
     /// What it counts against limits.
     pub(super) counted: usize,
     /// In spending order, without those that were given back.
     pub(super) coins: Vec<Coin>,
     pub(super) is_held: bool,
-    /// While it is held, its payee is frozen.
-    pub(super) freezes: bool,
+    /// While it is held, its payee is closed.
+    pub(super) closes: bool,
 }
 
 #[derive(Clone, Default, Debug)]
@@ -58,6 +71,11 @@ pub(super) struct Model {
     /// When each was first set, and its amount.
     pub(super) limits: BTreeMap<(u128, String, Period), (u64, usize)>,
     pub(super) payments: BTreeMap<u128, Payment>,
+    /// The start and end of each account's freezes, ns. The current one ends at `u64::MAX`.
+    pub(super) freezes: BTreeMap<u128, Vec<(u64, u64)>>,
+    /// The holds that a typed leg has settled.
+    pub(super) settled: BTreeSet<u128>,
+    pub(super) reached: BTreeSet<&'static str>,
 }
 
 fn window(period: Period, time: u64) -> u64 {
@@ -77,10 +95,37 @@ impl Model {
             .unwrap()
     }
 
-    pub(super) fn is_frozen(&self, account: u128) -> bool {
+    pub(super) fn reach(&mut self, point: &'static str, is_reached: bool) {
+        self.reached.extend(is_reached.then_some(point));
+    }
+
+    pub(super) fn is_closed(&self, account: u128) -> bool {
         self.payments
             .values()
-            .any(|hold| hold.is_held && hold.freezes && hold.payee == account)
+            .any(|hold| hold.is_held && hold.closes && hold.payee == account)
+    }
+
+    pub(super) fn is_frozen(&self, account: u128) -> bool {
+        let last = self.freezes.get(&account).and_then(|all| all.last());
+        last.is_some_and(|(_, end)| *end == u64::MAX)
+    }
+
+    pub(super) fn set_frozen(&mut self, account: u128, is_frozen: bool, now: u64) {
+        let was_frozen = self.is_frozen(account);
+        let freezes = self.freezes.entry(account).or_default();
+        match (was_frozen, is_frozen) {
+            (false, true) => freezes.push((now, u64::MAX)),
+            (true, false) => freezes.last_mut().unwrap().1 = now,
+            _ => {}
+        }
+    }
+
+    /// How long an account was frozen between two times, ns.
+    pub(super) fn frozen_ns(&self, account: u128, from: u64, to: u64) -> u64 {
+        let freezes = self.freezes.get(&account).into_iter().flatten();
+        freezes
+            .map(|(start, end)| to.min(*end).saturating_sub(from.max(*start)))
+            .sum()
     }
 
     /// Takes ended credit out of its wallet, and returns how much of it the wallet does not keep as cash.
@@ -104,7 +149,11 @@ impl Model {
         self.credits
             .iter()
             .filter(|credit| credit.wallet == payment.payer && payment.time < credit.ends_at)
-            .filter(|credit| credit.payee.is_none_or(|payee| payee == payment.payee))
+            .filter(|credit| match payment.uses {
+                Uses::CashOnly => false,
+                Uses::AnyGrant if credit.payees.is_empty() => true,
+                _ => credit.payees.contains(&payment.payee),
+            })
             .map(|credit| credit.id)
             .collect()
     }
@@ -169,6 +218,7 @@ impl Model {
         }
         *self.cash.entry(payment.payer).or_default() -= (amount - payment.coins.len()) as i128;
         payment.coins.resize(amount, Coin::Cash);
+        payment.amount = amount;
     }
 
     pub(super) fn receive(&mut self, account: u128, coins: Vec<Coin>) {

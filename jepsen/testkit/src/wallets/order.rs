@@ -5,14 +5,15 @@ use farthing_ledger::billing::wallet::{
     Alert, GRANT_CODE, Lapse, LimitChange, NewGrant, Period, RETURN_CODE, Sweep, remainder_account,
 };
 use farthing_ledger::billing::{
-    Command, LEGS_MAX, NAMESPACE, Name, OpenAccount, StreamAction, StreamChange, UpdateAccount,
+    self, Command, Intent, LEGS_MAX, NAMESPACE, Name, OpenAccount, Route, StreamAction,
+    StreamChange, UpdateAccount,
 };
 use farthing_ledger::{
     Account, AccountFlags, AccountId, MemoryState, Seen, Transfer, TransferFlags, TransferId,
     View as _,
 };
 
-use super::{BANK, LEDGER, PROMOTIONS, REVENUE, TEAM, WALLET};
+use super::{LEDGER, NAMES, PAYMENTS_LEVEL, PROMOTIONS, REVENUE, TEAM, WALLET};
 
 /// A command with its options.
 #[derive(Clone, Debug)]
@@ -46,6 +47,15 @@ pub fn payment(debit: u128, credit: u128, amount: u128) -> Transfer {
     }
 }
 
+/// The transfer that takes back what is left of a grant.
+pub(super) fn returning(grant: &Transfer) -> Transfer {
+    let recipient = remainder_account(grant).unwrap_or(grant.debit_account_id);
+    Transfer {
+        code: RETURN_CODE,
+        ..payment(grant.credit_account_id.0, recipient.0, 0)
+    }
+}
+
 impl From<Command<'static>> for Order {
     fn from(command: Command<'static>) -> Self {
         Self {
@@ -58,18 +68,11 @@ impl From<Command<'static>> for Order {
 impl Order {
     /// Opens the five accounts.
     pub fn accounts() -> [Self; 5] {
-        let (free, prepaid) = (
-            AccountFlags::default(),
-            AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS,
-        );
-        [
-            (BANK, "cards", free),
-            (PROMOTIONS, "promotions", free),
-            (REVENUE, "revenue", free),
-            (WALLET, "wallet", prepaid),
-            (TEAM, "team", prepaid),
-        ]
-        .map(|(id, text, flags)| {
+        NAMES.map(|(id, text)| {
+            let flags = match id {
+                WALLET | TEAM => AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS,
+                _ => AccountFlags::default(),
+            };
             let account = Account {
                 id: AccountId(id),
                 ledger: LEDGER,
@@ -127,12 +130,21 @@ impl Order {
         .with(|options| options.grant = Some(terms.into()))
     }
 
-    fn returning(grant: &Transfer) -> Self {
-        let recipient = remainder_account(grant).unwrap_or(grant.debit_account_id);
-        Self::book(&[Transfer {
-            code: RETURN_CODE,
-            ..payment(grant.credit_account_id.0, recipient.0, 0)
-        }])
+    /// A transaction of typed legs, each along the route of its transfer.
+    pub(super) fn typed(
+        spender: &'static str,
+        legs: impl IntoIterator<Item = (Transfer, Intent)>,
+    ) -> Self {
+        let leg = |(transfer, intent)| billing::Leg {
+            route: Route::of(&transfer),
+            intent,
+        };
+        Command::Transaction(billing::Transaction {
+            spender,
+            legs: legs.into_iter().map(leg).collect(),
+            ..billing::Transaction::default()
+        })
+        .into()
     }
 
     /// Refunds part of a sold grant.
@@ -179,7 +191,7 @@ impl Order {
 
     /// Revokes the grant that this transfer made.
     pub fn revoke(grant: &Transfer) -> Self {
-        Self::returning(grant).with(|options| options.revoke = Some(grant.id.0.into()))
+        Self::book(&[returning(grant)]).with(|options| options.revoke = Some(grant.id.0.into()))
     }
 
     /// The sweeps that are due, in queue order and with fresh ids.
@@ -190,6 +202,7 @@ impl Order {
             (sweep.due_at <= now && !Lapse::from_bytes(&row.value).unwrap().is_done)
                 .then_some(sweep)
         });
+        let is_typed = state.setting(PAYMENTS_LEVEL.setting) >= Some(PAYMENTS_LEVEL.value);
         let ids = (u128::from(now) << 64..).step_by(LEGS_MAX);
         due.zip(ids)
             .map(|(sweep, id)| {
@@ -197,9 +210,14 @@ impl Order {
                 else {
                     panic!("{sweep:?} has no grant")
                 };
-                Self::returning(&transfer)
-                    .with(|options| options.sweep = Some(sweep.into()))
-                    .keyed(id)
+                let transfer = returning(&transfer);
+                match is_typed {
+                    true => Self::typed("", [(transfer, Intent::Expire(sweep))]),
+                    false => {
+                        Self::book(&[transfer]).with(|options| options.sweep = Some(sweep.into()))
+                    }
+                }
+                .keyed(id)
             })
             .collect()
     }
@@ -296,7 +314,9 @@ impl Order {
     pub fn keyed(mut self, id: u128) -> Self {
         match &mut self.command {
             Command::Legacy(transaction) => transaction.id = id,
+            Command::Transaction(transaction) => transaction.id = id,
             Command::Update(update) => update.id = id,
+            Command::Wallet(update) => update.id = id,
             Command::Stream(change) => change.id = id,
             _ => {}
         }

@@ -1,173 +1,233 @@
-//! One transaction in the model, compared leg by leg with what the ledger booked.
+//! The steps of a transaction in the model, each compared with what the ledger booked.
 
 use farthing_ledger::billing::Row;
-use farthing_ledger::billing::legacy::{Leg, Options};
 use farthing_ledger::billing::wallet::Draw;
 use farthing_ledger::{MemoryState, Seen, Transfer, TransferFlags, TransferId, View as _};
 
-use super::model::{Coin, Credit, Model, PLENTY, Payment};
+use super::model::{Coin, Credit, Model, PLENTY, Payment, Uses};
 
-pub(super) fn require(holds: bool, finding: &'static str) -> Result<(), &'static str> {
-    holds.then_some(()).ok_or(finding)
+/// Why the model does not book a step.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Stop {
+    /// The ledger broke this rule.
+    Finding(&'static str),
+    Unaffordable,
+    Frozen,
+    Closed,
 }
 
-pub(super) fn booked(state: &MemoryState, id: TransferId) -> Option<Transfer> {
-    match state.transfer(id)? {
-        Seen::Applied { transfer, .. } => Some(transfer),
-        Seen::Refused => None,
-    }
+pub(super) type Step<T = ()> = Result<T, Stop>;
+
+pub(super) fn require(holds: bool, finding: &'static str) -> Step {
+    holds.then_some(()).ok_or(Stop::Finding(finding))
+}
+
+/// The terms of a transfer or hold.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Terms<'a> {
+    pub(super) spender: &'a str,
+    pub(super) uses: Uses,
+    pub(super) refund_of: Option<TransferId>,
+    pub(super) suspense: Option<u128>,
+    /// It moves what it can.
+    pub(super) up_to: bool,
+    pub(super) debt: bool,
+    pub(super) is_incurred: bool,
+    /// Limits neither bind nor count it.
+    pub(super) is_unlimited: bool,
+    /// A freeze or closure of its payer does not stop it.
+    pub(super) is_owed: bool,
+    /// It gets nothing from a frozen payer.
+    pub(super) spares_frozen: bool,
 }
 
 pub(super) struct Replay<'a> {
     pub(super) model: &'a mut Model,
-    pub(super) options: &'a Options,
-    pub(super) state: &'a MemoryState,
-    /// What the previous leg could not move.
-    pub(super) rest: usize,
+    /// `None` if the ledger booked nothing.
+    pub(super) state: Option<&'a MemoryState>,
 }
 
 impl Replay<'_> {
-    /// Returns whether the leg is affordable.
-    pub(super) fn leg(&mut self, leg: Leg, number: usize, now: u64) -> Result<bool, &'static str> {
-        let transfer = leg.transfer;
-        let booked = booked(self.state, transfer.id).map_or(0, |booked| booked.amount as usize);
-        let is_grant = |id: &TransferId| self.model.credits.iter().any(|credit| credit.id == id.0);
-        if let Some(terms) = &self.options.grant {
-            self.model.grant(Credit {
-                id: transfer.id.0,
-                wallet: transfer.credit_account_id.0,
-                left: booked,
-                refundable: booked,
-                priority: terms.priority,
-                ends_at: terms.expiry + if terms.is_relative { now } else { 0 },
-                payee: terms.payee,
-                ..Credit::default()
-            });
-        } else if let Some(id) = &self.options.revoke {
-            let credit = self.model.credit(**id);
-            let left = credit.left;
-            credit.ends_at = 0;
-            require(
-                booked == self.model.forfeit(**id, left),
-                "wrong amount revoked",
-            )?;
-        } else if let Some(sweep) = &self.options.sweep {
-            let (swept, credit) = (
-                self.drawn(transfer.id).len(),
-                self.model.credit(sweep.grant),
-            );
-            require(
-                credit.ends_at <= now && swept <= credit.left,
-                "usable funds swept",
-            )?;
-            credit.ends_at = 0;
-            require(
-                booked == self.model.forfeit(sweep.grant, swept),
-                "wrong amount swept",
-            )?;
-        } else if let Some(grant) = leg.refund_of.filter(is_grant) {
-            let expected = if number == 0 {
-                self.reverse(&transfer, grant.0, now)
-            } else {
-                self.rest
-            };
-            require(
-                booked == expected,
-                "sold credit refunded from the wrong account",
-            )?;
-        } else if self
-            .model
-            .payments
-            .get(&transfer.pending_id.0)
-            .is_some_and(|hold| hold.is_held)
-        {
-            let is_void = transfer
-                .flags
-                .contains(TransferFlags::VOID_PENDING_TRANSFER);
-            let captured = if is_void { 0 } else { transfer.amount as usize };
-            let capture = self.model.end_hold(transfer.pending_id.0, captured, now);
-            self.compare_grants(transfer.id, &capture)?;
-            self.model.payments.insert(transfer.id.0, capture);
-        } else {
-            return self.debit(leg, number, now);
+    pub(super) fn booked(&self, id: TransferId) -> Option<Transfer> {
+        match self.state?.transfer(id)? {
+            Seen::Applied { transfer, .. } => Some(transfer),
+            Seen::Refused => None,
         }
-        Ok(true)
     }
 
-    /// An incurred refund of a sold grant. Returns the wallet's part.
-    fn reverse(&mut self, transfer: &Transfer, grant: u128, now: u64) -> usize {
+    pub(super) fn moved(&self, id: TransferId) -> usize {
+        self.booked(id).map_or(0, |booked| booked.amount as usize)
+    }
+
+    /// `terms` has the priority, the end and the payees.
+    pub(super) fn grant(&mut self, transfer: &Transfer, terms: Credit) -> Step {
+        let (wallet, amount) = (transfer.credit_account_id.0, transfer.amount as usize);
+        if self.model.is_closed(wallet) {
+            return Err(Stop::Closed);
+        }
+        self.model.grant(Credit {
+            id: transfer.id.0,
+            wallet,
+            left: amount,
+            refundable: amount,
+            ..terms
+        });
+        let booked = self.booked(transfer.id);
+        require(
+            booked.is_none_or(|booked| booked.amount == transfer.amount),
+            "wrong amount granted",
+        )
+    }
+
+    pub(super) fn revoke(&mut self, id: TransferId, grant: u128) -> Step {
+        let credit = self.model.credit(grant);
+        let left = credit.left;
+        credit.ends_at = 0;
+        require(
+            self.moved(id) == self.model.forfeit(grant, left),
+            "wrong amount revoked",
+        )
+    }
+
+    pub(super) fn sweep(&mut self, id: TransferId, grant: u128, now: u64) -> Step {
+        let (swept, credit) = (self.drawn(id).len(), self.model.credit(grant));
+        require(
+            credit.ends_at <= now && swept <= credit.left,
+            "usable funds swept",
+        )?;
+        credit.ends_at = 0;
+        require(
+            self.moved(id) == self.model.forfeit(grant, swept),
+            "wrong amount swept",
+        )
+    }
+
+    /// An incurred refund of a sold grant: this transfer from the wallet, and the next from the remainder account.
+    pub(super) fn reverse(&mut self, transfer: &Transfer, grant: u128, now: u64) -> Step {
         let has_drawn = !self.drawn(transfer.id).is_empty();
         let credit = self.model.credit(grant);
         let total = credit.refundable.min(transfer.amount as usize);
-        self.rest = credit.forfeited.min(total);
+        let reclaimed = credit.forfeited.min(total);
         credit.refundable -= total;
-        credit.forfeited -= self.rest;
+        credit.forfeited -= reclaimed;
         // Between its expiry and its sweep, the ledger may take the credit now or repay it then.
         let grants = Vec::from_iter((now < credit.ends_at || has_drawn).then_some(grant));
         let mut payment = Payment {
             payer: credit.wallet,
             ..Payment::default()
         };
-        self.model.pay(&mut payment, &grants, total - self.rest);
+        self.model.pay(&mut payment, &grants, total - reclaimed);
         self.model.credit(grant).paid_back += payment
             .coins
             .iter()
             .filter(|coin| **coin == Coin::Cash)
             .count();
-        payment.coins.len()
+        let moved = [0, 1].map(|offset| self.moved(TransferId(transfer.id.0 + offset)));
+        require(
+            moved == [payment.amount, reclaimed],
+            "sold credit refunded from the wrong account",
+        )
     }
 
-    fn debit(
+    /// Ends an open hold with a transfer of this id. A void captures nothing.
+    pub(super) fn capture(
         &mut self,
-        Leg {
-            transfer,
-            refund_of,
-        }: Leg,
-        number: usize,
+        id: TransferId,
+        hold: TransferId,
+        amount: usize,
         now: u64,
-    ) -> Result<bool, &'static str> {
-        let (options, has) = (self.options, |mask: u64| mask & (1 << number) != 0);
-        let hold = self.model.payments.get(&transfer.pending_id.0);
-        let suspense = options
-            .suspense
-            .first()
-            .filter(|_| self.model.is_frozen(transfer.credit_account_id.0));
-        let mut payment = Payment {
-            payer: transfer.debit_account_id.0,
-            payee: suspense.map_or(transfer.credit_account_id.0, |(_, account)| *account),
-            spender: hold.map_or(&options.spender, |hold| &hold.spender).clone(),
-            time: now,
-            is_held: transfer.flags.contains(TransferFlags::PENDING),
-            freezes: transfer.flags.contains(TransferFlags::CLOSING_CREDIT),
-            ..Payment::default()
-        };
-        let asked = match refund_of {
+    ) -> Step {
+        let capture = self.model.end_hold(hold.0, amount, now);
+        self.compare_grants(id, &capture)?;
+        require(
+            amount == 0 || self.booked(id).is_none() || self.moved(id) == amount,
+            "wrong amount captured",
+        )?;
+        self.model.payments.insert(id.0, capture);
+        Ok(())
+    }
+
+    /// Books a transfer or hold, and returns its amount.
+    pub(super) fn debit(&mut self, transfer: &Transfer, terms: Terms<'_>, now: u64) -> Step<usize> {
+        let asked = match terms.refund_of {
             Some(original) => transfer
                 .amount
-                .min(self.model.payments[&original.0].coins.len() as u128)
-                as usize,
-            None if has(options.takes_rest) => self.rest,
-            None => transfer.amount as usize,
+                .min(self.model.payments[&original.0].coins.len() as u128),
+            None => transfer.amount,
+        } as usize;
+        let (payment, room) = self.draw(transfer, asked, terms, now)?;
+        let amount = payment.amount;
+        self.record(transfer.id, payment, room, terms.refund_of)?;
+        match amount == asked || terms.up_to {
+            true => Ok(amount),
+            false => Err(Stop::Unaffordable),
+        }
+    }
+
+    /// Takes as much of `asked` from the payer as it may. Also returns the most that its limits admit.
+    pub(super) fn draw(
+        &mut self,
+        transfer: &Transfer,
+        asked: usize,
+        terms: Terms<'_>,
+        now: u64,
+    ) -> Step<(Payment, usize)> {
+        let (payer, payee) = (transfer.debit_account_id.0, transfer.credit_account_id.0);
+        let suspense = terms.suspense.filter(|_| self.model.is_closed(payee));
+        let mut payment = Payment {
+            payer,
+            payee: suspense.unwrap_or(payee),
+            spender: terms.spender.to_owned(),
+            time: now,
+            uses: terms.refund_of.map_or(terms.uses, |_| Uses::CashOnly),
+            is_held: transfer.flags.contains(TransferFlags::PENDING),
+            closes: transfer.flags.contains(TransferFlags::CLOSING_CREDIT),
+            ..Payment::default()
         };
-        let mut grants = self.model.usable_grants(&payment);
-        grants.retain(|_| refund_of.is_none() && !has(options.cash_only));
-        let is_incurred = has(options.incurred);
-        let funds = if has(options.debt) || is_incurred {
+        let is_frozen = self.model.is_frozen(payer);
+        let may_be_stopped = !terms.is_incurred && !terms.is_owed;
+        if may_be_stopped && self.model.is_closed(payer) {
+            return Err(Stop::Closed);
+        }
+        if may_be_stopped && is_frozen {
+            return Err(Stop::Frozen);
+        }
+        if !terms.is_incurred && self.model.is_closed(payment.payee) {
+            return Err(Stop::Closed);
+        }
+        let grants = self.model.usable_grants(&payment);
+        let funds = if is_frozen && terms.spares_frozen {
+            0
+        } else if terms.debt || terms.is_incurred {
             PLENTY
         } else {
-            self.model.free_credit(&grants) + self.model.usable_cash(payment.payer)
+            self.model.free_credit(&grants) + self.model.usable_cash(payer)
         };
-        let room = if has(options.unlimited) || is_incurred {
+        let room = if terms.is_unlimited || terms.is_incurred {
             PLENTY
         } else {
             self.model.room(&payment)
         };
-        let amount = asked.min(funds).min(room);
-        self.model.pay(&mut payment, &grants, amount);
-        if let Some(booked) = booked(self.state, transfer.id) {
+        self.model
+            .pay(&mut payment, &grants, asked.min(funds).min(room));
+        let is_reversal = terms.is_unlimited || (terms.is_incurred && terms.refund_of.is_some());
+        payment.counted = if is_reversal { 0 } else { payment.amount };
+        Ok((payment, room))
+    }
+
+    /// Compares a payment with its transfer, and hands its coins to the payee.
+    pub(super) fn record(
+        &mut self,
+        id: TransferId,
+        payment: Payment,
+        room: usize,
+        refund_of: Option<TransferId>,
+    ) -> Step {
+        let amount = payment.amount;
+        if let Some(booked) = self.booked(id) {
             require(booked.amount as usize <= room, "limit exceeded")?;
             if refund_of.is_none() {
-                self.compare_grants(transfer.id, &payment)?;
+                self.compare_grants(id, &payment)?;
             }
             require(
                 booked.amount as usize >= amount,
@@ -178,38 +238,34 @@ impl Replay<'_> {
                 "unaffordable charge accepted",
             )?;
             require(
-                booked.credit_account_id.0 == payment.payee,
+                [booked.debit_account_id.0, booked.credit_account_id.0]
+                    == [payment.payer, payment.payee],
                 "wrong account paid",
             )?;
-            let is_frozen = [payment.payer, payment.payee]
-                .into_iter()
-                .any(|id| self.model.is_frozen(id));
-            require(is_incurred || !is_frozen, "a freeze was ignored")?;
+        } else {
+            require(self.state.is_none(), "a transfer is missing")?;
         }
         match refund_of {
             Some(original) => self.model.give_back(original.0, amount),
             None if payment.is_held => {}
             None => self.model.receive(payment.payee, vec![Coin::Cash; amount]),
         }
-        let is_reversal = has(options.unlimited) || (is_incurred && refund_of.is_some());
-        payment.counted = if is_reversal { 0 } else { amount };
-        self.model.payments.insert(transfer.id.0, payment);
-        self.rest = asked - amount;
-        Ok(self.rest == 0 || has(options.up_to))
+        self.model.payments.insert(id.0, payment);
+        Ok(())
     }
 
-    fn compare_grants(&mut self, id: TransferId, payment: &Payment) -> Result<(), &'static str> {
+    pub(super) fn compare_grants(&mut self, id: TransferId, payment: &Payment) -> Step {
         for (position, grant) in self.drawn(id).into_iter().enumerate() {
             if payment.coins.get(position) != Some(&Coin::Credit(grant)) {
                 let has_ended = self.model.credit(grant).ends_at <= payment.time;
-                return Err(if has_ended {
+                return Err(Stop::Finding(if has_ended {
                     "expired credit spent"
                 } else {
                     "wrong grant spent"
-                });
+                }));
             }
         }
-        let Some(booked) = booked(self.state, id) else {
+        let Some(booked) = self.booked(id) else {
             return Ok(());
         };
         let mut in_cash = payment
@@ -225,7 +281,9 @@ impl Replay<'_> {
 
     /// The grant of each coin that the ledger says a transfer took.
     fn drawn(&self, id: TransferId) -> Vec<u128> {
-        let row = self.state.record(&Row::Draw(id).key());
+        let row = self
+            .state
+            .and_then(|state| state.record(&Row::Draw(id).key()));
         let parts = row
             .iter()
             .flat_map(|row| Draw::from_bytes(&row.value).unwrap().parts);
