@@ -23,6 +23,8 @@ use self::site::Site;
 /// Payout N has the id N, and is the only payout of account N.
 const FIRST: u64 = 100;
 const PER_ROUND: u64 = 24;
+/// What each payer gets. It covers several payouts, so that a lack of funds hides no second charge.
+const FUNDS_USD: i128 = 1_000;
 
 /// Make payouts through an unreliable bank while workers and the leader are killed and the cluster is restored from backup.
 #[derive(Debug, clap::Args)]
@@ -146,6 +148,9 @@ impl Run {
         self.site
             .run(&format!("account create --id {id} --ledger 840 --code 2"))?;
         self.site.run(&format!(
+            "transfer create --debit 1 --credit {id} --amount {FUNDS_USD}.00 --ledger 840 --code 1"
+        ))?;
+        self.site.run(&format!(
             "payout create --id {id} --from {id} --remittance {id} --amount 100.00 --currency USD --within 45s {rail} \
              --to Payee --to-account 12345678 --to-bank 091000019 --payer-account DE89370400440532013000"
         )).map(drop)
@@ -219,7 +224,8 @@ impl Run {
             for payer in self.payers()? {
                 let (id, charged) = (
                     id_of(&payer)?,
-                    cents(&payer, "debits_posted")? - cents(&payer, "credits_posted")?,
+                    cents(&payer, "debits_posted")? - cents(&payer, "credits_posted")?
+                        + FUNDS_USD * 100,
                 );
                 let verdict = self.server.bank().check(
                     &id.to_string(),

@@ -7,25 +7,40 @@ pub(super) struct Terms {
     pub(super) amount: i64,
     pub(super) by_spender: bool,
     pub(super) cash_only: bool,
+    /// No grant names its payee.
+    pub(super) pays_unlisted: bool,
+    /// 0 = no share. A hold has none.
+    pub(super) share_percent: i64,
 }
 
-/// `of` is the time of the original.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Settlement {
+    pub(super) of: u64,
+    pub(super) cost: i64,
+    pub(super) is_incurred: bool,
+    pub(super) share_percent: i64,
+}
+
+/// `of` is the time of the charge or hold.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Action {
     Charge(Terms),
     Incurred(Terms),
     Hold(Terms),
-    /// An incurred settlement.
-    Settle {
+    Void {
         of: u64,
-        cost: i64,
     },
-    /// In full.
+    Settle(Settlement),
+    /// Without an amount, it refunds the rest.
     Refund {
         of: u64,
+        amount: Option<i64>,
+        payee_bears: bool,
     },
     /// With a suspense account.
     TopUp(i64),
+    /// The same for a wallet that does not exist.
+    StrayTopUp(i64),
     /// An incurred refund of part of the first top-up.
     Chargeback(i64),
     SetFrozen(bool),
@@ -36,6 +51,11 @@ pub(super) struct Call {
     pub(super) action: Action,
     pub(super) time: u64,
     pub(super) status: String,
+    pub(super) cause: String,
+    /// Of the transfers that are no shares.
+    pub(super) amounts: Vec<i64>,
+    pub(super) shares: Vec<i64>,
+    pub(super) shortfall: i64,
     /// How much of each grant the ledger reported.
     pub(super) credit: [i64; 2],
     pub(super) names_spender: bool,
@@ -50,6 +70,17 @@ pub(super) struct Grant {
     pub(super) exchanged: i64,
 }
 
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Payment {
+    terms: Terms,
+    /// What it still has of the two grants.
+    credit: [i64; 2],
+    /// The grant that it used last, and so gives back first.
+    last_grant: usize,
+    unrefunded: i64,
+    is_held: bool,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Model {
     pub(super) cash: i64,
@@ -59,8 +90,8 @@ pub(super) struct Model {
     /// What the account's limit and the spender's still admit.
     pub(super) room: [i64; 2],
     pub(super) is_frozen: bool,
-    /// Each charge and hold, with what it took from the two grants.
-    pub(super) paid: BTreeMap<u64, (Terms, [i64; 2])>,
+    /// By the time of the charge or hold.
+    pub(super) paid: BTreeMap<u64, Payment>,
     pub(super) reached: BTreeSet<&'static str>,
 }
 
@@ -68,6 +99,10 @@ type Finding = Result<(), &'static str>;
 
 fn require(holds: bool, finding: &'static str) -> Finding {
     holds.then_some(()).ok_or(finding)
+}
+
+fn share(terms: Terms) -> Option<i64> {
+    (terms.share_percent > 0).then_some(terms.amount * terms.share_percent / 100)
 }
 
 impl Model {
@@ -81,36 +116,39 @@ impl Model {
             call.time >= self.expires_at && self.grants[0].free > 0,
         );
         match call.action {
-            Action::Charge(_) | Action::Hold(_) | Action::Refund { .. } if self.is_frozen => {
+            Action::Charge(_) | Action::Hold(_) if self.is_frozen => {
+                self.reached.insert("wallets.declined_while_frozen");
                 return require(
-                    call.status.ends_with("_account_already_closed"),
+                    call.status == "debit_account_already_closed" && call.cause == "freeze",
                     "a freeze was ignored",
                 );
             }
             Action::Charge(terms) | Action::Hold(terms) => return self.admit(call, terms),
+            Action::Refund { .. } => {}
             _ => require(call.status == "ok", "what has happened was not recorded")?,
         }
         match call.action {
             Action::Charge(terms) | Action::Hold(terms) | Action::Incurred(terms) => {
                 self.pay(call, terms)?
             }
-            Action::Settle { of, cost } => self.settle(call, of, cost)?,
-            Action::Refund { of } => {
-                let (terms, credit) = self
-                    .paid
-                    .remove(&of)
-                    .ok_or("a refund precedes its charge")?;
-                self.give_back(terms.amount, credit);
-                self.reach("wallets.credit_refunded", credit != [0; 2]);
-                require(call.credit == credit, "credit became cash")?;
-            }
+            Action::Void { of } => _ = self.release(of)?,
+            Action::Settle(settlement) => self.settle(call, settlement)?,
+            Action::Refund {
+                of,
+                amount,
+                payee_bears,
+            } => self.refund(call, of, amount, payee_bears)?,
             Action::TopUp(amount) => {
+                require(!call.is_suspended, "a top-up reached the wrong account")?;
+                self.reach("wallets.topped_up_while_frozen", self.is_frozen);
+                self.cash += amount;
+            }
+            Action::StrayTopUp(amount) => {
                 require(
-                    call.is_suspended == self.is_frozen,
-                    "a top-up reached the wrong account",
+                    call.is_suspended && call.amounts == [amount],
+                    "a top-up was lost",
                 )?;
-                self.reach("wallets.suspended", self.is_frozen);
-                self.cash += if self.is_frozen { 0 } else { amount };
+                self.reached.insert("wallets.suspended");
             }
             Action::Chargeback(amount) => {
                 self.reach("wallets.charged_back_while_frozen", self.is_frozen);
@@ -132,7 +170,7 @@ impl Model {
     }
 
     fn first_usable(&self, call: &Call, terms: Terms) -> usize {
-        if terms.cash_only {
+        if terms.cash_only || terms.pays_unlisted {
             2
         } else {
             usize::from(call.time >= self.expires_at)
@@ -154,29 +192,49 @@ impl Model {
                 "wallets.limited"
             });
             require(call.status == "exceeds_credits", "unexpected status")?;
-            return require(!has_room || !has_funds, "an affordable charge was declined");
+            require(!has_room || !has_funds, "an affordable charge was declined")?;
+            let unexpired = self.free_credit(self.first_usable(call, Terms::default()));
+            let cause = if has_funds {
+                "limit"
+            } else if terms.amount <= unexpired + self.cash.max(0) {
+                "unusable_credit"
+            } else {
+                "funds"
+            };
+            self.reach("wallets.unusable_credit", cause == "unusable_credit");
+            return require(call.cause == cause, "a decline named the wrong cause");
         }
         require(has_room, "a limit was exceeded")?;
         require(has_funds, "more was spent than there was")?;
         self.pay(call, terms)
     }
 
-    fn settle(&mut self, call: &Call, of: u64, cost: i64) -> Finding {
-        let (hold, mut credit) = self
+    /// Ends a hold, unless it has ended. Returns its terms, and the amount and credit that it still reserved.
+    fn release(&mut self, of: u64) -> Result<(Terms, i64, [i64; 2]), &'static str> {
+        let hold = self
             .paid
-            .remove(&of)
-            .ok_or("a settlement precedes its hold")?;
+            .get_mut(&of)
+            .ok_or("a hold ends before it begins")?;
+        let (terms, mut credit) = (hold.terms, hold.credit);
+        if !std::mem::take(&mut hold.is_held) {
+            return Ok((terms, 0, [0; 2]));
+        }
         for (grant, part) in self.grants.iter_mut().zip(&mut credit) {
             let cash = grant.exchanged.min(*part);
             grant.exchanged -= cash;
             *part -= cash;
             grant.held -= *part;
         }
-        self.give_back(hold.amount, credit);
-        self.rooms(hold)
+        self.give_back(terms.amount, credit);
+        self.rooms(terms)
             .iter_mut()
-            .for_each(|room| *room += hold.amount);
-        self.reach("wallets.settled_while_frozen", self.is_frozen);
+            .for_each(|room| *room += terms.amount);
+        Ok((terms, terms.amount, credit))
+    }
+
+    /// It takes the hold, and then what funds and limits allow.
+    fn settle(&mut self, call: &Call, settlement: Settlement) -> Finding {
+        let (cost, (hold, held, credit)) = (settlement.cost, self.release(settlement.of)?);
         // Held credit outlives its grant.
         let kept = if call.time >= self.expires_at {
             credit[0].min(cost)
@@ -184,22 +242,78 @@ impl Model {
             0
         };
         self.grants[0].free -= kept;
-        let captured = cost.min(hold.amount);
-        let credit = self.take(call, hold, captured - kept, [kept, 0]);
-        let credit = self.take(call, hold, cost - captured, credit);
-        self.record(
-            call,
-            Terms {
-                amount: cost,
-                ..hold
-            },
-            credit,
+        let captured = cost.min(held);
+        let from_hold = self.take(call, hold, captured - kept, [kept, 0]);
+        let mut rest = cost - captured;
+        if !settlement.is_incurred {
+            let funds = self.free_credit(self.first_usable(call, hold)) + self.cash.max(0);
+            let rooms = self.rooms(hold).iter().map(|room| (room - captured).max(0));
+            rest = rooms.fold(rest.min(funds), i64::min);
+        }
+        let credit = self.take(call, hold, rest, from_hold);
+        let terms = Terms {
+            amount: captured + rest,
+            share_percent: settlement.share_percent,
+            ..hold
+        };
+        require(
+            call.shortfall == cost - terms.amount,
+            "the wrong shortfall was reported",
+        )?;
+        self.reach("wallets.settled_while_frozen", self.is_frozen);
+        self.reach("wallets.settled_below_hold", cost < held);
+        self.reach("wallets.settled_above_hold", held > 0 && rest > 0);
+        self.reach("wallets.settled_after_hold", held == 0);
+        self.reach("wallets.shortfall", terms.amount < cost);
+        let last_grant = usize::from(from_hold[0] > 0 || from_hold[1] == 0);
+        self.record(call, settlement.of, terms, credit, last_grant)
+    }
+
+    /// Cash comes back before credit. A share is worth its proportion of the unrefunded payment, rounded down.
+    fn refund(&mut self, call: &Call, of: u64, amount: Option<i64>, payee_bears: bool) -> Finding {
+        let payment = self
+            .paid
+            .get_mut(&of)
+            .ok_or("a refund precedes its charge")?;
+        let (terms, before) = (payment.terms, payment.unrefunded);
+        let amount = amount.unwrap_or(before);
+        if amount > before || before == 0 {
+            return require(
+                call.status == "exceeds_refundable",
+                "more was refunded than was paid",
+            );
+        }
+        require(
+            call.status == "ok" && call.amounts == [amount],
+            "a refund was not made",
+        )?;
+        payment.unrefunded -= amount;
+        let mut credit = [0; 2];
+        for grant in [payment.last_grant, 1 - payment.last_grant] {
+            let excess = payment.credit[0] + payment.credit[1] - payment.unrefunded;
+            credit[grant] = excess.clamp(0, payment.credit[grant]);
+            payment.credit[grant] -= credit[grant];
+        }
+        self.give_back(amount, credit);
+        self.reach("wallets.credit_refunded", credit != [0; 2]);
+        require(call.credit == credit, "credit became cash")?;
+
+        let share = share(terms).filter(|_| !payee_bears);
+        let returned = share
+            .map(|share| share * before / terms.amount - share * (before - amount) / terms.amount);
+        self.reach(
+            "wallets.share_refunded_in_part",
+            Some(0) < returned && returned < share,
+        );
+        require(
+            call.shares == returned.as_slice(),
+            "the wrong part of a share came back",
         )
     }
 
     fn pay(&mut self, call: &Call, terms: Terms) -> Finding {
         let credit = self.take(call, terms, terms.amount, [0; 2]);
-        self.record(call, terms, credit)
+        self.record(call, call.time, terms, credit, 1)
     }
 
     /// Pays `amount` unit by unit, and adds what each grant gave to `credit`.
@@ -231,7 +345,22 @@ impl Model {
         credit
     }
 
-    fn record(&mut self, call: &Call, terms: Terms, credit: [i64; 2]) -> Finding {
+    fn record(
+        &mut self,
+        call: &Call,
+        of: u64,
+        terms: Terms,
+        credit: [i64; 2],
+        last_grant: usize,
+    ) -> Finding {
+        let is_held = matches!(call.action, Action::Hold(_));
+        let share = share(terms).filter(|_| !is_held);
+        require(
+            call.amounts == [terms.amount],
+            "the wrong amount was charged",
+        )?;
+        require(call.shares == share.as_slice(), "the wrong share was paid")?;
+        self.reach("wallets.shared", share > Some(0));
         require(call.credit <= credit, "expired or absent credit was spent")?;
         require(call.credit == credit, "usable credit was passed over")?;
         require(
@@ -241,7 +370,14 @@ impl Model {
         self.rooms(terms)
             .iter_mut()
             .for_each(|room| *room -= terms.amount);
-        self.paid.insert(call.time, (terms, credit));
+        let payment = Payment {
+            terms,
+            credit,
+            last_grant,
+            unrefunded: terms.amount,
+            is_held,
+        };
+        self.paid.insert(of, payment);
         self.reach(
             "wallets.split",
             (1..terms.amount).contains(&(credit[0] + credit[1])),

@@ -24,7 +24,7 @@ use crate::hosts::{client, until};
 use crate::nemesis::Field;
 
 pub(crate) const LEDGER: u32 = 352;
-pub(crate) const REQUIRED: [&str; 11] = [
+pub(crate) const REQUIRED: [&str; 20] = [
     "wallets.split",
     "wallets.limited",
     "wallets.drained",
@@ -36,11 +36,24 @@ pub(crate) const REQUIRED: [&str; 11] = [
     "wallets.settled_while_frozen",
     "wallets.charged_back_while_frozen",
     "wallets.suspended",
+    "wallets.topped_up_while_frozen",
+    "wallets.declined_while_frozen",
+    "wallets.unusable_credit",
+    "wallets.settled_below_hold",
+    "wallets.settled_above_hold",
+    "wallets.settled_after_hold",
+    "wallets.shortfall",
+    "wallets.shared",
+    "wallets.share_refunded_in_part",
 ];
 const CALLERS: u64 = 64;
 const SUSPENSE: &str = "wallets:suspense";
 const INCOME: &str = "wallets:income";
-const HOUSE: &str = "wallets:house";
+const HOUSE: &str = "wallets:house:main";
+const HOUSE_PREFIX: &str = "wallets:house:";
+const PROVIDER: &str = "wallets:provider";
+/// It is never opened.
+const MISSING: &str = "wallets:missing";
 const SPENDER: &str = "agent";
 
 #[derive(Debug)]
@@ -67,7 +80,7 @@ impl Wallets {
         })
         .await?;
         let (billing, field) = (client.billing(), Arc::clone(field));
-        for name in [HOUSE, SUSPENSE, INCOME] {
+        for name in [HOUSE, PROVIDER, SUSPENSE, INCOME] {
             open(&billing, name, None).await?;
         }
         let task = tokio::spawn(async move {
@@ -188,12 +201,14 @@ async fn round(billing: &Billing, wallet: String, random: &mut StdRng) -> anyhow
         WalletChange::grant(
             key("lasting"),
             &wallet,
-            CreditGrant::new(HOUSE, money(opening.grants[1].free)?),
+            CreditGrant::new(HOUSE, money(opening.grants[1].free)?)
+                .payees([SUSPENSE, HOUSE_PREFIX]),
         ),
         WalletChange::grant(
             key("expiring"),
             &wallet,
             CreditGrant::new(HOUSE, money(opening.grants[0].free)?)
+                .payee(HOUSE)
                 .expires_in_s(1)
                 .remainder_to(INCOME),
         ),
