@@ -1,6 +1,6 @@
 //! API keys: whose rights they give, forwarding and revocation.
 
-use farthing_proto::access::{Grant, Member, NAMESPACE, Role, Verb};
+use farthing_proto::access::{Grant, Member, NAMESPACE, Role, Verb, key_space_of};
 use farthing_proto::api_key::{self, StoredKey};
 use farthing_proto::packed::transfers_section;
 use tokio_stream::wrappers::ReceiverStream;
@@ -23,13 +23,40 @@ pub(super) fn record_name(key: &str) -> String {
 
 /// Gives `client/NAME` a role with this grant, and returns a new key for it.
 pub(super) async fn issue(admin: &Client, name: &str, grant: Grant) -> String {
+    issue_in(admin, name, grant, None).await
+}
+
+/// A new client with this grant and its default key space.
+pub(super) async fn enrol(admin: &Client, name: &str, grant: Grant) -> Client {
+    let key_space = key_space_of(std::slice::from_ref(&grant));
+    admin.with_api_key(&issue_in(admin, name, grant, key_space).await)
+}
+
+/// The role that the security guide gives a tenant.
+pub(super) fn tenant_role(prefix: &str) -> Grant {
+    Grant {
+        open_prepaid: true,
+        request_payouts: true,
+        prefixes: Some(vec![prefix.into()]),
+        payees: Some(vec!["platform:fees".into()]),
+        ..grant(&[Verb::Read, Verb::Transfer, Verb::Follow])
+    }
+}
+
+pub(super) fn member(roles: Vec<String>, key_space: Option<String>) -> Member {
+    let mut member = Member::new(roles, None);
+    member.key_space = key_space;
+    member
+}
+
+async fn issue_in(admin: &Client, name: &str, grant: Grant, key_space: Option<String>) -> String {
     let (principal, unique) = (format!("client/{name}"), fresh_id().to_le_bytes());
     let key = api_key::generate(&std::array::from_fn(|at| unique[at % 16]));
     let records = [
         (Role::key(name).unwrap(), Role::new(vec![grant]).write()),
         (
             principal.clone(),
-            Member::new(vec![name.into()], None).write(),
+            member(vec![name.into()], key_space).write(),
         ),
         (record_name(&key), StoredKey::new(&key, principal).write()),
     ];

@@ -1,7 +1,6 @@
 //! The automatic raise of the feature level, and what the data of lower levels means afterwards.
 
 use farthing_proto::access::{Grant, IdRange, Verb};
-use farthing_proto::v1::lifecycle_client::LifecycleClient;
 use tonic::Code;
 
 use super::api_keys::{grant, issue};
@@ -9,17 +8,11 @@ use super::*;
 use crate::support::{Refusal, eventually, pending, transfer};
 
 async fn change(client: &Client, action: v1::AccountAction) -> Result<String, String> {
-    let request = client.request(v1::AccountStateChange {
-        key: action.as_str_name().into(),
-        account: "wallet".into(),
-        action: action.into(),
-        ..Default::default()
-    });
-    match LifecycleClient::new(client.channel())
-        .change_account_state(request)
+    match client
+        .change_state(action.as_str_name(), "wallet", action)
         .await
     {
-        Ok(reply) => Ok(reply.into_inner().results.remove(0).status),
+        Ok(result) => Ok(result.status),
         Err(status) => Err(status.message().to_owned()),
     }
 }

@@ -5,6 +5,24 @@ macro_rules! service {
     ($client:expr, list_statement) => {
         $client.lifecycle()
     };
+    ($client:expr, refund_transaction) => {
+        $client.lifecycle()
+    };
+    ($client:expr, change_account_state) => {
+        $client.lifecycle()
+    };
+    ($client:expr, find_payments) => {
+        $client.books()
+    };
+    ($client:expr, list_declines) => {
+        $client.books()
+    };
+    ($client:expr, change_wallets) => {
+        $client.wallets()
+    };
+    ($client:expr, get_streams) => {
+        $client.streams()
+    };
     ($client:expr, $method:ident) => {
         $client.billing()
     };
@@ -47,16 +65,21 @@ mod level;
 mod lifecycle;
 #[cfg(feature = "failpoints")]
 mod partial_failures;
+mod payments;
 mod permissions;
 #[cfg(feature = "failpoints")]
 mod reads;
 mod relay;
 mod reports;
 mod risk;
+mod rules;
 #[cfg(feature = "failpoints")]
 mod scenario;
 mod streams;
+mod tenant;
 mod transactions;
+#[cfg(feature = "failpoints")]
+mod upgrade;
 
 use std::collections::BTreeMap;
 
@@ -171,6 +194,55 @@ fn void(hold: &str) -> Leg {
     }
 }
 
+fn settle(hold: &str, cost: &str) -> Leg {
+    Leg {
+        settle: true,
+        ..capture(hold, Some(cost))
+    }
+}
+
+/// Makes a leg name its original by key.
+fn by_key(leg: Leg) -> Leg {
+    Leg {
+        original_key: leg.original_id.clone(),
+        original_id: String::new(),
+        ..leg
+    }
+}
+
+/// Each size is an amount, or a percentage such as `70%`.
+fn shared(leg: Leg, shares: &[(&str, &str)]) -> Leg {
+    let share = |&(account, size): &(&str, &str)| v1::Share {
+        account: account.into(),
+        size: Some(match size.strip_suffix('%') {
+            Some(percent) => v1::share::Size::Percent(percent.into()),
+            None => v1::share::Size::Amount(size.into()),
+        }),
+    };
+    Leg {
+        shares: shares.iter().map(share).collect(),
+        ..leg
+    }
+}
+
+/// A grant that the bank funds.
+fn credit(amount: &str, payee: &str) -> v1::wallet_change::Action {
+    v1::wallet_change::Action::Grant(v1::NewCreditGrant {
+        from_account: "bank".into(),
+        amount: amount.into(),
+        payee: payee.into(),
+        ..Default::default()
+    })
+}
+
+fn lifetime_limit(amount: &str) -> v1::wallet_change::Action {
+    v1::wallet_change::Action::Limit(v1::SpendingLimitChange {
+        period: "lifetime".into(),
+        amount: Some(amount.into()),
+        ..Default::default()
+    })
+}
+
 fn keyed(key: &str, legs: impl Into<Vec<Leg>>) -> Transaction {
     Transaction {
         key: key.into(),
@@ -197,13 +269,16 @@ fn names(views: Vec<v1::AccountView>) -> Vec<String> {
     views.into_iter().map(|it| it.name).collect()
 }
 
+fn cents(amount: &str) -> i64 {
+    let (whole, cents) = amount.split_once('.').unwrap_or((amount, ""));
+    format!("{whole}{cents:0<2}").parse().unwrap()
+}
+
 /// Adds up the balances of each group, as `GROUP=CENTS` in the order of the groups.
 fn totals(rows: &[v1::TotalsRow]) -> String {
     let mut sums = BTreeMap::<&str, i64>::new();
     for row in rows {
-        let (whole, cents) = row.balance.split_once('.').unwrap_or((&row.balance, ""));
-        *sums.entry(&row.group).or_default() +=
-            format!("{whole}{cents:0<2}").parse::<i64>().unwrap();
+        *sums.entry(&row.group).or_default() += cents(&row.balance);
     }
     sums.iter()
         .map(|(group, sum)| format!("{group}={sum}"))
@@ -296,6 +371,66 @@ impl Client {
         let result = self.transact(transaction).await;
         assert_eq!(result.status, "ok", "{result:?}");
         result.transfer_ids
+    }
+
+    async fn change_wallet(
+        &self,
+        key: &str,
+        account: &str,
+        action: v1::wallet_change::Action,
+    ) -> v1::TransactionResult {
+        let changes = vec![v1::WalletChange {
+            key: key.into(),
+            account: account.into(),
+            action: Some(action),
+            ..Default::default()
+        }];
+        let reply = call!(self, change_wallets, ChangeWalletsRequest { changes });
+        reply.unwrap().results.remove(0)
+    }
+
+    async fn change_state(
+        &self,
+        key: &str,
+        account: &str,
+        action: v1::AccountAction,
+    ) -> Result<v1::TransactionResult, tonic::Status> {
+        let (key, account, action) = (key.into(), account.into(), action.into());
+        let reply = call!(
+            self,
+            change_account_state,
+            AccountStateChange {
+                key,
+                account,
+                action
+            }
+        );
+        Ok(reply?.results.remove(0))
+    }
+
+    /// `reference` is an id, or `key:KEY`.
+    async fn find_payments(&self, reference: &str) -> Vec<v1::PaymentView> {
+        let (id, key) = match reference.strip_prefix("key:") {
+            Some(key) => (String::new(), key.to_owned()),
+            None => (reference.to_owned(), String::new()),
+        };
+        let reply = call!(self, find_payments, FindTransactionsRequest { id, key });
+        reply.unwrap().payments
+    }
+
+    async fn get_stream(&self, id: &str) -> v1::StreamView {
+        let references = vec![id.into()];
+        let reply = call!(self, get_streams, GetRequest { references });
+        reply.unwrap().streams.remove(0)
+    }
+
+    /// The balances of these accounts, separated by spaces.
+    async fn balances_of(&self, accounts: &[&str]) -> String {
+        let references = accounts.iter().map(|&name| name.into()).collect();
+        let views = call!(self, get_accounts, GetRequest { references })
+            .unwrap()
+            .accounts;
+        Vec::from_iter(views.into_iter().map(|view| view.balance)).join(" ")
     }
 
     async fn get_account(&self, reference: &str) -> v1::AccountView {

@@ -114,12 +114,18 @@ async fn limits_of_a_role_apply_to_each_leg_and_account() {
     let legs = [
         pay("bank", "own", "9"),
         pay("own", "shop", "1"),
-        hold("own", "shop", "9"),
-        hold("own", "shop", "9"),
+        hold("own", "shop", "1"),
         hold("bank", "own", "1"),
     ];
-    let [received, sent, held, spare, foreign]: [String; 5] =
+    let [received, sent, company, foreign]: [String; 4] =
         admin.book(keyed("setup", legs)).await.try_into().unwrap();
+    let same_accounts = Grant {
+        accounts: Some(vec![IdRange { from: 10, to: 19 }]),
+        ..grant(&TENANT)
+    };
+    let manager = tenant(&admin, "manager", same_accounts).await;
+    let holds = keyed("holds", vec![hold("own", "shop", "9"); 2]);
+    let [held, spare]: [String; 2] = manager.book(holds).await.try_into().unwrap();
     for (leg, expected) in [
         (pay("own", "shop", "5"), "ok"),
         (pay("own", "shop", "5.01"), DENIED),
@@ -131,6 +137,7 @@ async fn limits_of_a_role_apply_to_each_leg_and_account() {
         (refund(&received, Some("5")), "ok"),
         (capture(&foreign, None), DENIED),
         (void(&foreign), DENIED),
+        (void(&company), DENIED),
         (capture(&held, None), DENIED),
         (capture(&held, Some("5")), "ok"),
         (void(&spare), "ok"),

@@ -8,18 +8,23 @@ use super::*;
 
 #[tokio::test]
 async fn reads_of_a_history_written_in_one_run() {
-    write_and_read(false).await;
+    write_and_read(false, 5).await;
 }
 
 #[tokio::test]
 async fn reads_of_a_history_written_across_runs() {
-    write_and_read(true).await;
+    write_and_read(true, 5).await;
 }
 
-async fn write_and_read(flushes: bool) {
+#[tokio::test]
+async fn reads_of_a_history_written_at_level_four() {
+    write_and_read(true, 4).await;
+}
+
+async fn write_and_read(flushes: bool, level: u32) {
     let cluster = start_at_level_one(1);
     let mut client = cluster.leader_client().await;
-    let scenario = Box::pin(scenario::write(&client, flushes)).await;
+    let scenario = Box::pin(scenario::write(&client, flushes, level)).await;
     for stage in ["written", "restarted", "flushed", "restarted"] {
         println!("stage: {stage}");
         if stage == "flushed" {
@@ -183,8 +188,19 @@ async fn lists(client: &Client, scenario: &Scenario, paging: (u32, bool)) {
     let pro = ("plan", "pro");
     for (account, metadata, original, expected) in [
         ("users:1", vec![], "", [&orders[..3], &refunds[..]].concat()),
-        ("", vec![pro], "", orders.clone()),
-        ("", vec![pro, ("order", "1")], "", orders[..3].to_vec()),
+        // A refund inherits the metadata of its payment.
+        (
+            "",
+            vec![pro],
+            "",
+            [&orders[..3], &refunds[..1], &orders[3..], &refunds[1..]].concat(),
+        ),
+        (
+            "",
+            vec![pro, ("order", "1")],
+            "",
+            [&orders[..3], &refunds[..]].concat(),
+        ),
         ("bank", vec![pro], "", orders[1..2].to_vec()),
         ("", vec![], orders[0].as_str(), refunds.clone()),
         ("", vec![("tier", "gold")], "", vec![]),

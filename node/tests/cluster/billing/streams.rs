@@ -1,7 +1,6 @@
 //! Permissions, keys and input checks of payment streams.
 
 use farthing_proto::access::{Grant, IdRange, Verb};
-use farthing_proto::v1::streams_client::StreamsClient;
 use farthing_proto::v1::{StreamAction as Action, StreamChange, StreamResult};
 
 use super::api_keys::{grant, issue};
@@ -11,7 +10,7 @@ use crate::support::fresh_id;
 const DENIED: &str = "PERMISSION_DENIED";
 const INVALID: &str = "INVALID_FIELD";
 /// One cent in 31 years.
-const SLOW: &str = "0.00000000001";
+pub(super) const SLOW: &str = "0.00000000001";
 
 pub(super) fn change(action: Action, id: &str) -> StreamChange {
     let only = |actions: &[Action], text: &str| {
@@ -40,7 +39,8 @@ pub(super) async fn send(client: &Client, change: StreamChange) -> StreamResult 
     let request = client.request(v1::ChangeStreamsRequest {
         changes: vec![change],
     });
-    StreamsClient::new(client.channel())
+    client
+        .streams()
         .change_streams(request)
         .await
         .unwrap()
@@ -49,7 +49,7 @@ pub(super) async fn send(client: &Client, change: StreamChange) -> StreamResult 
         .remove(0)
 }
 
-async fn attempt(client: &Client, change: StreamChange) -> String {
+pub(super) async fn attempt(client: &Client, change: StreamChange) -> String {
     let result = send(client, change).await;
     outcome(result.status, result.refusal)
 }
@@ -59,12 +59,7 @@ async fn each_party_may_make_only_its_own_changes() {
     use Action::{Close, Open, Pause, Resume, SetRate, Settle, TopUp};
     let all = [Open, TopUp, SetRate, Pause, Resume, Settle, Close];
     let (_cluster, admin) = start(1).await;
-    for (name, account, amount_max, allowed) in [
-        ("payer", 1, None, all.to_vec()),
-        ("clerk", 1, Some(500), vec![Pause, Settle, Close]),
-        ("payee", 2, None, vec![Settle, Close]),
-        ("stranger", 3, None, vec![]),
-    ] {
+    let connect = async |name, account, amount_max| {
         let limits = Grant {
             accounts: Some(vec![IdRange {
                 from: account,
@@ -73,8 +68,18 @@ async fn each_party_may_make_only_its_own_changes() {
             amount_max,
             ..grant(&[Verb::Read, Verb::Transfer])
         };
-        let client = admin.with_api_key(&issue(&admin, name, limits).await);
-        let id = send(&admin, change(Open, "")).await.stream_id;
+        admin.with_api_key(&issue(&admin, name, limits).await)
+    };
+    let payer = connect("payer", 1, None).await;
+    for (name, account, amount_max, opener, allowed) in [
+        ("payer", 1, None, &payer, all.to_vec()),
+        ("customer", 1, None, &admin, vec![Open, TopUp, Settle]),
+        ("clerk", 1, Some(500), &payer, vec![Pause, Settle, Close]),
+        ("payee", 2, None, &admin, vec![Settle, Close]),
+        ("stranger", 3, None, &payer, vec![]),
+    ] {
+        let client = connect(name, account, amount_max).await;
+        let id = send(opener, change(Open, "")).await.stream_id;
         for action in all {
             let expected = if allowed.contains(&action) {
                 "ok"
@@ -87,19 +92,12 @@ async fn each_party_may_make_only_its_own_changes() {
                 "{name}: {action:?}"
             );
         }
-        let request = client.request(v1::GetRequest {
-            references: vec![id],
-            consistency: None,
-        });
-        let page = StreamsClient::new(client.channel())
-            .get_streams(request)
-            .await
-            .unwrap()
-            .into_inner();
-        assert_eq!(
-            page.streams[0].state,
-            if allowed.is_empty() { "" } else { "closed" }
-        );
+        let state = match allowed.last() {
+            None => "",
+            Some(Close) => "closed",
+            Some(_) => "running",
+        };
+        assert_eq!(client.get_stream(&id).await.state, state, "{name}");
     }
     admin.assert_verified().await;
 }
@@ -139,7 +137,7 @@ async fn a_key_keeps_its_first_result_and_invalid_input_does_not_use_it() {
     );
     assert_eq!(
         admin.attempt(refund(&first.transfer_ids[0], None)).await,
-        "debit_account_already_closed"
+        INVALID
     );
     assert_eq!(admin.get_account(&first.stream_id).await.balance, "9.25");
 
@@ -147,12 +145,9 @@ async fn a_key_keeps_its_first_result_and_invalid_input_does_not_use_it() {
         payee: "later".into(),
         ..change(Action::Open, "")
     };
-    assert_eq!(
-        attempt(&admin, early.clone()).await,
-        "credit_account_not_found"
-    );
+    assert_eq!(attempt(&admin, early.clone()).await, INVALID);
     assert_eq!(admin.open(named("later")).await, "ok");
-    assert_eq!(attempt(&admin, early).await, "credit_account_not_found");
+    assert_eq!(attempt(&admin, early).await, "ok");
     assert_eq!(
         attempt(&admin, change(Action::Close, &uuid(1))).await,
         "stream_not_found"

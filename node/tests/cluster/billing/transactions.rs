@@ -78,8 +78,6 @@ async fn a_decline_undoes_all_legs_and_outlasts_its_cause() {
     let mut declined = Vec::new();
     for (status, leg) in [
         ("exceeds_credits", pay("wallet", "shop", "1")),
-        ("debit_account_not_found", pay("later", "shop", "1.50")),
-        ("credit_account_not_found", pay("bank", "later", "1.50")),
         ("original_not_found", refund(&uuid(77), Some("0.50"))),
         (
             "pending_transfer_not_found",
@@ -94,7 +92,6 @@ async fn a_decline_undoes_all_legs_and_outlasts_its_cause() {
         );
         declined.push((transaction, result));
     }
-    assert_eq!(client.open(named("later")).await, "ok");
     client
         .create_transfers(&[v1::Transfer {
             id: uuid(77),
@@ -112,6 +109,53 @@ async fn a_decline_undoes_all_legs_and_outlasts_its_cause() {
         );
     }
     assert_eq!(client.balances(2).await, [0; 4]);
+    client.assert_verified().await;
+}
+
+#[tokio::test]
+async fn a_missing_or_closed_account_leaves_the_key_unused() {
+    let (_cluster, client) = start(1).await;
+    assert_eq!(client.open(named("closed")).await, "ok");
+    let closed = client
+        .change_state("close", "closed", v1::AccountAction::Close)
+        .await;
+    assert_eq!(closed.unwrap().status, "ok");
+    let transactions = [
+        ("debit_account_not_found", pay("later", "shop", "1")),
+        ("credit_account_not_found", pay("bank", "later", "1")),
+        ("debit_account_already_closed", pay("closed", "shop", "1")),
+        ("credit_account_already_closed", pay("bank", "closed", "1")),
+    ]
+    .map(|(status, leg)| keyed(status, [pay("bank", "shop", "1"), leg]));
+    for transaction in &transactions {
+        let result = client.transact(transaction.clone()).await;
+        let message = result.refusal.clone().unwrap_or_default().message;
+        assert!(
+            message.contains(&transaction.key) && message.contains("legs[1]"),
+            "{result:?}"
+        );
+        assert_eq!(outcome(result.status, result.refusal), "INVALID_FIELD");
+    }
+    let early = client
+        .change_wallet("grant", "prepaid", credit("1", "shop"))
+        .await;
+    assert_eq!(outcome(early.status, early.refusal), "INVALID_FIELD");
+    assert_eq!(client.balances(2).await, [0; 4]);
+
+    for account in [named("later"), wallet("prepaid", "0")] {
+        assert_eq!(client.open(account).await, "ok");
+    }
+    let reopened = client
+        .change_state("reopen", "closed", v1::AccountAction::Reopen)
+        .await;
+    assert_eq!(reopened.unwrap().status, "ok");
+    for transaction in transactions {
+        client.book(transaction).await;
+    }
+    client
+        .change_wallet("grant", "prepaid", credit("1", "shop"))
+        .await;
+    assert_eq!(client.balances_of(&["shop", "prepaid"]).await, "6 1");
     client.assert_verified().await;
 }
 
@@ -135,11 +179,13 @@ async fn only_money_that_moved_can_be_refunded() {
         ("exceeds_refundable", Some(1))
     );
     for (leg, expected) in [
-        (refund(&holds[0], None), "not_refundable"),
+        (refund(&holds[1], None), "not_refundable"),
         (refund(&ends[1], None), "not_refundable"),
         (capture(&holds[0], None), "pending_transfer_already_posted"),
         (refund(&ends[0], Some("6.01")), "exceeds_refundable"),
-        (refund(&ends[0], Some("5")), "ok"),
+        (refund(&ends[0], Some("3")), "ok"),
+        (refund(&holds[0], Some("3.01")), "exceeds_refundable"),
+        (refund(&holds[0], Some("2")), "ok"),
         (refund(&ends[0], None), "ok"),
         (refund(&ends[0], None), "exceeds_refundable"),
         (refund(&ends[0], Some("0.01")), "exceeds_refundable"),

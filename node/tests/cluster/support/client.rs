@@ -8,14 +8,18 @@ use farthing_proto::limits::MESSAGE_BYTES_MAX;
 use farthing_proto::packed::{LookedUp, accounts_section, read_lookup, read_results, write_ids};
 use farthing_proto::v1::admin_client::AdminClient;
 use farthing_proto::v1::billing_client::BillingClient;
+use farthing_proto::v1::books_client::BooksClient;
 use farthing_proto::v1::consistency::Level;
 use farthing_proto::v1::events_client::EventsClient;
+use farthing_proto::v1::imports_client::ImportsClient;
 use farthing_proto::v1::ledgers_client::LedgersClient;
 use farthing_proto::v1::lifecycle_client::LifecycleClient;
 use farthing_proto::v1::packed_client::PackedClient;
 use farthing_proto::v1::queries_client::QueriesClient;
 use farthing_proto::v1::records_client::RecordsClient;
+use farthing_proto::v1::streams_client::StreamsClient;
 use farthing_proto::v1::transfers_client::TransfersClient;
+use farthing_proto::v1::wallets_client::WalletsClient;
 use farthing_proto::v1::{self, Consistency, LookupKind};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
@@ -150,13 +154,17 @@ impl Client {
     services! {
         admin: AdminClient;
         billing: BillingClient;
+        books: BooksClient;
         events: EventsClient;
+        imports: ImportsClient;
         ledgers: LedgersClient;
         lifecycle: LifecycleClient;
         packed: PackedClient;
         queries: QueriesClient;
         records: RecordsClient;
+        streams: StreamsClient;
         transfers: TransfersClient;
+        wallets: WalletsClient;
     }
 
     creations! {
