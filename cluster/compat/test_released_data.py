@@ -90,7 +90,8 @@ def test_the_leader_raises_the_feature_level_once(today: Binaries) -> None:
             sequence = today.run("backup create probe-" + os.urandom(4).hex())[0]["sequence"]
             events = today.run(f"events tail --until {sequence}")
             settings = [event["setting"] for event in events if "setting" in event]
-            assert [it["value"] for it in settings if it["number"] == 1].count(5) == 1
+            # Only an operator raises it to 5, because that rules out a rollback.
+            assert [it["value"] for it in settings if it["number"] == 1 and it["value"] >= 4] == [4]
 
 
 def test_backup_restores_to_the_same_answers(today):

@@ -74,7 +74,7 @@ def test_a_refund_leads_to_the_whole_order(page, tmp_path):
     ]
     follow(page, "pro")
     assert cells(page, "#accounts") == [["users:42", "34.00 USD", "22.00 USD", ""]]
-    expect(page.locator("#transactions tbody")).to_have_count(5)
+    expect(page.locator("#transactions tbody")).to_have_count(6)
     shown(page, "console-search", tmp_path)
 
 

@@ -195,7 +195,7 @@ def test_support_finds_transactions_and_payouts(team, sign_in):
     expect(page.locator("#searched")).to_contain_text("the keys of every client")
     assert (figure(page, "Status"), figure(page, "Sent by")) == ("Booked", "client/admin")
     find(page, "order=7")
-    expect(page.locator("#transactions tbody")).to_have_count(2)
+    expect(page.locator("#transactions tbody")).to_have_count(3)
     find(page, team.sale)
     follow(page, "5.00 EUR")
     assert figure(page, "Spender") == "robot" and figure(page, "Grant").startswith("5.00 EUR of ")
@@ -258,7 +258,7 @@ def test_a_reader_is_told_what_the_role_lacks(team, sign_in):
     find(page, "top-up")
     expect(page.locator("#searched")).to_contain_text("only the keys of client/reader")
     find(page, "order=7")
-    expect(page.locator("#transactions tbody")).to_have_count(2)
+    expect(page.locator("#transactions tbody")).to_have_count(3)
     page.goto(f"transactions/{team.sale}")
     assert cells(page, "#legs")[0][:3] == ["5.00 EUR", "acme:users:anna", "acme:revenue"]
     assert "order-7" not in page.content()
