@@ -17,7 +17,6 @@ const FEES: &str = "platform:fees";
 /// The tenant's accounts. The last is not a wallet.
 const OWN: [&str; 3] = ["acme:main", "acme:spare", "acme:team"];
 const FOREIGN: [&str; 3] = [FEES, "bank", "beta:main"];
-const STEPS: u32 = 400;
 
 fn dollars(cents: i64) -> String {
     format!("{}.{:02}", cents / 100, cents % 100)
@@ -173,7 +172,7 @@ impl World {
     }
 
     async fn run(&mut self) {
-        for step in 0..STEPS {
+        for step in 0..farthing_testkit::sized(150, 700) {
             match self.random.below(10) {
                 _ if step % 50 == 49 => self.grant_credit().await,
                 0 => self.start_call().await,
