@@ -155,7 +155,10 @@ class Pair:
     def period(self, turn, holds, charges):
         """Calls, and follow-ups of earlier ones. Returns the keys of the open holds and of the new charges."""
         chance = self.chance
-        grants = [GrantCredit(f"grant/{turn}/{name}", name, "0.03", from_account="promotions") for name in WALLETS[:3]]
+        grants = [
+            GrantCredit(f"grant/{turn}/{name}", name, "0.03", from_account="promotions", payee="revenue")
+            for name in WALLETS[:3]
+        ]
         assert all(self.both(lambda client: client.change_wallets(grants)))
         opened = {f"hold/{turn}/{number}": chance.choice(WALLETS) for number in range(30)}
         notes = {"description": "call", "metadata": {"model": chance.choice("ab")}}
@@ -218,9 +221,10 @@ def test_a_pruning_cluster_agrees_with_its_twin(sites, tmp_path):
         deposits = [Transaction(name, [Leg.transfer("bank", name, "9")]) for name in prepaid]
         deposit_ids = [result.transfer_ids[0] for result in live.create_transactions(deposits)]
         assert live.change_account_state("freeze", "frozen", "freeze")
-        grant = live.change_wallet(GrantCredit("old grant", WALLETS[4], "5", from_account="promotions")).transfer_ids[0]
+        old_grant = GrantCredit("old grant", WALLETS[4], "5", from_account="promotions", payee="revenue")
+        grant = live.change_wallet(old_grant).transfer_ids[0]
         sold = live.change_wallet(
-            GrantCredit("sold", "idle", "5", from_account="bank", remainder_to="revenue")
+            GrantCredit("sold", "idle", "5", from_account="bank", remainder_to="revenue", payee="provider")
         ).transfer_ids[0]
         assert live.transact("old hold", Leg.hold(WALLETS[0], "revenue", "1"), description="deposit for a room")
         stream = live.change_stream(

@@ -56,7 +56,10 @@ def test_verify_continues_across_holds_credit_and_refunds(site):
         assert all(client.open_accounts(NewAccount(name, 978, overdraft_limit="0") for name in wallets))
         assert all(client.create_transactions(Transaction(name, [Leg.transfer("bank", name, "9")]) for name in wallets))
         for turn in range(5):
-            grants = [GrantCredit(f"{turn}/{name}", name, "0.03", from_account="promotions") for name in wallets[:4]]
+            grants = [
+                GrantCredit(f"{turn}/{name}", name, "0.03", from_account="promotions", payee="revenue")
+                for name in wallets[:4]
+            ]
             assert all(client.change_wallets(grants))
             chance.shuffle(holds)
             legs = [Leg.refund(charge, "0.001") for charge in charges[::3]]

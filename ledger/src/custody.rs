@@ -7,6 +7,8 @@ use crate::{AccountId, RecordFlags, RecordItem, RecordKey, Transfer, TransferFla
 pub const FEATURE_LEVEL: u16 = 3;
 /// The code of the account that both holds of a payout use.
 pub const TRANSIT_CODE: u16 = 60_001;
+/// The transfer code of moves between our own bank accounts, and of their funding.
+pub const MOVE_CODE: u16 = 60_010;
 /// The code of our account at a rail.
 pub const RAIL_CODE: u16 = 60_003;
 /// The code of what we owe a rail beyond that.

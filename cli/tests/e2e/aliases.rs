@@ -27,7 +27,7 @@ fn the_help_lists_every_command_once() {
         .collect();
     assert_eq!(
         first.join(" "),
-        "ledger account wallet transaction hold payout report explain"
+        "ledger account wallet transaction hold payment payout report explain"
     );
     for command in cli::command().get_subcommands() {
         let row = format!("\n  {} ", command.get_name());

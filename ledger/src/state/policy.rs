@@ -8,7 +8,7 @@ use super::wallet::sales::Reclaim;
 use super::{Overlay, View};
 use crate::billing::wallet::{Exceeded, SERVICE_CODES_FROM};
 use crate::billing::{Credit, PAYMENTS_FEATURE_LEVEL, STREAM_CODE};
-use crate::custody::{TRANSIT_CODE, owner};
+use crate::custody::{MOVE_CODE, TRANSIT_CODE, owner};
 use crate::status::CreateTransferStatus as Status;
 use crate::{Account, AccountFlags, AccountId, Transfer, TransferId};
 
@@ -99,7 +99,8 @@ impl Funds {
         item: &Transfer,
         [debit, credit]: [usize; 2],
     ) -> Self {
-        let pays_out = overlay.account(credit).code == TRANSIT_CODE;
+        // A treasury move debits the asset account that receives the money.
+        let pays_out = overlay.account(credit).code == TRANSIT_CODE && item.code != MOVE_CODE;
         if !pays_out && overlay.funded_only.is_empty() {
             return self;
         }

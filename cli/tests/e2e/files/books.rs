@@ -108,7 +108,7 @@ fn another_identity_gets_no_agreement_from_keys_that_it_cannot_read() {
     for command in [
         "cert client auditor",
         "role set auditor read",
-        "role assign client/auditor auditor",
+        "role assign client/auditor auditor --key-space audit",
     ] {
         books.cluster.ok(command.split(' '));
     }

@@ -9,7 +9,8 @@ use farthing_ledger::billing::wallet::{
 };
 use farthing_ledger::billing::{CLOSE_CODE, CLOSURE_ACCOUNT_CODE, FREEZE_CODE, STREAM_CODE};
 use farthing_ledger::custody::{
-    ADJUSTMENT_CODE, INCURRED_ADJUSTMENT_CODE, OWED_CODE, RAIL_CODE, TRANSIT_CODE, payout_key,
+    ADJUSTMENT_CODE, INCURRED_ADJUSTMENT_CODE, MOVE_CODE, OWED_CODE, RAIL_CODE, TRANSIT_CODE,
+    payout_key,
 };
 use farthing_ledger::{AccountId, RecordKey, Transfer, TransferFlags};
 use farthing_proto::services::{self, DEPOSIT_CODE, PAYOUT_ACCOUNT_CODES};
@@ -19,7 +20,6 @@ use sha2::{Digest as _, Sha256};
 use crate::storage::{Error, Reader};
 
 const FEES_CODE: u16 = 60_002;
-const MOVE_CODE: u16 = 60_010;
 
 /// The key that payout workers give a record of the cash book.
 pub(super) fn cash_book_key(text: &str) -> Option<RecordKey> {

@@ -17,8 +17,7 @@ use crate::files::Error;
 use crate::files::store::FileStore;
 use crate::payee::{self, Details};
 
-/// The transfer code of moves and of funding.
-pub(crate) const MOVE_CODE: u16 = 60_010;
+pub(crate) use farthing_ledger::custody::MOVE_CODE;
 /// Precedes a move's reference in its remittance text.
 const LABEL: &str = "MOVE";
 const REFERENCE_LENGTH: usize = 15;
