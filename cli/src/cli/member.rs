@@ -1,7 +1,7 @@
 //! Assigns roles to a client. Its key space is fixed by its first assignment.
 
 use farthing_client::Client;
-use farthing_client::access::{Grant, Member, key_space_of};
+use farthing_client::access::{COMPANY, Grant, Member, key_space_of};
 
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -24,6 +24,13 @@ pub(super) async fn assign(
                 if member.key_space.is_some() && member.key_space != stored.key_space {
                     return Err(fixed_key_space(holder, stored.key_space.as_deref()));
                 }
+                if let (None, Some(kept), Some(fitting)) =
+                    (&member.key_space, &stored.key_space, key_space_of(grants))
+                    && member.roles != stored.roles
+                    && ![kept.as_str(), COMPANY].contains(&fitting.as_str())
+                {
+                    return Err(foreign_key_space(holder, kept));
+                }
                 member.key_space = stored.key_space;
             }
         }
@@ -39,6 +46,19 @@ pub(super) async fn assign(
         }
     }
     write(client, holder, Some(&member.write())).await
+}
+
+fn foreign_key_space(holder: &str, kept: &str) -> Failure {
+    Failure::new(
+        Code::Usage,
+        format!("these roles do not match the key space of {holder}"),
+    )
+    .because(format!(
+        "it would keep the key space {kept}, and so share the keys and control the holds of the clients in it"
+    ))
+    .advise(format!(
+        "assign the roles to a new client; or, if it belongs with those clients, add --key-space {kept:?}"
+    ))
 }
 
 fn fixed_key_space(holder: &str, stored: Option<&str>) -> Failure {

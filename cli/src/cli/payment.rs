@@ -96,23 +96,33 @@ impl Target {
             .await
     }
 
-    /// Nodes resolve only the keys of the caller's key space, so a refund names any other payment by its id.
+    /// A refund names the payment itself. Nodes would take a share's id for that share, and resolve only the keys of the caller's key space.
     async fn name_in(&self, client: &Client, leg: &mut wire::Leg) -> Result<(), Failure> {
-        if let Original::Key(key) = &self.payment {
-            let found = self.search(client, key).await;
-            let is_hidden = match &found {
-                Ok(found) => found.payments.is_empty(),
-                Err(error) => error.reason() == Some(Reason::PermissionDenied),
-            };
-            // A client can refund its own payment without the permission to read it.
-            if !is_hidden || self.client.is_some() {
-                leg.original_id = only(key, found.map_err(failure)?)?.id;
-                return Ok(());
+        let found = match &self.payment {
+            Original::Id(id) => client.billing().payment(&uuid(*id)).await,
+            Original::Key(key) => match self.search(client, key).await {
+                Ok(found) if found.payments.is_empty() && self.client.is_none() => Ok(None),
+                Ok(found) => Ok(Some(only(key, found)?)),
+                Err(error) => Err(error),
+            },
+        };
+        match found {
+            Ok(Some(payment)) => leg.original_id = payment.id,
+            Err(error) if self.client.is_some() || !is_hidden(&error) => {
+                return Err(failure(error));
             }
+            Ok(None) | Err(_) => self.payment.add_to(leg),
         }
-        self.payment.add_to(leg);
         Ok(())
     }
+}
+
+/// A client can refund its own payment without the permission to read it, and repeat the refund of an archived one.
+fn is_hidden(error: &Error) -> bool {
+    matches!(
+        error.reason(),
+        Some(Reason::PermissionDenied | Reason::Archived)
+    )
 }
 
 fn only(key: &str, mut found: FoundPayments) -> Result<PaymentView, Failure> {

@@ -298,6 +298,7 @@ impl Transfers {
             let kind = match kind {
                 Some((_, kind)) => kind,
                 None if details.refund_of.is_some() => "refund",
+                None if view.kind == "capture" => "capture",
                 None if view.share_of.is_some() => "share",
                 None => "transfer",
             };

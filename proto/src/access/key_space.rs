@@ -15,6 +15,16 @@ pub const KEY_SPACE_BYTES_MAX: usize = 128;
 /// accounts. `None` if they concern no account, so that the client's keys are its own.
 #[must_use]
 pub fn key_space_of(grants: &[Grant]) -> Option<String> {
+    // Whoever can look up every client's payments is the company's staff.
+    let is_staff = |grant: &Grant| {
+        grant.support
+            && grant.ledgers.is_none()
+            && grant.prefixes.is_none()
+            && grant.accounts.is_none()
+    };
+    if grants.iter().any(is_staff) {
+        return Some(COMPANY.to_owned());
+    }
     let concerns_accounts = |grant: &&Grant| {
         Grant::ACCOUNT_VERBS.iter().any(|verb| grant.gives(*verb)) || grant.moves_money()
     };
@@ -69,6 +79,12 @@ mod tests {
         assert_eq!(key_space_of(&[grant(Verb::Operate, &[])]), None);
         let tenant = [grant(Verb::Read, &[]), grant(Verb::Transfer, &["b:", "a:"])];
         assert_eq!(space(&tenant), "prefix=a: prefix=b:");
+        let support = |prefixes| Grant {
+            support: true,
+            ..grant(Verb::Read, prefixes)
+        };
+        assert_eq!(space(&[support(&[]), tenant[1].clone()]), COMPANY);
+        assert_eq!(space(&[support(&["a:"])]), "prefix=a:");
         let [one, other] =
             ["a", "b"].map(|name| space(&[grant(Verb::Transfer, &[&name.repeat(200)])]));
         assert!(one != other && one.len() <= KEY_SPACE_BYTES_MAX);

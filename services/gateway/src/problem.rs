@@ -134,6 +134,11 @@ impl Problem {
         Self::new(StatusCode::GONE, &self.code, detail)
     }
 
+    /// Whether a read was denied, or needs archived history.
+    pub(crate) fn is_hidden(&self) -> bool {
+        self.status == StatusCode::FORBIDDEN || self.status == StatusCode::GONE
+    }
+
     pub(crate) fn declined(code: &str) -> Self {
         let status = if matches!(
             code,

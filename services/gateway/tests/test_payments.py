@@ -47,6 +47,50 @@ def test_any_id_or_key_finds_and_refunds_a_payment(api: Api, books: Books, provi
         api.get(f"payments/{unknown}", 404)
 
 
+def test_the_id_of_a_share_or_refund_names_the_whole_payment(
+    cluster: Cluster, api: Api, books: Books, provider: str
+) -> None:
+    paid = api.post("transfers", books.charge("10", shares=[{"account": provider, "percent": "70"}]))
+    share, key = paid["transfer_ids"][1], unique()
+    expected = [("0.70", True), ("1.00", False)]
+    assert moved(api.post(f"payments/{share}/refund", {"amount": "1"}, key=key)) == expected
+    assert moved(api.post(f"payments/key:{key}/refund", {"amount": "1"})) == expected
+    cluster.run("payment", "refund", share, "--amount=1")
+    assert api.get(f"payments/{share}")["refunded"] == "3.00"
+
+
+def test_the_guides_refund_role_shares_keys_and_pays_nothing_else(
+    cluster: Cluster, api: Api, books: Books, provider: str
+) -> None:
+    name, ticket = unique(), unique()
+    grants = ["read,support", f"transfer prefix={books.shop}", f"transfer prefix={provider} payees={books.shop}"]
+    cluster.run("role", "set", name, *grants)
+    cluster.run("role", "assign", f"client/{name}", name)
+    staff = Api(api.url, cluster.run("api-key", "create", f"client/{name}"))
+    paid = api.post("transfers", books.charge("10", shares=[{"account": provider, "percent": "70"}]))["id"]
+    staff.post(f"payments/{paid}/refund", {"amount": "1"}, key=ticket)
+    cluster.run("payment", "refund", paid, "--amount=1", "--key", ticket)
+    assert api.get(f"payments/{paid}")["refunded"] == "1.00"
+    for payee in (books.wallet, provider):
+        staff.post("transfers", {"debit_account": books.shop, "credit_account": payee, "amount": "1"}, 403)
+
+
+def test_a_company_client_does_not_become_a_tenant_unnoticed(cluster: Cluster) -> None:
+    client, wide, narrow = f"client/{unique()}", unique(), unique()
+    cluster.run("role", "set", wide, "read")
+    cluster.run("role", "set", narrow, "read,transfer prefix=acme:")
+    cluster.run("role", "assign", client, wide)
+    assert "would keep the key space company" in cluster.run("role", "assign", client, narrow, status=2)
+    cluster.run("role", "assign", client, narrow, "--key-space=company")
+    cluster.run("role", "assign", client, narrow)
+
+
+def test_a_stream_is_no_payment(api: Api, books: Books) -> None:
+    key = unique()
+    api.post("streams", {"payer": books.wallet, "payee": books.shop, "amount": "3", "rate": "0.001"}, key=key)
+    api.get(f"payments/key:{key}", 404)
+
+
 def test_every_form_of_a_charge_takes_shares(api: Api, books: Books, provider: str) -> None:
     shares = {"shares": [{"account": provider, "amount": "0.25"}, {"account": books.bank, "percent": "12.5"}]}
     holds = [api.post("holds", books.charge("2"))["id"] for _ in range(3)]

@@ -34,8 +34,8 @@ impl Policy {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Shortfall {
-    /// If funds or limits do not cover it: decline, collect what there is, or record debt (for a settlement or refund) [default: collect for a settlement,
-    /// otherwise decline].
+    /// If funds or limits do not cover it: decline, collect what there is, or record debt (for a settlement or refund). A settlement never declines: it
+    /// collects, unless this is debt [default: decline].
     #[arg(long, value_name = "POLICY")]
     on_shortfall: Option<Policy>,
     /// It has already happened: book it in full despite limits, freezes and closures, as debt if necessary. Needs `record_debt`.

@@ -290,7 +290,7 @@ impl Draft {
         let Some(first) = payment.first().map(|original| original.row.transfer) else {
             return Ok(Err(BillingStatus::OriginalNotFound.code()));
         };
-        if originals::moved_bank_money(views, &first)? {
+        if originals::moved_bank_money(views, &first)? || originals::is_streamed(views, &first)? {
             return Ok(Err(BillingStatus::NotRefundable.code()));
         }
         let amount = fields::amount(sent, Some(views.scale(first.ledger)?))?;

@@ -2,7 +2,7 @@
 //!
 //! An unknown key is refused and not declined. Its transaction may still be in flight, and a decline would use up the follow-up's key.
 
-use farthing_ledger::billing::{LegKind, TransactionDetails};
+use farthing_ledger::billing::{LegKind, STREAM_CODE, TransactionDetails};
 use farthing_ledger::custody::TRANSIT_CODE;
 use farthing_ledger::{Record, Transfer, TransferFlags, TransferId, TransferRow};
 use farthing_proto::services::{DEPOSIT_CODE, PAYOUT_ACCOUNT_CODES};
@@ -216,6 +216,16 @@ pub(super) fn spread(
         rest = rest.map(|rest| rest - amount);
     }
     Ok(parts)
+}
+
+/// Whether this transfer pays into or out of a stream's escrow. Such money comes back only when the stream closes.
+pub(super) fn is_streamed(views: &Views<'_>, transfer: &Transfer) -> Result<bool, Error> {
+    if transfer.code != STREAM_CODE {
+        return Ok(false);
+    }
+    let ids = [transfer.debit_account_id, transfer.credit_account_id];
+    let mut accounts = views.reader.accounts(&ids)?.into_iter().flatten();
+    Ok(accounts.any(|account| account.code == STREAM_CODE))
 }
 
 /// Whether this transfer is part of a payout. It mirrors a movement at a bank, which a refund would not undo.

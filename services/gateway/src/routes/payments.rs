@@ -15,7 +15,7 @@ use crate::original::Original;
 use crate::output::Created;
 use crate::problem::Problem;
 use crate::quoted_keys::unquoted;
-use crate::scalars::{Amount, Description, Index, Key, Metadata, Text};
+use crate::scalars::{Amount, Description, Id, Index, Key, Metadata, Text};
 use crate::sessions::Session;
 
 #[derive(Deserialize, JsonSchema)]
@@ -64,28 +64,42 @@ async fn by_key(
     Ok(found.payments.pop())
 }
 
+async fn find(
+    session: &Session,
+    original: &Original,
+    client: Option<&str>,
+) -> Result<Option<PaymentView>, Problem> {
+    match (&original.key, &original.id, client) {
+        (Some(key), _, client) => by_key(session, &key.0, client).await,
+        (None, Some(id), None) => Ok(session.billing.payment(&id.0).await?),
+        _ => Err(Problem::invalid("client: only a key has a client")),
+    }
+}
+
 pub(super) async fn get_payment(
     session: Arc<Session>,
     (original, Query(search)): (Original, Query<PaymentSearch>),
 ) -> Result<Json<Payment>, Problem> {
     let client = search.client.map(|client| client.0);
-    let found = match (original.key, client) {
-        (Some(key), client) => by_key(&session, &key.0, client.as_deref()).await?,
-        (None, Some(_)) => return Err(Problem::invalid("client: only a key has a client")),
-        (None, None) => {
-            let id = original.id.unwrap_or_default();
-            session.billing.payment(&id.0).await?
-        }
-    };
-    found
+    find(&session, &original, client.as_deref())
+        .await?
         .map(|view| Json(view.into()))
         .ok_or_else(|| Problem::not_found("payment"))
 }
 
 pub(super) async fn refund_payment(
     session: Arc<Session>,
-    (original, key, Json(new)): (Original, Key, Json<NewPaymentRefund>),
+    (mut original, key, Json(new)): (Original, Key, Json<NewPaymentRefund>),
 ) -> Result<Created<Receipt>, Problem> {
+    // The leg names the payment itself, because nodes would take a share's id for that share.
+    if new.original_index.is_none() {
+        match find(&session, &original, None).await {
+            Ok(Some(payment)) => (original.id, original.key) = (Some(Id(payment.id)), None),
+            Err(problem) if !problem.is_hidden() => return Err(problem),
+            // A client can refund its own payment without the permission to read it, and repeat the refund of an archived one.
+            Ok(None) | Err(_) => {}
+        }
+    }
     let leg = Leg::Refund {
         original_id: original.id,
         original_key: original.key,

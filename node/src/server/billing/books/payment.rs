@@ -6,7 +6,7 @@ use farthing_ledger::{Order, PendingStatus, Transfer, TransferFilter, TransferRo
 use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::v1;
 
-use super::super::originals::Original;
+use super::super::originals::{Original, is_streamed};
 use super::super::wallets::view::fixed;
 use super::super::{Failure, Views, payments};
 use super::lookups;
@@ -54,7 +54,7 @@ fn root(views: &mut Views<'_>, mut id: u128) -> Result<Option<Original>, Error> 
         let (transfer, details) = (&original.row.transfer, original.details());
         let earlier = match original.kind() {
             LegKind::Return | LegKind::Freeze | LegKind::Unfreeze => return Ok(None),
-            _ if is_closing(transfer) => return Ok(None),
+            _ if is_closing(transfer) || is_streamed(views, transfer)? => return Ok(None),
             LegKind::Refund | LegKind::ShareRefund => details.refunds[original.position],
             LegKind::Share => details
                 .collector(original.position)
