@@ -140,7 +140,7 @@ fn a_key_space_is_set_once_and_staff_refund_in_any() {
     shop.ok("role set till transfer+accounts=users:1");
     shop.ok("role assign client/shop shop");
     shop.ok("role assign client/till till --key-space acme");
-    shop.ok("role assign client/shop till");
+    shop.ok("role assign client/shop till --key-space company");
     shop.fails(
         "role assign client/till till --key-space company",
         2,
