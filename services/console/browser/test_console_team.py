@@ -35,9 +35,9 @@ class Team(Ledger):
         assert done.returncode != 0 and "exceeds_credits" in done.stdout + done.stderr, done
 
     def member(self, name: str, grant: str) -> str:
-        """The API key of a new client with its own role."""
+        """The API key of a new client with its own role and key space."""
         self.run("role", "set", name, grant)
-        self.run("role", "assign", f"client/{name}", name)
+        self.run("role", "assign", f"client/{name}", name, "--key-space", name)
         return self.json(f"api-key create client/{name}")["key"]
 
     def console(self, *flags: str) -> str:
