@@ -137,7 +137,7 @@ async fn a_key_keeps_its_first_result_and_invalid_input_does_not_use_it() {
     );
     assert_eq!(
         admin.attempt(refund(&first.transfer_ids[0], None)).await,
-        INVALID
+        "not_refundable"
     );
     assert_eq!(admin.get_account(&first.stream_id).await.balance, "9.25");
 
