@@ -30,7 +30,7 @@ pub(super) struct Draft {
 }
 
 /// Stands for a leg that is declined before it is booked.
-pub(super) fn placeholder() -> Leg {
+pub(super) fn unbooked_leg() -> Leg {
     Leg {
         route: Route::default(),
         intent: Intent::Pay(Pay::default()),
@@ -80,7 +80,7 @@ impl Draft {
             // Only the syntax can be checked without a ledger.
             fields::amount(sent, None)?;
             self.decline(status);
-            self.legs.push(placeholder());
+            self.legs.push(unbooked_leg());
         }
         self.declined = self.declined.or(risk.map(|status| (number, status)));
         Ok(())

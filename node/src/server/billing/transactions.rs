@@ -7,7 +7,7 @@ use farthing_proto::v1;
 
 use super::super::transfers::check_count;
 use super::commit::Prepared;
-use super::draft::{Draft, placeholder};
+use super::draft::{Draft, unbooked_leg};
 use super::hashes::{Fingerprint, Secret};
 use super::input::{self, invalid};
 use super::results::{Parts, finish};
@@ -155,6 +155,6 @@ pub(super) fn repeat_or<'a>(
     }
     let mut draft = Draft::new();
     draft.decline(ORIGINAL_ARCHIVED);
-    draft.legs.push(placeholder());
+    draft.legs.push(unbooked_leg());
     complete(views, transaction, draft)
 }

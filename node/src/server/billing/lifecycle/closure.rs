@@ -10,7 +10,7 @@ use farthing_ledger::{
 use farthing_proto::v1::{self, AccountAction as Action};
 
 use super::super::commit::{Needs, Prepared};
-use super::super::draft::placeholder;
+use super::super::draft::unbooked_leg;
 use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
 use super::super::results::{Parts, finish};
@@ -171,7 +171,7 @@ impl Plan {
             Ok(Self {
                 account: found,
                 declined: Some(status),
-                legs: vec![placeholder()],
+                legs: vec![unbooked_leg()],
                 ..Self::default()
             })
         };

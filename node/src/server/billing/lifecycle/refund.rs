@@ -4,7 +4,7 @@ use farthing_ledger::billing::{BillingStatus, LegKind, Route, Transaction};
 use farthing_proto::v1;
 
 use super::super::commit::Prepared;
-use super::super::draft::{Draft, placeholder};
+use super::super::draft::{Draft, unbooked_leg};
 use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
 use super::super::originals::{self, Original};
@@ -82,7 +82,7 @@ fn prepare<'a>(
     for payment in payments {
         if let Err(status) = draft.add_refund(views, &leg, Route::default(), payment)? {
             draft.decline(status);
-            draft.legs.push(placeholder());
+            draft.legs.push(unbooked_leg());
         }
     }
     complete(views, transaction, draft)

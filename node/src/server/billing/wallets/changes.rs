@@ -11,7 +11,7 @@ use farthing_proto::v1::{self, wallet_change::Action};
 
 pub(super) use self::grants::reverse;
 use super::super::commit::{Done, Needs, Permission, Prepared};
-use super::super::draft::placeholder;
+use super::super::draft::unbooked_leg;
 use super::super::hashes::{Fingerprint, Secret};
 use super::super::input::{self, invalid};
 use super::super::lifecycle::response;
@@ -139,7 +139,7 @@ impl Draft {
         transaction.declined = booking.as_ref().err().map(|status| (0, *status));
         transaction
             .legs
-            .push(booking.unwrap_or_else(|_| placeholder()));
+            .push(booking.unwrap_or_else(|_| unbooked_leg()));
         Prepared::new(views, Command::Transaction(transaction), self.needs)
     }
 
