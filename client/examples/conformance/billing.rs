@@ -143,6 +143,7 @@ fn transaction(item: &Item) -> Fallible<wire::Transaction> {
         legs: each(&item.legs, leg)?,
         description: item.description.clone(),
         metadata: item.metadata.clone(),
+        ..Default::default()
     })
 }
 

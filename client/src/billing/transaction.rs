@@ -1,5 +1,7 @@
 //! Builders of transactions and their legs.
 
+use std::time::SystemTime;
+
 use super::{LegKind, Money, OnShortfall, Share, wire};
 use crate::format_id;
 
@@ -45,6 +47,33 @@ impl Transaction {
     /// Sets the label whose spending limits apply.
     pub fn spender(mut self, label: impl Into<String>) -> Self {
         self.spender = label.into();
+        self
+    }
+
+    /// Appends labels whose spending limits all apply, such as a member and an API key. A transaction has up to 8, each of up to
+    /// 100 ASCII letters, digits and `:_-.@+`.
+    pub fn spenders(mut self, labels: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.message
+            .spenders
+            .extend(labels.into_iter().map(Into::into));
+        self
+    }
+
+    /// Adds or replaces a count of what was used, such as `input_tokens`. A transaction has up to 8, each below 2^53. A name has
+    /// 1 to 32 ASCII letters, digits and underscores.
+    pub fn quantity(mut self, name: impl Into<String>, count: u64) -> Self {
+        self.message.quantities.insert(name.into(), count);
+        self
+    }
+
+    /// States when the usage happened, up to 90 days ago. Usage reports and spending limits follow it. It needs
+    /// `backdate_usage`.
+    pub fn used_at(mut self, time: SystemTime) -> Self {
+        // Zero means now, so a time that does not fit becomes one that the node refuses.
+        let since = time
+            .duration_since(SystemTime::UNIX_EPOCH)
+            .unwrap_or_default();
+        self.message.used_at = u64::try_from(since.as_nanos()).unwrap_or(u64::MAX).max(1);
         self
     }
 

@@ -24,7 +24,13 @@ impl CreditGrant {
         })
     }
 
-    /// Makes it expire this long after it is granted.
+    /// Makes it usable from a time, in nanoseconds since 1970. It is booked at once.
+    pub fn starts_at(mut self, time: u64) -> Self {
+        self.0.starts_at = time;
+        self
+    }
+
+    /// Makes it expire this long after it starts.
     pub fn expires_in_s(mut self, seconds: u32) -> Self {
         self.0.expires_in_s = Some(seconds);
         self
@@ -85,7 +91,7 @@ impl SpendingLimit {
         })
     }
 
-    /// Makes it the limit of one spender.
+    /// Makes it the limit of one spender: a label, or a client such as `client/agent`.
     pub fn spender(mut self, label: impl Into<String>) -> Self {
         self.0.spender = label.into();
         self
@@ -101,6 +107,21 @@ impl SpendingLimit {
     /// Sets the fixed offset of its calendar.
     pub fn utc_offset_minutes(mut self, minutes: i16) -> Self {
         self.0.utc_offset_minutes = Some(minutes.into());
+        self
+    }
+
+    /// Emits an event when posted spending reaches each of up to 8 percentages of the amount, from 1 to 100. An empty list
+    /// removes them. Default: an existing limit keeps its thresholds.
+    pub fn thresholds(mut self, percents: impl IntoIterator<Item = u32>) -> Self {
+        self.0.thresholds = Some(wire::Thresholds {
+            percents: percents.into_iter().collect(),
+        });
+        self
+    }
+
+    /// Sets the counter of the current window. Default: an existing limit keeps its counter.
+    pub fn spent(mut self, amount: impl Into<Money>) -> Self {
+        self.0.spent = Some(amount.into().0);
         self
     }
 }
@@ -130,7 +151,7 @@ impl WalletChange {
         Self::new(key.into(), String::new(), Action::Revoke(grant_id.into()))
     }
 
-    /// Sets a limit. An existing one keeps its counter.
+    /// Sets a limit. An existing one keeps its counter, unless [`SpendingLimit::spent`] is set.
     pub fn set_limit(
         key: impl Into<String>,
         account: impl Into<String>,
@@ -141,12 +162,42 @@ impl WalletChange {
         Self::new(key.into(), account.into(), Action::Limit(limit.0))
     }
 
+    /// Sets the counter of an existing limit and keeps its amount. Zero resets the counter.
+    pub fn set_spent(
+        key: impl Into<String>,
+        account: impl Into<String>,
+        spent: impl Into<Money>,
+        limit: SpendingLimit,
+    ) -> Self {
+        Self::new(
+            key.into(),
+            account.into(),
+            Action::Limit(limit.spent(spent).0),
+        )
+    }
+
+    /// Sets the [thresholds](SpendingLimit::thresholds) of an existing limit and keeps its amount.
+    pub fn set_thresholds(
+        key: impl Into<String>,
+        account: impl Into<String>,
+        percents: impl IntoIterator<Item = u32>,
+        limit: SpendingLimit,
+    ) -> Self {
+        Self::new(
+            key.into(),
+            account.into(),
+            Action::Limit(limit.thresholds(percents).0),
+        )
+    }
+
     /// Removes a limit and its counter.
     pub fn remove_limit(
         key: impl Into<String>,
         account: impl Into<String>,
-        limit: SpendingLimit,
+        mut limit: SpendingLimit,
     ) -> Self {
+        // With either of these, the node would keep the limit.
+        (limit.0.spent, limit.0.thresholds) = (None, None);
         Self::new(key.into(), account.into(), Action::Limit(limit.0))
     }
 
