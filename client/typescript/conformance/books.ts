@@ -13,6 +13,10 @@ export async function usage(client: sdk.Client, query: sdk.UsageQuery, options: 
   };
   const pages = client.listUsage(query, { ...options, onProgress });
   const { openingBalance, closingBalance } = await pages.page();
-  const rows = (await pages.toArray()).map((row) => ({ ...row, transactionCount: Number(row.transactionCount) }));
+  const rows = (await pages.toArray()).map((row) => ({
+    ...row,
+    transactionCount: Number(row.transactionCount),
+    quantities: Object.fromEntries(Object.entries(row.quantities).map(([name, sum]) => [name, Number(sum)])),
+  }));
   return { rows, openingBalance, closingBalance, progress };
 }

@@ -3,11 +3,13 @@
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as sdk from "../src/index.js";
-import { camelCase, type Json, snakeCase } from "./json.js";
+import { camelCase, date, type Json, snakeCase } from "./json.js";
+import { failure, meter } from "./meter.js";
 import { runService, view } from "./services.js";
 
 let client: sdk.Client;
 const payments = new Map<string, sdk.Payment>();
+let handled: object[] = [];
 
 const big = (value: Json) => (value === undefined ? undefined : BigInt(value));
 
@@ -34,7 +36,7 @@ const leg = ({ debit, credit, controlling_payee, original, settle, ...item }: Js
   originalId: original,
 });
 
-const transaction = (item: Json) => ({ ...item, legs: item.legs?.map(leg) });
+const transaction = ({ used_at, ...item }: Json) => ({ ...item, usedAt: date(used_at), legs: item.legs?.map(leg) });
 const details = ({ overdraft_limit, ...item }: Json) => ({ ...item, overdraftLimit: overdraft_limit });
 
 async function take<T>(
@@ -129,9 +131,17 @@ async function run(request: Json): Promise<unknown> {
       client?.close();
       payments.clear();
       const { endpoints, identity, pem, api_key: apiKey, cluster_id: clusterId, queue_bytes: queueBytes } = request;
-      client = new sdk.Client({ endpoints, identity, pem, apiKey, clusterId, queueBytes });
+      handled = [];
+      const onUnsettled = request.on_unsettled ? (error: unknown) => handled.push(failure(error)) : undefined;
+      const deadlineMs = request.default_deadline_ms;
+      client = new sdk.Client({ endpoints, identity, pem, apiKey, clusterId, queueBytes, deadlineMs, onUnsettled });
       return true;
     }
+    case "meter":
+      return meter(client, request, options);
+    case "flush":
+      await client.flush();
+      return { handled: handled.splice(0) };
     case "create_ledgers":
       return client.createLedgers(items, options);
     case "create_accounts":
@@ -182,7 +192,7 @@ async function run(request: Json): Promise<unknown> {
     case "list_accounts":
       return client.listAccounts({ namePrefix, metadata }, options).toArray();
     case "list_transfers":
-      return (await client.listTransfers({ account, metadata }, options).toArray()).map(view);
+      return (await client.listTransfers({ account, metadata, spender: request.spender }, options).toArray()).map(view);
     case "list_holds":
       return (await client.listHolds(account, options).toArray()).map(view);
     case "totals":
@@ -217,28 +227,15 @@ async function respond(request: Json): Promise<unknown> {
   try {
     return { ok: snakeCase(await run(request)) ?? null };
   } catch (error) {
-    if (!(error instanceof sdk.FarthingError)) throw error;
-    if (error.kind === "key_conflict") {
-      return {
-        error: "declined",
-        reason: error.kind,
-        message: error.message,
-        key_conflict: error instanceof sdk.KeyConflictError,
-      };
-    }
-    // The driver's only signal is the deadline of `events`.
-    return {
-      error: error.kind === "cancelled" ? "deadline" : error.kind,
-      reason: error.reason,
-      cause: error instanceof sdk.DeclinedError ? error.cause : undefined,
-      message: error.message,
-    };
+    return failure(error);
   }
 }
 
+/** Adds the protocol's times, which are whole seconds. */
 function replacer(key: string, value: Json): unknown {
-  if (typeof value?.resets_at === "bigint") return { ...value, resets_at_s: Number(value.resets_at / 1_000_000_000n) };
-  return sdk.jsonReplacer(key, value);
+  const times = ["resets_at", "starts_at", "used_at"].filter((name) => typeof value?.[name] === "bigint");
+  if (times.length === 0) return sdk.jsonReplacer(key, value);
+  return { ...value, ...Object.fromEntries(times.map((name) => [`${name}_s`, Number(value[name] / 1_000_000_000n)])) };
 }
 
 async function main(): Promise<void> {

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import * as sdk from "../src/index.js";
 import { accountRows, usage } from "./books.js";
-import { camelCase, type Json } from "./json.js";
+import { camelCase, date, type Json } from "./json.js";
 
 /** The protocol has a result where a call for one change throws. */
 function asResult(error: unknown) {
@@ -30,9 +30,15 @@ export async function runService(client: sdk.Client, request: Json, options: sdk
     case "change_wallet":
       if (fields.limit) {
         const { amount, anchor, ...limit } = fields.limit;
-        fields.limit = { ...limit, amount: amount ?? "unlimited", zonedAnchor: anchor };
+        const removes = limit.spent === undefined && limit.thresholds === undefined;
+        fields.limit = { ...limit, amount: amount ?? (removes ? "unlimited" : undefined), zonedAnchor: anchor };
       }
+      if (fields.grant) fields.grant.startsAt = date(fields.grant.startsAt);
       return (await client.changeWallets([fields], options))[0];
+    case "settle_call":
+      return client.settleCall({ ...fields, usedAt: date(fields.usedAt) }, options);
+    case "void_call":
+      return client.voidCall(fields.key, options).then(() => true);
     case "get_wallet":
       return client.getWallet(fields.account, options);
     case "change_stream":

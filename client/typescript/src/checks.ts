@@ -18,6 +18,13 @@ export function bigInteger(value: unknown, field: string, max = U64_MAX): bigint
   throw invalid(`${field} must be a bigint from 0 to 2^${max.toString(2).length} - 1`);
 }
 
+/** Nanoseconds since the epoch. The node takes zero for "unset", so a `Date` must be later. */
+export function instant(value: unknown, field: string): bigint {
+  if (typeof value === "bigint") return bigInteger(value, field);
+  if (value instanceof Date && value.getTime() > 0) return bigInteger(BigInt(value.getTime()) * 1_000_000n, field);
+  throw invalid(`${field} must be a valid Date after the epoch, or a bigint of nanoseconds`);
+}
+
 /** UTF-8 encoding replaces lone surrogates, which would make different keys equal. */
 export function text(value: unknown, field: string): string {
   if (typeof value === "string" && value.isWellFormed()) return value;

@@ -3,10 +3,11 @@ import * as methods from "./billing/methods.js";
 import * as requests from "./billing/requests.js";
 import type * as types from "./billing/types.js";
 import { BooksClient } from "./books/client.js";
+import type { PaymentView } from "./books/types.js";
 import { flag, present } from "./checks.js";
 import { Edge } from "./edge/pay.js";
 import { EdgeRoute } from "./edge/route.js";
-import { applied } from "./errors.js";
+import { applied, hasKind } from "./errors.js";
 import { follow } from "./events.js";
 import { type Id, reference } from "./ids.js";
 import type { LedgerReference } from "./ledger/types.js";
@@ -18,7 +19,8 @@ import type {
   TransactionRefund,
   TransactionRefundByKey,
 } from "./lifecycle/types.js";
-import type { CallOptions, EventOptions, PageOptions, ReadOptions } from "./options.js";
+import { type CallCost, Meter, type Metered, type MeteredCall, type MeterTerms } from "./meter.js";
+import type { CallOptions, ClientOptions, EventOptions, PageOptions, ReadOptions } from "./options.js";
 import { accountFilter, consistencyOf, Pages, transferFilter } from "./pages.js";
 import type { PayoutQuery, PayoutView } from "./payouts/types.js";
 import { hasCurrency } from "./resolver.js";
@@ -27,7 +29,7 @@ import type { StreamChange, StreamQuery, StreamResult, StreamView } from "./stre
 import { endpoint, type Unary } from "./transport/transport.js";
 import * as wallets from "./wallets/methods.js";
 import type { Wallet, WalletChange } from "./wallets/types.js";
-import { CreateTransactionsRequest, type GetRequest } from "./wire/farthing/v1/billing.js";
+import { CreateTransactionsRequest, type GetRequest, type Transaction } from "./wire/farthing/v1/billing.js";
 
 const POLL = { size: 1000, waitMs: 2000 };
 const SUMS = ["balance", "debitsPending", "debitsPosted", "creditsPending", "creditsPosted"] as const;
@@ -35,9 +37,10 @@ const SUMS = ["balance", "debitsPending", "debitsPosted", "creditsPending", "cre
 /**
  * A client of one cluster. Share it across the process, because it batches concurrent calls.
  *
- * Most applications need four calls:
+ * Most applications need five calls:
  *
  * - {@link Client.openAccounts} opens accounts and wallets by name, on a ledger from `createLedgers`.
+ * - {@link Client.meter} bills a call whose cost is known only afterwards.
  * - {@link Client.transact} moves money under an idempotency key: a transfer, hold, capture, settlement, void or refund.
  * - {@link Client.getWallet} reads a wallet's cash, credit and limits.
  * - {@link Client.getAccounts} reads balances and what is available.
@@ -47,21 +50,53 @@ const SUMS = ["balance", "debitsPending", "debitsPosted", "creditsPending", "cre
  *   { name: "revenue", ledger: "USD" },
  *   { name: "users:42", ledger: "USD", overdraftLimit: "0" },
  * ]);
- * // Once the wallet has funds, hold an estimate. This throws a `DeclinedError` if the wallet cannot cover it.
- * await client.transact({
- *   key: "call-1",
- *   legs: [{ kind: "hold", debitAccount: "users:42", creditAccount: "revenue", amount: "0.005", timeoutS: 60 }],
- * });
- * await client.transact({
- *   key: "call-1:cost",
- *   legs: [{ kind: "settle", originalKey: "call-1", amount: "0.0032" }],
- * });
+ * // Once the wallet has funds, bill a call. This throws a `DeclinedError` if the wallet cannot cover the estimate.
+ * const terms = { key: "call-1", debitAccount: "users:42", creditAccount: "revenue", estimate: "0.005" };
+ * await client.meter(terms, async (call) => call.charge("0.0032", { input_tokens: 12 }));
  * ```
  *
  * Calls retry until their deadline and fail with a `FarthingError`. A batch has one result per item, in order.
  */
 export class Client extends BooksClient {
   readonly #edges = new Map<string, EdgeRoute>();
+  readonly #meter: Meter;
+
+  /** Checks the options. The first call connects. */
+  constructor(options: ClientOptions) {
+    super(options);
+    const send = async (transaction: Transaction, call: CallOptions) =>
+      applied(present((await this.#send([transaction], call))[0])) as types.AppliedTransaction;
+    this.#meter = new Meter({ send, ownPayment: (key, call) => this.#ownPayment(key, call) }, options.onUnsettled);
+  }
+
+  /**
+   * Holds an estimate, runs the work, and settles the cost that the work last passed to `call.charge`, also if it then
+   * throws. Without a cost, failure or cancellation voids the hold, and success is `invalid` and leaves it open.
+   *
+   * The work does not run after a `DeclinedError`, an `AlreadyMeteredError` or any other failure of the hold.
+   * A failed settlement is an `UnsettledError`. The deadline applies to the hold and to the settlement, not to the work.
+   */
+  meter<T>(terms: MeterTerms, work: (call: MeteredCall) => T, options: CallOptions = {}): Promise<Metered<Awaited<T>>> {
+    return this.#meter.run(terms, work, options);
+  }
+
+  /** Settles a metered call, for example after a crash, or throws an `UnsettledError`. It is safe to repeat unchanged. */
+  settleCall(call: CallCost, options: CallOptions = {}): Promise<types.AppliedTransaction> {
+    return this.#meter.settle(call, options);
+  }
+
+  /** Releases the hold of a metered call. It is safe to repeat, and succeeds if the hold has expired. */
+  voidCall(key: string, options: CallOptions = {}): Promise<void> {
+    return this.#meter.void(key, options);
+  }
+
+  /**
+   * Waits for the settlements and voids of the metered calls that have ended. Call it before `close`.
+   * It throws the oldest `UnsettledError` that `onUnsettled` did not take. Call it again for the next; the client keeps 1,024.
+   */
+  flush(): Promise<void> {
+    return this.#meter.flush();
+  }
 
   /** Opens up to 1,000 accounts or wallets: check each `ok`. Repeating an item unchanged succeeds. */
   async openAccounts(
@@ -94,7 +129,10 @@ export class Client extends BooksClient {
     items: readonly types.TransactionInput[],
     options: CallOptions = {},
   ): Promise<types.TransactionResult[]> {
-    const transactions = requests.transactions(items, "transactions");
+    return await this.#send(requests.transactions(items, "transactions"), options);
+  }
+
+  async #send(transactions: Transaction[], options: CallOptions): Promise<types.TransactionResult[]> {
     const count = transactions.length;
     if (count === 0) return [];
     if (transactions.some(({ legs }) => legs.some(hasCurrency))) {
@@ -138,8 +176,8 @@ export class Client extends BooksClient {
     query: types.TransferQuery<LedgerReference> = {},
     options: PageOptions = {},
   ): Pages<types.TransferView> {
-    const { refundOf, metadata, ...filter } = query;
-    const request = requests.transferQuery({ refundOf, metadata }, "the query");
+    const { refundOf, metadata, spender, ...filter } = query;
+    const request = requests.transferQuery({ refundOf, metadata, spender }, "the query");
     request.filter = transferFilter(filter);
     return this.resolver.pages(methods.listTransfers, request, request.filter, options);
   }
@@ -288,6 +326,16 @@ export class Client extends BooksClient {
     const route = this.#edges.get(address) ?? new EdgeRoute(endpoint(address, "address"), this.transport);
     this.#edges.set(address, route);
     return new Edge(this.transport, route, token);
+  }
+
+  async #ownPayment(key: string, options: CallOptions): Promise<PaymentView | undefined> {
+    try {
+      return await this.getPayment({ key }, options);
+    } catch (error) {
+      if (!hasKind(error, "invalid")) throw error;
+      // With `support`, the search also covers the key spaces of other clients.
+      return this.getPayment({ key, client: await this.identify(options) }, options);
+    }
   }
 
   async #get<Reply, T>(

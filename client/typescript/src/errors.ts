@@ -1,6 +1,6 @@
 import type { DeclineCause, TransactionResult } from "./billing/types.js";
 
-/** Only after `unknown_outcome` or `archived` may money have moved. */
+/** Only after `unknown_outcome`, `archived`, `already_metered` or `unsettled` may money have moved. */
 export type ErrorKind =
   | "unknown_outcome"
   | "archived"
@@ -13,6 +13,8 @@ export type ErrorKind =
   | "refused"
   | "declined"
   | "key_conflict"
+  | "already_metered"
+  | "unsettled"
   | "cancelled"
   | "closed";
 

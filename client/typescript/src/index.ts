@@ -19,6 +19,14 @@ export { formatId, type Id, newId, parseId } from "./ids.js";
 export { jsonReplacer } from "./json.js";
 export type * from "./ledger/types.js";
 export type * from "./lifecycle/types.js";
+export {
+  AlreadyMeteredError,
+  type CallCost,
+  type Metered,
+  type MeteredCall,
+  type MeterTerms,
+  UnsettledError,
+} from "./meter.js";
 export type * from "./options.js";
 export type { Page, Pages } from "./pages.js";
 export { Payouts } from "./payouts/client.js";

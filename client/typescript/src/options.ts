@@ -1,5 +1,6 @@
 import type { FarthingError } from "./errors.js";
 import type { Id } from "./ids.js";
+import type { UnsettledError } from "./meter.js";
 
 /** The contents of an identity's three files. */
 export interface PemIdentity {
@@ -23,6 +24,8 @@ export interface ClientOptions {
   deadlineMs?: number;
   /** The total size of unfinished calls, beyond which a call fails with `overloaded`. The default is 64 MiB. */
   queueBytes?: number;
+  /** Receives each failed settlement that `meter` cannot throw. By default it is logged, and `flush` throws it. */
+  onUnsettled?: ((error: UnsettledError) => unknown) | undefined;
 }
 
 export interface CallOptions {

@@ -51,3 +51,18 @@ test("a statement can include reservations", async (t) => {
     [true],
   );
 });
+
+test("a limit without an amount is kept only with a counter or thresholds", () => {
+  const sent = (limit: object) => changes([{ limit }], "changes")[0]?.limit;
+  assert.equal(sent({ spent: "0" })?.spent, "0");
+  assert.deepEqual(sent({ thresholds: [] })?.thresholds, { percents: [] });
+  for (const limit of [{ spent: undefined }, { amount: "unlimited", spent: "0" }]) {
+    assert.throws(() => sent(limit), { kind: "invalid" });
+  }
+});
+
+test("a time of use never becomes zero, which means now", () => {
+  const sent = (usedAt: unknown) => transactions([{ key: "k", legs: [], usedAt }], "transactions")[0]?.usedAt;
+  assert.equal(sent(new Date(5)), 5_000_000n);
+  for (const usedAt of [new Date(0), new Date(Number.NaN), 5]) assert.throws(() => sent(usedAt), { kind: "invalid" });
+});

@@ -38,7 +38,19 @@ function movement({ draw, spender, suspended, isShare, ...moved }: wire.Movement
   };
 }
 
-export function transferView({ transfer, metadata, kind, hold, ...fields }: wire.TransferView): types.TransferView {
+type WireUsage = Pick<wire.TransferView, "quantities" | "usedAt"> & { spenders?: string[] };
+
+/** Converts the fields of a view that describe usage, and leaves out the empty ones. */
+export function withUsage<T extends WireUsage>({ quantities, usedAt, spenders, ...view }: T) {
+  const usage: types.Usage & { spenders?: string[] } = {};
+  if (quantities.size > 0) usage.quantities = Object.fromEntries([...quantities].map(([name, n]) => [name, Number(n)]));
+  if (usedAt) usage.usedAt = usedAt;
+  if (spenders?.length) usage.spenders = spenders;
+  return Object.assign(view, usage);
+}
+
+export function transferView(found: wire.TransferView): types.TransferView {
+  const { transfer, metadata, kind, hold, ...fields } = withUsage(found);
   const { spender, transactionId, label, debitAccountLabel, creditAccountLabel, payoutId, shareOf, ...view } = fields;
   const { all: _all, asMuchAsPossible: _most, pendingId: _original, ...stored } = present(transfer);
   return serialisable({

@@ -1,7 +1,7 @@
 /** Checks billing arguments and converts them to protobuf messages. */
 
 import { decimal } from "../amounts.js";
-import { bigInteger, choice, flag, integer, ledger, listOf, message, object, text } from "../checks.js";
+import { bigInteger, choice, flag, instant, integer, ledger, listOf, message, object, text } from "../checks.js";
 import { invalid } from "../errors.js";
 import { reference, uuid } from "../ids.js";
 import { ACCOUNT_FLAGS } from "../ledger/packed.js";
@@ -10,10 +10,26 @@ import * as wire from "../wire/farthing/v1/billing.js";
 import { PollDecodedEventsRequest } from "../wire/farthing/v1/decoded.js";
 
 export const BATCH_MAX = 1000;
+const QUANTITIES_MAX = 8;
 
 export function metadata(value: unknown, field: string): Map<string, string> {
   const pairs = Object.entries(object(value, field));
   return new Map(pairs.map(([key, item]) => [text(key, "a metadata key"), text(item, "a metadata value")]));
+}
+
+/** These limits are the node's too, but a metered call must find a mistake while its work can still react. */
+function quantities(value: unknown, field: string): Map<string, bigint> {
+  const pairs = Object.entries(object(value, field));
+  if (pairs.length > QUANTITIES_MAX)
+    throw invalid(`${field} has ${pairs.length} names; the limit is ${QUANTITIES_MAX}`);
+  return new Map(
+    pairs.map(([name, count]) => {
+      if (/^\w{1,32}$/.test(name)) return [name, BigInt(integer(count, `${field}.${name}`, Number.MAX_SAFE_INTEGER))];
+      throw invalid(
+        `the quantity name ${JSON.stringify(name)} must have 1 to 32 ASCII letters, digits and underscores`,
+      );
+    }),
+  );
 }
 
 function percent(value: unknown, field: string): string {
@@ -76,7 +92,18 @@ function leg(value: unknown, field: string): wire.Leg {
   return built;
 }
 
-export const transactions = listOf(message(wire.Transaction, { legs: listOf(leg, ITEMS_MAX), metadata }), ITEMS_MAX);
+export const transaction = message(wire.Transaction, {
+  legs: listOf(leg, ITEMS_MAX),
+  metadata,
+  quantities,
+  usedAt: instant,
+  spenders: listOf(text, BATCH_MAX),
+  nonce() {
+    throw invalid('unknown field "nonce" in a transaction');
+  },
+});
+
+export const transactions = listOf(transaction, ITEMS_MAX);
 
 export const accounts = listOf(
   message(wire.NewAccount, {

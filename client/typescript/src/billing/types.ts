@@ -22,6 +22,15 @@ export type AccountReference = string | bigint;
 /** At most 16 pairs and 2,048 bytes. */
 export type Metadata = Record<string, string>;
 
+/** Counts of what was used: up to 8 integers from 0 to 2^53 - 1. A name has 1 to 32 ASCII letters, digits and underscores. */
+export type Quantities = Record<string, number>;
+
+/** What a transaction stated about its usage. Each is unset if it stated none. */
+export interface Usage {
+  quantities?: Quantities;
+  usedAt?: bigint;
+}
+
 export interface Details {
   /** At most 256 bytes. */
   description?: string;
@@ -76,7 +85,7 @@ export interface LegOptions<L extends LedgerReference = number> extends UserData
   code?: number;
   /** The leg fails on any other ledger. */
   ledger?: L;
-  /** The label whose spending limits apply to the whole transaction. */
+  /** The first of the transaction's `spenders`. */
   spender?: string;
   /** What happens if funds or limits do not cover the leg. A settlement collects. Only it or a refund can record `debt`. */
   onShortfall?: "decline" | "collect" | "debt";
@@ -131,6 +140,12 @@ export interface TransactionInput extends Details {
   key: string;
   /** 1 to 64 legs, applied atomically and in order. */
   legs: readonly (Leg<LedgerReference> | LegByKey)[];
+  /** Such as `{ input_tokens: 12 }`. Usage reports sum them, and subtract those of a refund. */
+  quantities?: Quantities;
+  /** When the usage happened, up to 90 days ago. Usage reports and spending limits follow it. Needs `backdate_usage`. */
+  usedAt?: Date | bigint;
+  /** Up to 8 labels whose spending limits all apply, each of up to 100 ASCII letters, digits and `:_-.@+`. */
+  spenders?: readonly string[];
 }
 
 export interface Result<Status> {
@@ -261,7 +276,8 @@ export interface Hold {
   payeeControls?: boolean;
 }
 
-export interface TransferView extends View {
+/** A transaction's `quantities` appear once, on its first transfer that is not a share. */
+export interface TransferView extends View, Usage {
   /** A settlement is stored as a capture. */
   kind: "transfer" | "hold" | "capture" | "void" | "refund" | Unknown;
   flags: TransferFlag[];
@@ -282,7 +298,9 @@ export interface TransferView extends View {
   draw?: Draw;
   /** Whether it has a key, shown or not. */
   hasKey?: boolean;
-  /** The label that it or its original was spent under, if the caller may read the wallet. */
+  /** The labels that it or its original was spent under, if the caller may read the wallet. */
+  spenders?: string[];
+  /** The first of `spenders`. */
   spender?: string;
   /** For `findTransaction`. A plain transfer has its own id. */
   transactionId?: string;
@@ -307,6 +325,8 @@ export interface TransferQuery<L extends LedgerReference = number> extends Trans
   /** Every pair must match. */
   metadata?: Metadata;
   refundOf?: Id;
+  /** Only transfers with this among their `spenders`. It needs the wallet as `account`. */
+  spender?: string;
 }
 
 /** An account's balances after a transfer, or after a hold expired. */

@@ -1,6 +1,6 @@
 /** The remote calls of the Books service, and the decoding of their responses. */
 
-import { transferView } from "../billing/methods.js";
+import { transferView, withUsage } from "../billing/methods.js";
 import type { DeclineCause } from "../billing/types.js";
 import { serialisable } from "../json.js";
 import { payoutView } from "../lifecycle/methods.js";
@@ -16,8 +16,19 @@ function reportPage<T>(page: Pick<wire.PeriodPage, "nextPageToken" | "progress">
   };
 }
 
+function sums(quantities: Map<string, string>): Record<string, bigint> {
+  const converted = Object.fromEntries([...quantities].map(([name, sum]) => [name, BigInt(sum)]));
+  // The method would replace a quantity of the same name.
+  return quantities.has("toJSON") ? converted : serialisable(converted);
+}
+
 function usageRow(row: wire.UsageRow): types.UsageRow {
-  return serialisable({ ...row, metadata: Object.fromEntries(row.metadata), balance: row.balance || undefined });
+  return serialisable({
+    ...row,
+    metadata: Object.fromEntries(row.metadata),
+    balance: row.balance || undefined,
+    quantities: sums(row.quantities),
+  });
 }
 
 function declineView({ cause, ...view }: wire.DeclineView): types.DeclineView {
@@ -32,7 +43,7 @@ function declineView({ cause, ...view }: wire.DeclineView): types.DeclineView {
 
 function transactionView(view: wire.TransactionView): types.TransactionView {
   return serialisable({
-    ...view,
+    ...withUsage(view),
     status: view.status as types.TransactionView["status"],
     metadata: Object.fromEntries(view.metadata),
     legs: view.legs.map(transferView),
@@ -41,13 +52,13 @@ function transactionView(view: wire.TransactionView): types.TransactionView {
 }
 
 function paymentView(view: wire.PaymentView): types.PaymentView {
-  return {
-    ...view,
+  return serialisable({
+    ...withUsage(view),
     status: view.status as types.PaymentView["status"],
     metadata: Object.fromEntries(view.metadata),
     timeline: view.timeline.map((step) => serialisable({ ...step, kind: step.kind as types.PaymentStep["kind"] })),
     decline: view.decline && declineView(view.decline),
-  };
+  });
 }
 
 export const listPeriods = unary("Books/ListPeriods", wire.ListPeriodsRequest, wire.PeriodPage, (page) =>

@@ -1,7 +1,14 @@
 /** Reports for the month end, and lookups for support staff. Text that does not apply to a row is empty. */
 
 import type { Decimal } from "../amounts.js";
-import type { AccountReference, DeclineCause, Metadata, TransactionResult, TransferView } from "../billing/types.js";
+import type {
+  AccountReference,
+  DeclineCause,
+  Metadata,
+  TransactionResult,
+  TransferView,
+  Usage,
+} from "../billing/types.js";
 import type { LedgerReference } from "../ledger/types.js";
 import type { PageOptions } from "../options.js";
 import type { Page } from "../pages.js";
@@ -95,7 +102,7 @@ export interface LiabilityQuery<L extends LedgerReference = number> {
   timeZone?: string;
 }
 
-/** balance = cash + credit + expiredCredit - debt. Open holds change none of them. */
+/** balance = cash + credit + expiredCredit + suspense + earnedByStreams - debt. Open holds change none of them. */
 export interface LiabilityRow extends ReportGroup {
   accountCount: bigint;
   /** One account's debt does not reduce it. */
@@ -104,16 +111,24 @@ export interface LiabilityRow extends ReportGroup {
   credit: Decimal;
   /** Expired or revoked credit that had not left the wallets yet. */
   expiredCredit: Decimal;
+  /** Money that waited in suspense accounts. It is owed to customers, like cash. */
+  suspense: Decimal;
+  /** What streams had earned and not yet paid to their payees. */
+  earnedByStreams: Decimal;
   debt: Decimal;
   balance: Decimal;
 }
 
 export interface UsageQuery<L extends LedgerReference = number> {
-  /** With one account, the report is a summarised statement. */
+  /** With one account and `byBookingTime`, the report is a summarised statement. */
   accounts?: ReportAccounts<L>;
   range?: ReportRange;
   byTransaction?: boolean;
   bySpender?: boolean;
+  /** Groups by the first of a transfer's `spenders` that starts with this, such as `key:`. It implies `bySpender`. */
+  spenderPrefix?: string;
+  /** Ignores times of use. Set it for a statement. */
+  byBookingTime?: boolean;
   /** Up to 4 keys of transaction metadata to group by. */
   metadataKeys?: readonly string[];
 }
@@ -142,7 +157,11 @@ export interface UsageRow extends ReportPeriod, ReportGroup {
   refundedCredits: Decimal;
   /** Credits minus debits. */
   net: Decimal;
-  /** For one account: its opening balance plus the net amounts up to this row. */
+  /** The part of the row's charges that granted credit paid, net of refunds. */
+  paidByCredit: Decimal;
+  /** Sums, net of refunds. A transaction counts once in each row that has one of its transfers. */
+  quantities: Record<string, bigint>;
+  /** For one account: its opening balance plus the net amounts up to this row. Unset once a time of use has moved a transaction to another period. */
   balance: Decimal | undefined;
 }
 
@@ -173,7 +192,7 @@ export interface JournalLine {
   date: string;
   ledger: number;
   currency: string;
-  /** `account`, `rounding`, or `other` for the accounts that the report does not cover. */
+  /** `account`, `debt`, `rounding`, or `other` for the accounts that the report does not cover. */
   kind: string;
   account: string;
   /** Either this or `credit` is zero. */
@@ -182,7 +201,7 @@ export interface JournalLine {
 }
 
 /** A plain transfer appears as a transaction with one leg. */
-export interface TransactionView {
+export interface TransactionView extends Usage {
   id: string;
   status: TransactionResult["status"];
   timestamp: bigint;
@@ -213,7 +232,7 @@ export interface FoundTransactions {
 }
 
 /** A charge or a hold, with all that followed it. Amounts have all the decimals of the ledger. */
-export interface PaymentView {
+export interface PaymentView extends Usage {
   /** Of its first transfer: the charge or the hold. A refund can name it. */
   id: string;
   status: "held" | "paid" | "partly_refunded" | "refunded" | "voided" | "expired" | "declined";
@@ -223,6 +242,8 @@ export interface PaymentView {
   /** Of its charge or settlement, or else of its hold, as is `metadata`. */
   description: string;
   metadata: Metadata;
+  /** As in {@link TransferView}. */
+  spenders?: string[];
   payerId: string;
   payerName: string;
   payeeId: string;

@@ -38,7 +38,16 @@ export function endpoint(value: unknown, field: string): string {
   return address;
 }
 
-const OPTIONS = new Set(["endpoints", "identity", "pem", "apiKey", "clusterId", "deadlineMs", "queueBytes"]);
+const OPTIONS = new Set([
+  "endpoints",
+  "identity",
+  "pem",
+  "apiKey",
+  "clusterId",
+  "deadlineMs",
+  "queueBytes",
+  "onUnsettled",
+]);
 
 /** A client's connections and queues. Each method has its own queue, so slow reads never hold up writes. */
 export class Transport {

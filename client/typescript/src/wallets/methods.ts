@@ -3,7 +3,7 @@
 import { decimal } from "../amounts.js";
 import { transactionResult, write } from "../billing/methods.js";
 import { BATCH_MAX, metadata } from "../billing/requests.js";
-import { bigInteger, integer, listOf, message, object } from "../checks.js";
+import { bigInteger, instant, integer, listOf, message, object } from "../checks.js";
 import { invalid } from "../errors.js";
 import { reference, uuid } from "../ids.js";
 import { serialisable } from "../json.js";
@@ -15,6 +15,8 @@ import type { Grant } from "./types.js";
 
 const limitFields = message(wire.SpendingLimitChange, {
   amount: (value, field) => (value === "unlimited" ? value : decimal(value, field)),
+  spent: decimal,
+  thresholds: (value, field) => ({ percents: listOf(integer, BATCH_MAX)(value, field) }),
   utcOffsetMinutes(value, field) {
     if (typeof value === "number" && value === (value | 0)) return value;
     throw invalid(`${field} must be a 32-bit integer`);
@@ -35,8 +37,13 @@ function zonedLimit(value: unknown, field: string): wire.SpendingLimitChange {
 function limit(value: unknown, field: string): wire.SpendingLimitChange {
   const built = "zonedAnchor" in object(value, field) ? zonedLimit(value, field) : limitFields(value, field);
   // The server removes a limit that has no amount, which an undefined variable must not trigger.
-  if (built.amount === undefined) throw invalid('a limit needs an amount, or "unlimited"');
-  if (built.amount === "unlimited") built.amount = undefined;
+  const keepsLimit = built.spent !== undefined || built.thresholds !== undefined;
+  if (built.amount === undefined && !keepsLimit)
+    throw invalid('a limit needs an amount, "unlimited", spent or thresholds');
+  if (built.amount === "unlimited") {
+    if (keepsLimit) throw invalid('"unlimited" removes a limit, so it takes neither spent nor thresholds');
+    built.amount = undefined;
+  }
   return built;
 }
 
@@ -47,6 +54,7 @@ const changeFields = message(wire.WalletChange, {
     amount: decimal,
     expiresAt: bigInteger,
     expiresInS: integer,
+    startsAt: instant,
     priority: integer,
     payee: reference,
     payees: listOf(reference, BATCH_MAX),
@@ -76,8 +84,13 @@ export const change = write(
   (request) => request.changes.map(({ key }) => key),
 );
 
-function grantView({ remainderToId, payees, ...grant }: wire.CreditGrant): Grant {
-  return serialisable({ ...grant, ...(remainderToId && { remainderToId }), ...(payees.length > 0 && { payees }) });
+function grantView({ remainderToId, payees, startsAt, ...grant }: wire.CreditGrant): Grant {
+  return serialisable({
+    ...grant,
+    ...(startsAt > 0n && { startsAt }),
+    ...(remainderToId && { remainderToId }),
+    ...(payees.length > 0 && { payees }),
+  });
 }
 
 export const get = unary(

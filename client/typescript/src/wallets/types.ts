@@ -8,7 +8,10 @@ export interface NewGrant {
   amount: Decimal;
   /** Nanoseconds since the epoch. Without this or `expiresInS`, the grant never expires. */
   expiresAt?: bigint;
+  /** They count from its start. */
   expiresInS?: number;
+  /** It is booked now, and can be spent from this time. A `bigint` is nanoseconds since the epoch. */
+  startsAt?: Date | bigint;
   /** 0 to 100, and 50 by default. Lower numbers are spent first. */
   priority?: number;
   /** What it may pay: an account, or a name prefix that ends with punctuation, such as `revenue:`. This or `payees` is required. */
@@ -23,10 +26,14 @@ export interface NewGrant {
 
 export interface LimitChange {
   period: "hour" | "day" | "week" | "month" | "lifetime";
-  /** The default is the account's own limit. */
+  /** A label, or a client such as `client/agent`. The default is the account's own limit. */
   spender?: string;
-  /** `"unlimited"` removes the limit. */
-  amount: Decimal | "unlimited";
+  /** `"unlimited"` removes the limit. With `spent` or `thresholds`, leave it out to keep it. */
+  amount?: Decimal | "unlimited";
+  /** Sets the counter of the current window: `"0"` resets it. The default keeps it. */
+  spent?: Decimal;
+  /** Up to 8 percentages of the amount, from 1 to 100, that each emit an event. `[]` removes them. The default keeps them. */
+  thresholds?: readonly number[];
   /** The start of any one window, in nanoseconds since the epoch. The default follows the calendar. */
   anchor?: bigint;
   /** In place of `anchor`: an RFC 3339 time, such as `2026-03-01T00:00:00+09:00`. */
@@ -59,6 +66,8 @@ export interface Grant {
   held: Decimal;
   /** Zero means never. */
   expiresAt: bigint;
+  /** Unset if it started when it was granted. */
+  startsAt?: bigint;
   priority: number;
   /** Empty unless it may pay exactly one account. */
   payeeId: string;
@@ -78,6 +87,8 @@ export interface SpendingLimit {
   remaining: Decimal;
   /** Zero means never. */
   resetsAt: bigint;
+  /** The percentages of `amount` at which it emits an event, in ascending order. */
+  thresholds: number[];
 }
 
 export interface Wallet {
@@ -86,7 +97,7 @@ export interface Wallet {
   currency: string;
   /** The balance without credit and holds. It is negative in debt. */
   cash: Decimal;
-  /** Credit that is neither held nor expired. */
+  /** Credit that has started, and is neither held nor expired. */
   credit: Decimal;
   /** In spending order. */
   grants: Grant[];
