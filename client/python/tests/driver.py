@@ -6,6 +6,7 @@ import inspect
 import json
 import sys
 import time
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from typing import Any
@@ -57,8 +58,17 @@ def leg(original: str = "", settle: bool = False, controlling_payee: str = "", *
     return f.Leg(original_id=original, **item)
 
 
+def typed(item: Json) -> Json:
+    """The same fields, with the SDK's types for times and shares."""
+    for name in item.keys() & {"anchor", "used_at", "starts_at"}:
+        item[name] = datetime.fromisoformat(item[name].replace("Z", "+00:00"))
+    if "shares" in item:
+        item["shares"] = [share(**it) for it in item["shares"]]
+    return item
+
+
 def transaction(item: Json) -> f.Transaction:
-    return f.Transaction(legs=[leg(**it) for it in item.pop("legs")], **item)
+    return f.Transaction(legs=[leg(**it) for it in item.pop("legs")], **typed(item))
 
 
 def wallet_change(key: str, account: str | None = None, **change: Any) -> f.WalletChange:
@@ -66,10 +76,8 @@ def wallet_change(key: str, account: str | None = None, **change: Any) -> f.Wall
     if action == "revoke":
         return f.RevokeCredit(key, body, account=account)
     if action == "limit":
-        if "anchor" in body:
-            body["anchor"] = datetime.fromisoformat(body["anchor"].replace("Z", "+00:00"))
-        return f.SetLimit(key, account, body.pop("amount", None), **body)
-    return {"grant": f.GrantCredit, "alert": f.SetAlert}[action](key, account, **body)
+        return f.SetLimit(key, account, body.pop("amount", None), **typed(body))
+    return {"grant": f.GrantCredit, "alert": f.SetAlert}[action](key, account, **typed(body))
 
 
 def context(item: Json) -> f.RiskContext | None:
@@ -83,6 +91,9 @@ def named_payment(item: Json) -> f.NamedPayment:
 def shown(it: Any) -> Any:
     """The protocol's form of one of the SDK's values."""
     plain = f.jsonable(it)
+    for name in ("resets_at", "used_at", "starts_at"):
+        if hasattr(it, name):
+            plain[f"{name}_s"] = (getattr(it, name) or 0) // 10**9
     match it:
         case f.Outcome():
             return plain | {"ok": bool(it)}
@@ -92,10 +103,12 @@ def shown(it: Any) -> Any:
             return {"debit": plain["debit_account_id"], "credit": plain["credit_account_id"], "units": plain["amount"]}
         case f.TransferView():
             return plain | {"hold_state": it.hold and it.hold.state}
-        case f.SpendingLimit():
-            return plain | {"resets_at_s": (it.resets_at or 0) // 10**9}
+        case f.TransactionView():
+            return plain | {"legs": it.legs}
+        case f.Share():
+            return {"account": it.account, it.kind: it.size}
         case f.WalletView():
-            return plain | {"limits": it.limits}
+            return plain | {"limits": it.limits, "grants": it.grants}
         case f.TransactionResult() | f.StreamResult():
             return plain | {"exceeded_limit": it.exceeded_limit}
         case f.BalanceChange():
@@ -143,6 +156,29 @@ def payouts(op: str, gateway: str, api_key: str, deadline_s: float, ca: str | No
     return rows(client.list(**request)) if op == "list" else getattr(client, op)(request["id"])
 
 
+class WorkError(Exception):
+    """The failure of metered work."""
+
+
+def failure(error: BaseException) -> Json:
+    """The protocol's form of an error."""
+    match error:
+        case WorkError():
+            return {"error": "work"}
+        case asyncio.CancelledError() | KeyboardInterrupt():
+            return {"error": "cancelled"}
+        case f.AlreadyMetered():
+            return {"error": "already_metered", "payment": error.payment}
+        case f.Unsettled():
+            return {"error": "unsettled", **vars(error), "cause": failure(error.cause)}
+        case f.Declined():
+            details = {"cause": error.cause, "key_conflict": isinstance(error, f.KeyConflict)}
+            return {"error": "declined", "reason": error.status, "message": str(error), **details}
+    reason = getattr(error, "reason", None)
+    kind = "invalid" if reason in ("INVALID_FIELD", "TOO_LARGE") else KINDS.get(type(error), "invalid")
+    return {"error": kind, "reason": reason, "message": str(error)}
+
+
 class Driver:
     client: Any = None
 
@@ -150,13 +186,8 @@ class Driver:
         try:
             with f.trace(request.pop("traceparent", None)):
                 return {"ok": await value(await self.call(**request))}
-        except f.Declined as error:
-            details = {"cause": error.cause, "key_conflict": isinstance(error, f.KeyConflict)}
-            return {"error": "declined", "reason": error.status, "message": str(error), **details}
         except (f.FarthingError, ValueError, TypeError) as error:
-            reason = getattr(error, "reason", None)
-            kind = "invalid" if reason in ("INVALID_FIELD", "TOO_LARGE") else KINDS.get(type(error), "invalid")
-            return {"error": kind, "reason": reason, "message": str(error)}
+            return failure(error)
 
     async def call(self, op: str, deadline_ms: int = 10_000, **request: Any) -> Any:
         method, deadline = getattr(self.client, op, None), {"deadline_s": deadline_ms / 1000}
@@ -175,7 +206,10 @@ class Driver:
                 await value(self.client and self.client.close())
                 if "pem" in request:
                     request["identity"] = f.Certificates(**request.pop("pem"))
-                self.client = (f.AsyncClient if ASYNC else f.Client)(**fields(request), deadline_s=120)
+                self.handled: list[f.Unsettled] = []
+                request["on_unsettled"] = self.handled.append if request.get("on_unsettled") else None
+                request["deadline_s"] = request.pop("default_deadline_ms", 120_000) / 1000
+                self.client = (f.AsyncClient if ASYNC else f.Client)(**fields(request))
                 self.payments: dict[int, f.Payment] = {}
                 return True
             case "create_ledgers":
@@ -222,8 +256,19 @@ class Driver:
             case "sum_transfers":
                 return method(f.TransferFilter(**fields(request)))
             case "transact":
-                item = transaction(request["item"])
-                return method(item.key, *item.legs, description=item.description, metadata=item.metadata, **deadline)
+                item = request["item"]
+                return method(item.pop("key"), *[leg(**it) for it in item.pop("legs")], **typed(item), **deadline)
+            case "meter":
+                return self.meter(**typed(request), **deadline)
+            case "flush":
+                await value(method())
+                handled, self.handled[:] = list(self.handled), []
+                return {"handled": [failure(error) for error in handled]}
+            case "settle_call":
+                return method(**typed(request), **deadline)
+            case "void_call":
+                await value(method(**request, **deadline))
+                return True
             case "serialise":
                 transfer = f.Transfer(**fields(request["transfer"], f.TransferFlag))
                 results = await value(self.client.create_transactions([transaction(request["transaction"])]))
@@ -269,6 +314,35 @@ class Driver:
             case "load":
                 return self.load(**request)
         raise ValueError(f"unknown op {op}")
+
+    async def meter(self, charges: Sequence[Json] = (), end: str = "", **request: Any) -> Json:
+        calls: list[f.MeteredCall] = []
+
+        async def work(call: f.MeteredCall) -> None:
+            calls.append(call)
+            for charge in charges:
+                call.charge(**charge)
+            if end == "fail":
+                raise WorkError
+            if end == "cancel" and ASYNC:
+                asyncio.current_task().cancel()
+                await asyncio.Event().wait()
+            if end == "cancel":
+                raise KeyboardInterrupt
+
+        async def metered() -> None:
+            if ASYNC:
+                async with self.client.meter(**request) as call:
+                    await work(call)
+            else:
+                with self.client.meter(**request) as call:
+                    await work(call)
+
+        try:
+            await (asyncio.create_task(metered()) if ASYNC else metered())
+        except (f.FarthingError, ValueError, TypeError, WorkError, asyncio.CancelledError, KeyboardInterrupt) as error:
+            return {"ran": bool(calls), "failure": failure(error)}
+        return {"ran": True, "result": calls[0].result}
 
     async def load(
         self, mode: str, count: int, callers: int, batch: int, debit: str, credit: str, ledger: int, first: int

@@ -42,6 +42,6 @@ def test_samples_run_in_guide(page, dev, tmp_path):
 def test_the_sample_of_the_package_docstring_runs(dev, capsys):
     [sample] = re.findall(r"::\n\n((?:    .*\n|\n)+)", farthing.__doc__)
     with farthing.Client(dev["endpoints"], identity=dev["identity"], deadline_s=60) as client:
-        assert all(client.create_ledgers([farthing.Ledger(840, "USD", scale=6)]))
+        assert all(client.create_ledgers([farthing.Ledger(840, "USD", scale=9)]))
     exec(textwrap.dedent(sample), {"endpoints": dev["endpoints"], "directory": dev["identity"]})
-    assert capsys.readouterr().out == "4.996800\n"
+    assert capsys.readouterr().out == "4.996800000\n"

@@ -1,24 +1,21 @@
 """The Python SDK for Farthing, a replicated double-entry ledger for micro-payments.
 
-This charges a wallet for one metered call, on a USD ledger of scale 6 (six decimals)::
+This charges a wallet for one metered call, on a USD ledger of scale 9 (nine decimals)::
 
-    from farthing import ByKey, Client, Declined, Leg, NewAccount
+    from farthing import ByKey, Client, Leg, NewAccount
 
     with Client(endpoints, identity=directory) as client:
         wallet = NewAccount("users:42", "USD", overdraft_limit="0")
         for result in client.open_accounts([NewAccount("bank", "USD"), NewAccount("revenue", "USD"), wallet]):
             result.check()
         client.transact("top-up/1", Leg.transfer("bank", "users:42", "5"))
-        try:
-            client.transact("hold/1", Leg.hold("users:42", "revenue", "0.01", timeout_s=300))
-        except Declined as decline:
-            print(decline.status)  # For example, exceeds_credits.
-        else:
-            client.transact("settle/1", Leg.settle(ByKey("hold/1"), "0.0042"))
-            client.transact("refund/1", Leg.refund(ByKey("settle/1"), "0.001"))
-        print(client.get_wallet("users:42").cash)  # 4.996800
+        with client.meter("call/1", "users:42", "revenue", estimate="0.01") as call:  # Raises Declined without funds.
+            call.charge("0.0042", quantities={"input_tokens": 12})
+        client.transact("refund/1", Leg.refund(ByKey("call/1"), "0.001"))
+        print(client.get_wallet("users:42").cash)  # 4.996800000
 
-The first argument of ``transact`` is an idempotency key: a repeat returns the first result and moves no money.
+The first argument is an idempotency key, so a repeat moves no money: ``transact`` returns the first result, and
+``meter`` raises AlreadyMetered.
 Amounts are decimal text or Decimal, never floats.
 
 Read Client next, then Leg and ``errors``. AsyncClient is the same for asyncio, and Payouts pays bank accounts.
@@ -64,6 +61,7 @@ from .books import (
 )
 from .client import AsyncClient, Client
 from .errors import (
+    AlreadyMetered,
     Archived,
     Closed,
     ClusterMismatch,
@@ -78,9 +76,11 @@ from .errors import (
     Overloaded,
     Refused,
     UnknownOutcome,
+    Unsettled,
 )
 from .lifecycle import PayoutView, StatementPage, StatementSummary
 from .lookups import DeclineView, FoundTransactions, TransactionView
+from .metering import MeteredCall
 from .payments import PaymentShare, PaymentStep, PaymentView
 from .payouts import AsyncPayouts, Party, Payout, PayoutPart, Payouts, PayoutSummary, PostalAddress
 from .risk import Assessment, FraudReport, NamedPayment, Receipt, RiskContext, Score
@@ -121,6 +121,7 @@ __all__ = [
     "AccountResult",
     "AccountUpdate",
     "AccountView",
+    "AlreadyMetered",
     "Archived",
     "Assessment",
     "AsyncClient",
@@ -153,6 +154,7 @@ __all__ = [
     "Leg",
     "LiabilityRow",
     "LowBalanceAlert",
+    "MeteredCall",
     "Movement",
     "NamedPayment",
     "NewAccount",
@@ -202,6 +204,7 @@ __all__ = [
     "TransferFlag",
     "TransferView",
     "UnknownOutcome",
+    "Unsettled",
     "UsagePage",
     "UsageRow",
     "WalletChange",

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import datetime
 from operator import attrgetter
 from typing import Any, TypeVar
 
@@ -77,10 +78,15 @@ class BillingCalls(References):
         *legs: Leg,
         description: str = "",
         metadata: Mapping[str, str] | None = None,
+        quantities: Mapping[str, int] | None = None,
+        used_at: int | datetime | None = None,
+        spenders: Sequence[str] = (),
         deadline_s: float | None = None,
     ) -> TransactionResult:
         """Applies one transaction at most once. Raises Declined, KeyConflict or Refused unless it succeeds."""
-        transaction = Transaction(key, legs, description, metadata or {})
+        transaction = Transaction(
+            key, legs, description, metadata or {}, quantities=quantities, used_at=used_at, spenders=spenders
+        )
         [result] = await self.create_transactions([transaction], deadline_s=deadline_s)
         return result.check()
 

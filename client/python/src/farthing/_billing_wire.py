@@ -12,6 +12,7 @@ from typing import Any, TypeVar, cast, get_args, get_origin, get_type_hints
 
 from . import _wire, errors, ids
 from ._proto import billing_pb2 as pb
+from ._time import nanoseconds
 from .billing import (
     AccountBalance,
     AccountRef,
@@ -98,7 +99,8 @@ def _reader(annotation: Any, field: Any) -> Reader | None:
     """The conversion from a protobuf field to the annotated type. None if the value needs none."""
     origin, arguments = get_origin(annotation), get_args(annotation)
     if origin is dict:
-        return dict
+        # Sums travel as text.
+        return (lambda pairs: {name: int(pairs[name]) for name in pairs}) if arguments[1] is int else dict
     if origin:
         inner = _reader(arguments[0], field) or (lambda value: value)
         if NoneType not in arguments:
@@ -192,6 +194,14 @@ def transaction_to(
     it: Transaction, new: Callable[..., pb.Transaction] = pb.Transaction, numbers: Mapping[str, int] = _NO_CURRENCIES
 ) -> pb.Transaction:
     transaction = new(key=it.key, description=it.description, metadata=it.metadata or None)
+    if it.quantities:
+        transaction.quantities.update(it.quantities)
+    if it.used_at is not None:
+        transaction.used_at = nanoseconds(it.used_at, "used_at")
+    if it.spenders:
+        transaction.spenders.extend(several(it.spenders))
+    if it._nonce:
+        transaction.nonce = it._nonce
     for leg in it.legs:
         _add_leg(leg, transaction, numbers)
     return transaction

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from typing import Any, TypeVar
@@ -31,7 +32,11 @@ class Core(Retries):
         deadline_s: float = 10.0,
         queue_bytes: int = QUEUE_BYTES,
         api_key: str | None = None,
+        on_unsettled: Callable[[errors.Unsettled], None] | None = None,
     ) -> None:
+        if inspect.iscoroutinefunction(on_unsettled):
+            raise TypeError("on_unsettled must be a plain function, because it runs outside the event loop")
+        self._on_unsettled = on_unsettled
         self._identity = None if identity is None else Identity(identity)
         self._api_key = None if api_key is None else checked_api_key(api_key)
         self._deadline_s = deadline_s

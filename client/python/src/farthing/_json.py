@@ -32,7 +32,7 @@ def _converted(value: object, name: str) -> Any:
             return str(value) if name.endswith(_WIDE) or abs(value) >= 1 << 53 else value
         case Decimal():
             return format(value, "f")
-        case datetime() if name in ("anchor", "expires_at", "since", "until"):
+        case datetime() if name in ("anchor", "expires_at", "starts_at", "used_at", "since", "until"):
             return value.isoformat()
         case UUID():
             return str(value)

@@ -54,17 +54,22 @@ class ReportCalls(References):
         *,
         metadata: Mapping[str, str] | None = None,
         refund_of: ids.Id | str | None = None,
+        spender: str = "",
         filter: TransferFilter = ANY_TRANSFER,
         token: str = "",
         size: int = 0,
         reversed: bool = False,
     ) -> Page[TransferView]:
-        """One page of the transfers that match all arguments, in log order."""
+        """One page of the transfers that match all arguments, in log order.
+
+        ``spender`` needs the wallet as ``account``. A page may be empty and not be the last.
+        """
         until = self._until(None)
         request = pb.ListTransfersRequest(
             filter=await self._transfer_filter(filter, until, account),
             metadata=metadata,
             refund_of=wire.selector(refund_of),
+            spender=spender,
             page=PageRequest(size=size, token=token, reversed=reversed),
         )
         reply = await self._read("Billing/ListTransfers", request, pb.TransferPage, until)

@@ -13,7 +13,7 @@ import threading
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import Future
-from typing import Any, Concatenate, ParamSpec, Protocol, TypeVar
+from typing import Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar
 
 T = TypeVar("T")
 P = ParamSpec("P")
@@ -134,6 +134,29 @@ def iterating(method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Callab
         with contextlib.suppress(StopAsyncIteration):
             while True:
                 yield run(anext(rows))
+
+    return call
+
+
+class _Entered(Generic[T]):
+    def __init__(self, manager: contextlib.AbstractAsyncContextManager[T]) -> None:
+        self._manager = manager
+
+    def __enter__(self) -> T:
+        return run(self._manager.__aenter__())
+
+    def __exit__(self, *error: Any) -> None:
+        run(self._manager.__aexit__(*error))
+
+
+def entering(
+    method: Callable[Concatenate[Any, P], contextlib.AbstractAsyncContextManager[T]],
+) -> Callable[Concatenate[Any, P], _Entered[T]]:
+    """The same for a method that returns a context manager."""
+
+    @functools.wraps(method)
+    def call(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> _Entered[T]:
+        return _Entered(method(self._calls, *args, **kwargs))
 
     return call
 

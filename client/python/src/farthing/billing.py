@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
+from datetime import datetime
 from decimal import Decimal
 from typing import Literal, TypedDict
 
@@ -128,7 +129,7 @@ class Leg:
     user_data_64: int = 0
     user_data_32: int = 0
     spender: str = ""
-    """The label whose spending limits apply to the whole transaction."""
+    """The first of the transaction's ``spenders``."""
     fallback_accounts: Sequence[AccountRef] = ()
     """For a transfer: the accounts that pay, in order, what the debit account cannot."""
     on_shortfall: OnShortfall = "decline"
@@ -194,6 +195,14 @@ class Transaction:
     legs: Sequence[Leg]
     description: str = ""
     metadata: Mapping[str, str] = field(default_factory=dict)
+    _: KW_ONLY
+    quantities: Mapping[str, int] | None = None
+    """What was used, such as ``input_tokens``: up to 8 integers below 2^53. Those of a refund are subtracted."""
+    used_at: int | datetime | None = None
+    """When the usage happened, up to 90 days ago. Usage reports and limits follow it. Needs ``backdate_usage``."""
+    spenders: Sequence[str] = ()
+    """Up to 8 labels whose spending limits apply, each of up to 100 characters."""
+    _nonce: int = field(default=0, repr=False)
 
 
 @dataclass(frozen=True)
@@ -281,6 +290,8 @@ class SpendingLimit:
     spent: Decimal
     remaining: Decimal
     resets_at: int | None
+    thresholds: Sequence[int] = ()
+    """The percentages of the amount at which it emits ``limit.threshold_reached``."""
 
 
 @dataclass(frozen=True)
@@ -378,7 +389,7 @@ class TransferView:
     has_key: bool = False
     """It has a key, even if the caller is outside its key space and cannot see it."""
     spender: str = ""
-    """The label that it or its original was spent under, if the caller may read the wallet."""
+    """The first of ``spenders``."""
     transaction_id: int | None = None
     """For ``find_transaction``."""
     label: str = ""
@@ -389,6 +400,12 @@ class TransferView:
     payout_id: int | None = None
     share_of: int | None = None
     """For a share: the transfer that collected it."""
+    spenders: Sequence[str] = ()
+    """The labels that it or its original was spent under, if the caller may read the wallet."""
+    quantities: dict[str, int] = field(default_factory=dict)
+    """Those of its transaction, on the first transfer that is not a share."""
+    used_at: int | None = None
+    """The time of use, if its transaction stated one."""
 
 
 @dataclass(frozen=True)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import date
 from decimal import Decimal
 from typing import Any, Literal
@@ -75,7 +75,7 @@ class PeriodRow:
 
 @dataclass(frozen=True)
 class LiabilityRow:
-    """balance = cash + credit + expired_credit - debt."""
+    """balance = cash + credit + expired_credit + suspense + earned_by_streams - debt."""
 
     ledger: int
     currency: str
@@ -88,6 +88,10 @@ class LiabilityRow:
     """Expired or revoked credit that had not left the wallets yet."""
     debt: Decimal
     balance: Decimal
+    suspense: Decimal = Decimal(0)
+    """Money that waited in suspense accounts. It is owed to customers, like cash."""
+    earned_by_streams: Decimal = Decimal(0)
+    """What streams had earned and not yet paid to their payees."""
 
 
 @dataclass(frozen=True)
@@ -116,7 +120,13 @@ class UsageRow:
     refunded_credits: Decimal
     net: Decimal
     balance: Decimal | None
-    """For one account: its opening balance plus the net amounts up to this row."""
+    """For one account: its opening balance plus the net amounts up to this row.
+
+    None once a time of use has moved a transaction to another period."""
+    quantities: dict[str, int] = field(default_factory=dict)
+    """Net of those of refunds, so a sum may be negative."""
+    paid_by_credit: Decimal = Decimal(0)
+    """The part of the charges that granted credit paid, net of refunds."""
 
 
 @dataclass(frozen=True)
@@ -140,7 +150,7 @@ class JournalLine:
     ledger: int
     currency: str
     kind: str
-    """``account``, ``rounding``, or ``other`` for the accounts that the report does not cover."""
+    """``account``, ``debt``, ``rounding``, or ``other`` for the accounts that the report does not cover."""
     account: str
     debit: Decimal
     credit: Decimal
@@ -193,16 +203,24 @@ class BookCalls(ReportCalls):
         *,
         by_transaction: bool = False,
         by_spender: bool = False,
+        spender_prefix: str = "",
+        by_booking_time: bool = False,
         metadata_keys: Sequence[str] = (),
         token: str = "",
         size: int = 1000,
     ) -> UsagePage:
-        """One page of sums of transfers, net of refunds. With one account, it is a summarised statement."""
+        """One page of sums of transfers, net of refunds. With one account, it is a summarised statement.
+
+        ``spender_prefix``, such as ``key:``, groups by the first label that starts with it.
+        Periods follow times of use. A statement needs ``by_booking_time``, which ignores them.
+        """
         request = pb.ListUsageRequest(
             accounts=await self._report_accounts(accounts),
             range=range_to(range),
             by_transaction=by_transaction,
             by_spender=by_spender,
+            spender_prefix=spender_prefix,
+            by_booking_time=by_booking_time,
             metadata_keys=wire.several(metadata_keys),
             page=PageRequest(size=size, token=token),
         )

@@ -3,25 +3,24 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from . import ids
 from ._core import QUEUE_BYTES
 from ._identity import Certificates
 from ._queries import QueryCalls
-from ._waiting import BLOCKING, blocking, iterating
+from ._waiting import BLOCKING, blocking, entering, iterating
 from .books import BookCalls
+from .errors import Unsettled
 from .lifecycle import LifecycleCalls
 from .lookups import LookupCalls
-from .payments import PaymentCalls
+from .metering import MeterCalls
 from .risk import RiskCalls
 from .streams import StreamCalls
 from .wallets import WalletCalls
 
 
-class AsyncClient(
-    WalletCalls, StreamCalls, LifecycleCalls, BookCalls, LookupCalls, PaymentCalls, RiskCalls, QueryCalls
-):
+class AsyncClient(MeterCalls, WalletCalls, StreamCalls, LifecycleCalls, BookCalls, LookupCalls, RiskCalls, QueryCalls):
     """The asyncio form of Client, with the same arguments and methods. A cancelled write may still be applied."""
 
     async def __aenter__(self) -> AsyncClient:
@@ -38,9 +37,10 @@ class _BlockingCalls(AsyncClient):
 class Client:
     """A connection to a cluster. Share one between threads. Close it, or use it in a ``with``.
 
-    Most applications need three calls:
+    Most applications need four calls:
 
     - ``open_accounts`` opens named accounts. ``NewAccount("users:42", "USD", overdraft_limit="0")`` is a wallet.
+    - ``meter`` bills work whose cost is known only afterwards.
     - ``transact`` books legs under an idempotency key, all or none: ``Leg.transfer``, ``Leg.hold``, ``Leg.settle`` and
       ``Leg.refund``. ``ByKey`` names the hold or the payment by the key that booked it.
     - ``get_wallet`` reads a wallet's cash, credit and limits.
@@ -59,6 +59,9 @@ class Client:
     least that index, on any node, and with ``stale`` whatever a node has applied.
 
     Concurrent calls share requests. Each kind of call queues up to ``queue_bytes``; further calls wait.
+
+    ``on_unsettled`` receives each Unsettled that ``meter`` cannot raise, usually on another thread. It must not call
+    ``flush`` or ``close``. Without it, the error is logged, and the next of those two calls raises it.
     """
 
     def __init__(
@@ -70,6 +73,7 @@ class Client:
         deadline_s: float = 10.0,
         queue_bytes: int = QUEUE_BYTES,
         api_key: str | None = None,
+        on_unsettled: Callable[[Unsettled], None] | None = None,
     ) -> None:
         self._calls = _BlockingCalls(
             endpoints,
@@ -78,6 +82,7 @@ class Client:
             deadline_s=deadline_s,
             queue_bytes=queue_bytes,
             api_key=api_key,
+            on_unsettled=on_unsettled,
         )
 
     def __enter__(self) -> Client:
@@ -108,6 +113,11 @@ class Client:
     get_accounts = blocking(AsyncClient.get_accounts)
     get_transfers = blocking(AsyncClient.get_transfers)
     get_payment = blocking(AsyncClient.get_payment)
+
+    meter = entering(AsyncClient.meter)
+    settle_call = blocking(AsyncClient.settle_call)
+    void_call = blocking(AsyncClient.void_call)
+    flush = blocking(AsyncClient.flush)
 
     list_accounts_page = blocking(AsyncClient.list_accounts_page)
     list_accounts = iterating(AsyncClient.list_accounts)

@@ -1,7 +1,7 @@
 """The errors of a call.
 
 Declined means that the ledger decided, and the key keeps that result. Refused means that the request was invalid or not
-permitted, and its key is unused. Only after UnknownOutcome or Archived may money have moved.
+permitted, and its key is unused. Only after UnknownOutcome, Archived or Unsettled may money have moved.
 
 A batch call does not raise for a declined item. It returns that item's status.
 """
@@ -12,7 +12,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from .billing import SpendingLimit, TransactionResult
+    from collections.abc import Mapping, Sequence
+    from decimal import Decimal
+
+    from .billing import Share, SpendingLimit, TransactionResult
+    from .payments import PaymentView
 
 
 class FarthingError(Exception):
@@ -136,6 +140,38 @@ class Declined(FarthingError):
 
 class KeyConflict(Declined):
     """The key was used with other content. That first use may have paid, so look it up instead of using a new key."""
+
+
+class AlreadyMetered(FarthingError):
+    """Another attempt has used the key of this call, so the work did not run."""
+
+    def __init__(self, key: str, payment: PaymentView | None) -> None:
+        super().__init__(key, payment)
+        self.key = key
+        self.payment = payment
+        """What became of that attempt. None if the lookup failed, or the key is not that of a payment."""
+
+    def __str__(self) -> str:
+        status = f", and its payment is {self.payment.status}" if self.payment else ""
+        return f"another attempt has used the key {self.key!r}{status}"
+
+
+class Unsettled(FarthingError):
+    """The cost of a call may not be booked. Keep these fields, and pass them to ``settle_call``."""
+
+    def __init__(
+        self, key: str, cost: Decimal, shares: Sequence[Share], quantities: Mapping[str, int], cause: Exception
+    ) -> None:
+        super().__init__(key, cost, shares, quantities, cause)
+        self.key = key
+        self.cost = cost
+        self.shares = shares
+        self.quantities = quantities
+        self.cause = cause
+        """The error of the settlement, such as NotReachable, UnknownOutcome, Refused or Declined."""
+
+    def __str__(self) -> str:
+        return f"the call {self.key!r} was not settled at {self.cost:f}: {self.cause}"
 
 
 def declined(status: str, failed_leg: int | None = None) -> Declined:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
 
 from . import _billing_wire as wire
@@ -56,6 +56,8 @@ class TransactionView:
     metadata: dict[str, str]
     legs: list[TransferView]
     decline: DeclineView | None
+    quantities: dict[str, int] = field(default_factory=dict)
+    used_at: int | None = None
 
 
 @dataclass(frozen=True)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Sequence
+from dataclasses import dataclass, field
 from decimal import Decimal
 
 from . import _billing_wire as wire
@@ -73,6 +74,10 @@ class PaymentView:
     timeline: list[PaymentStep]
     """Oldest first, with at most 1,000 refunds."""
     decline: DeclineView | None
+    quantities: dict[str, int] = field(default_factory=dict)
+    """Those of its charge or settlement, as is the time of use."""
+    used_at: int | None = None
+    spenders: Sequence[str] = ()
 
 
 class PaymentCalls(Core):

@@ -47,6 +47,8 @@ class GrantCredit:
     """For sold credit: the account that receives what expires or is revoked. Only such a grant can be refunded."""
     suspense_account: AccountRef | None = None
     """It receives the amount, as cash, if the wallet cannot take the grant."""
+    starts_at: int | datetime | None = None
+    """It is booked now, and can be spent from this time. ``expires_in_s`` counts from here."""
 
 
 @dataclass(frozen=True)
@@ -64,7 +66,10 @@ class RevokeCredit:
 
 @dataclass(frozen=True)
 class SetLimit:
-    """Sets a spending limit of an account, or of one of its spenders. An amount of None removes it."""
+    """Sets a spending limit of an account, or of one of its spenders.
+
+    An amount of None removes the limit. With ``spent`` or ``thresholds``, it keeps the amount instead.
+    """
 
     key: str
     account: AccountRef
@@ -72,10 +77,15 @@ class SetLimit:
     period: Period
     _: KW_ONLY
     spender: str = ""
+    """A label, or a client such as ``client/agent``."""
     anchor: int | datetime = 0
     """The start of any one window; 0 follows the calendar. A datetime needs a time zone."""
     utc_offset_minutes: int | None = None
     """By default, the offset of a datetime anchor. It does not follow daylight saving time."""
+    thresholds: Sequence[int] | None = None
+    """Up to 8 percentages of the amount, at which it emits ``limit.threshold_reached``. None keeps them."""
+    spent: Money | None = None
+    """Sets the counter of the current window; ``"0"`` resets it. None keeps it."""
 
 
 @dataclass(frozen=True)
@@ -112,6 +122,8 @@ class CreditGrant:
     """None if the remainder returns to the account that funded the grant."""
     payees: Sequence[str] = ()
     """All that it may pay: account ids as UUID text, and name prefixes. If empty, any account."""
+    starts_at: int | None = None
+    """None if it started when it was granted."""
 
 
 @dataclass(frozen=True)
@@ -186,6 +198,8 @@ def _limit_to(change: SetLimit) -> pb.SpendingLimitChange:
         amount=wire.money_to(change.amount),
         anchor=nanoseconds(anchor, "anchor"),
         utc_offset_minutes=offset_minutes,
+        spent=wire.money_to(change.spent),
+        thresholds=None if change.thresholds is None else pb.Thresholds(percents=wire.several(change.thresholds)),
     )
 
 
@@ -196,6 +210,7 @@ def _change_to(change: WalletChange) -> pb.WalletChange:
                 from_account=wire.reference(change.from_account),
                 amount=wire.money_to(change.amount),
                 expires_at=None if change.expires_at is None else nanoseconds(change.expires_at, "expires_at"),
+                starts_at=nanoseconds(change.starts_at, "starts_at"),
                 expires_in_s=change.expires_in_s,
                 priority=change.priority,
                 payee=wire.selector(change.payee),

@@ -261,7 +261,7 @@ class Leg(_message.Message):
     def __init__(self, kind: _Optional[_Union[LegKind, str]] = ..., risk_decline: _Optional[_Union[RiskDecline, _Mapping]] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., original_id: _Optional[str] = ..., code: _Optional[int] = ..., timeout_s: _Optional[int] = ..., ledger: _Optional[int] = ..., user_data_128: _Optional[str] = ..., user_data_64: _Optional[int] = ..., user_data_32: _Optional[int] = ..., controlling_payee: _Optional[str] = ..., fallback_accounts: _Optional[_Iterable[str]] = ..., on_shortfall: _Optional[_Union[OnShortfall, str]] = ..., cash_only: bool = ..., settle: bool = ..., spender: _Optional[str] = ..., include_balances: bool = ..., incurred: bool = ..., suspense_account: _Optional[str] = ..., original_key: _Optional[str] = ..., original_index: _Optional[int] = ..., shares: _Optional[_Iterable[_Union[Share, _Mapping]]] = ..., payee_bears: bool = ...) -> None: ...
 
 class Transaction(_message.Message):
-    __slots__ = ("key", "legs", "description", "metadata")
+    __slots__ = ("key", "legs", "description", "metadata", "quantities", "used_at", "spenders", "nonce")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -269,15 +269,30 @@ class Transaction(_message.Message):
         key: str
         value: str
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class QuantitiesEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
     KEY_FIELD_NUMBER: _ClassVar[int]
     LEGS_FIELD_NUMBER: _ClassVar[int]
     DESCRIPTION_FIELD_NUMBER: _ClassVar[int]
     METADATA_FIELD_NUMBER: _ClassVar[int]
+    QUANTITIES_FIELD_NUMBER: _ClassVar[int]
+    USED_AT_FIELD_NUMBER: _ClassVar[int]
+    SPENDERS_FIELD_NUMBER: _ClassVar[int]
+    NONCE_FIELD_NUMBER: _ClassVar[int]
     key: str
     legs: _containers.RepeatedCompositeFieldContainer[Leg]
     description: str
     metadata: _containers.ScalarMap[str, str]
-    def __init__(self, key: _Optional[str] = ..., legs: _Optional[_Iterable[_Union[Leg, _Mapping]]] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
+    quantities: _containers.ScalarMap[str, int]
+    used_at: int
+    spenders: _containers.RepeatedScalarFieldContainer[str]
+    nonce: int
+    def __init__(self, key: _Optional[str] = ..., legs: _Optional[_Iterable[_Union[Leg, _Mapping]]] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., quantities: _Optional[_Mapping[str, int]] = ..., used_at: _Optional[int] = ..., spenders: _Optional[_Iterable[str]] = ..., nonce: _Optional[int] = ...) -> None: ...
 
 class CreateTransactionsRequest(_message.Message):
     __slots__ = ("transactions", "include_transfers")
@@ -364,20 +379,22 @@ class Movement(_message.Message):
     def __init__(self, transfer_id: _Optional[str] = ..., amount: _Optional[str] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., spender: _Optional[str] = ..., suspended: bool = ..., is_share: bool = ...) -> None: ...
 
 class SpendingLimit(_message.Message):
-    __slots__ = ("spender", "period", "amount", "spent", "remaining", "resets_at")
+    __slots__ = ("spender", "period", "amount", "spent", "remaining", "resets_at", "thresholds")
     SPENDER_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     SPENT_FIELD_NUMBER: _ClassVar[int]
     REMAINING_FIELD_NUMBER: _ClassVar[int]
     RESETS_AT_FIELD_NUMBER: _ClassVar[int]
+    THRESHOLDS_FIELD_NUMBER: _ClassVar[int]
     spender: str
     period: str
     amount: str
     spent: str
     remaining: str
     resets_at: int
-    def __init__(self, spender: _Optional[str] = ..., period: _Optional[str] = ..., amount: _Optional[str] = ..., spent: _Optional[str] = ..., remaining: _Optional[str] = ..., resets_at: _Optional[int] = ...) -> None: ...
+    thresholds: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, spender: _Optional[str] = ..., period: _Optional[str] = ..., amount: _Optional[str] = ..., spent: _Optional[str] = ..., remaining: _Optional[str] = ..., resets_at: _Optional[int] = ..., thresholds: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class TransactionResults(_message.Message):
     __slots__ = ("results", "log_index")
@@ -402,7 +419,7 @@ class Hold(_message.Message):
     def __init__(self, state: _Optional[_Union[HoldState, str]] = ..., resolved_by: _Optional[str] = ..., posted_amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., payee_controls: bool = ...) -> None: ...
 
 class TransferView(_message.Message):
-    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key", "spender", "transaction_id", "label", "debit_account_label", "credit_account_label", "payout_id", "share_of")
+    __slots__ = ("transfer", "kind", "debit_account_name", "credit_account_name", "key", "description", "metadata", "hold", "original_id", "refunded", "currency", "scale", "draw", "has_key", "spender", "transaction_id", "label", "debit_account_label", "credit_account_label", "payout_id", "share_of", "spenders", "quantities", "used_at")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -410,6 +427,13 @@ class TransferView(_message.Message):
         key: str
         value: str
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class QuantitiesEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_NAME_FIELD_NUMBER: _ClassVar[int]
@@ -431,6 +455,9 @@ class TransferView(_message.Message):
     CREDIT_ACCOUNT_LABEL_FIELD_NUMBER: _ClassVar[int]
     PAYOUT_ID_FIELD_NUMBER: _ClassVar[int]
     SHARE_OF_FIELD_NUMBER: _ClassVar[int]
+    SPENDERS_FIELD_NUMBER: _ClassVar[int]
+    QUANTITIES_FIELD_NUMBER: _ClassVar[int]
+    USED_AT_FIELD_NUMBER: _ClassVar[int]
     transfer: _transfers_pb2.Transfer
     kind: LegKind
     debit_account_name: str
@@ -452,7 +479,10 @@ class TransferView(_message.Message):
     credit_account_label: str
     payout_id: str
     share_of: str
-    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ..., spender: _Optional[str] = ..., transaction_id: _Optional[str] = ..., label: _Optional[str] = ..., debit_account_label: _Optional[str] = ..., credit_account_label: _Optional[str] = ..., payout_id: _Optional[str] = ..., share_of: _Optional[str] = ...) -> None: ...
+    spenders: _containers.RepeatedScalarFieldContainer[str]
+    quantities: _containers.ScalarMap[str, int]
+    used_at: int
+    def __init__(self, transfer: _Optional[_Union[_transfers_pb2.Transfer, _Mapping]] = ..., kind: _Optional[_Union[LegKind, str]] = ..., debit_account_name: _Optional[str] = ..., credit_account_name: _Optional[str] = ..., key: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., original_id: _Optional[str] = ..., refunded: _Optional[str] = ..., currency: _Optional[str] = ..., scale: _Optional[int] = ..., draw: _Optional[_Union[Draw, _Mapping]] = ..., has_key: bool = ..., spender: _Optional[str] = ..., transaction_id: _Optional[str] = ..., label: _Optional[str] = ..., debit_account_label: _Optional[str] = ..., credit_account_label: _Optional[str] = ..., payout_id: _Optional[str] = ..., share_of: _Optional[str] = ..., spenders: _Optional[_Iterable[str]] = ..., quantities: _Optional[_Mapping[str, int]] = ..., used_at: _Optional[int] = ...) -> None: ...
 
 class GetRequest(_message.Message):
     __slots__ = ("references", "consistency")
@@ -504,7 +534,7 @@ class ListAccountsRequest(_message.Message):
     def __init__(self, filter: _Optional[_Union[_queries_pb2.AccountFilter, _Mapping]] = ..., name_prefix: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class ListTransfersRequest(_message.Message):
-    __slots__ = ("filter", "metadata", "refund_of", "page", "consistency")
+    __slots__ = ("filter", "metadata", "refund_of", "page", "consistency", "spender")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -517,12 +547,14 @@ class ListTransfersRequest(_message.Message):
     REFUND_OF_FIELD_NUMBER: _ClassVar[int]
     PAGE_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    SPENDER_FIELD_NUMBER: _ClassVar[int]
     filter: _queries_pb2.TransferFilter
     metadata: _containers.ScalarMap[str, str]
     refund_of: str
     page: _queries_pb2.PageRequest
     consistency: _common_pb2.Consistency
-    def __init__(self, filter: _Optional[_Union[_queries_pb2.TransferFilter, _Mapping]] = ..., metadata: _Optional[_Mapping[str, str]] = ..., refund_of: _Optional[str] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
+    spender: str
+    def __init__(self, filter: _Optional[_Union[_queries_pb2.TransferFilter, _Mapping]] = ..., metadata: _Optional[_Mapping[str, str]] = ..., refund_of: _Optional[str] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ..., spender: _Optional[str] = ...) -> None: ...
 
 class ListHoldsRequest(_message.Message):
     __slots__ = ("account", "page", "consistency")

@@ -113,7 +113,7 @@ class ListLiabilitiesRequest(_message.Message):
     def __init__(self, accounts: _Optional[_Union[ReportAccounts, _Mapping]] = ..., as_of: _Optional[str] = ..., time_zone: _Optional[str] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class LiabilityRow(_message.Message):
-    __slots__ = ("ledger", "currency", "group", "account_id", "account_count", "cash", "credit", "expired_credit", "debt", "balance")
+    __slots__ = ("ledger", "currency", "group", "account_id", "account_count", "cash", "credit", "expired_credit", "debt", "balance", "suspense", "earned_by_streams")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     CURRENCY_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
@@ -124,6 +124,8 @@ class LiabilityRow(_message.Message):
     EXPIRED_CREDIT_FIELD_NUMBER: _ClassVar[int]
     DEBT_FIELD_NUMBER: _ClassVar[int]
     BALANCE_FIELD_NUMBER: _ClassVar[int]
+    SUSPENSE_FIELD_NUMBER: _ClassVar[int]
+    EARNED_BY_STREAMS_FIELD_NUMBER: _ClassVar[int]
     ledger: int
     currency: str
     group: str
@@ -134,7 +136,9 @@ class LiabilityRow(_message.Message):
     expired_credit: str
     debt: str
     balance: str
-    def __init__(self, ledger: _Optional[int] = ..., currency: _Optional[str] = ..., group: _Optional[str] = ..., account_id: _Optional[str] = ..., account_count: _Optional[int] = ..., cash: _Optional[str] = ..., credit: _Optional[str] = ..., expired_credit: _Optional[str] = ..., debt: _Optional[str] = ..., balance: _Optional[str] = ...) -> None: ...
+    suspense: str
+    earned_by_streams: str
+    def __init__(self, ledger: _Optional[int] = ..., currency: _Optional[str] = ..., group: _Optional[str] = ..., account_id: _Optional[str] = ..., account_count: _Optional[int] = ..., cash: _Optional[str] = ..., credit: _Optional[str] = ..., expired_credit: _Optional[str] = ..., debt: _Optional[str] = ..., balance: _Optional[str] = ..., suspense: _Optional[str] = ..., earned_by_streams: _Optional[str] = ...) -> None: ...
 
 class LiabilityPage(_message.Message):
     __slots__ = ("rows", "next_page_token", "progress")
@@ -147,7 +151,7 @@ class LiabilityPage(_message.Message):
     def __init__(self, rows: _Optional[_Iterable[_Union[LiabilityRow, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., progress: _Optional[_Union[ReportProgress, _Mapping]] = ...) -> None: ...
 
 class ListUsageRequest(_message.Message):
-    __slots__ = ("accounts", "range", "by_transaction", "by_spender", "metadata_keys", "page", "consistency")
+    __slots__ = ("accounts", "range", "by_transaction", "by_spender", "metadata_keys", "page", "consistency", "spender_prefix", "by_booking_time")
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     RANGE_FIELD_NUMBER: _ClassVar[int]
     BY_TRANSACTION_FIELD_NUMBER: _ClassVar[int]
@@ -155,6 +159,8 @@ class ListUsageRequest(_message.Message):
     METADATA_KEYS_FIELD_NUMBER: _ClassVar[int]
     PAGE_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    SPENDER_PREFIX_FIELD_NUMBER: _ClassVar[int]
+    BY_BOOKING_TIME_FIELD_NUMBER: _ClassVar[int]
     accounts: ReportAccounts
     range: ReportRange
     by_transaction: bool
@@ -162,11 +168,20 @@ class ListUsageRequest(_message.Message):
     metadata_keys: _containers.RepeatedScalarFieldContainer[str]
     page: _queries_pb2.PageRequest
     consistency: _common_pb2.Consistency
-    def __init__(self, accounts: _Optional[_Union[ReportAccounts, _Mapping]] = ..., range: _Optional[_Union[ReportRange, _Mapping]] = ..., by_transaction: bool = ..., by_spender: bool = ..., metadata_keys: _Optional[_Iterable[str]] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
+    spender_prefix: str
+    by_booking_time: bool
+    def __init__(self, accounts: _Optional[_Union[ReportAccounts, _Mapping]] = ..., range: _Optional[_Union[ReportRange, _Mapping]] = ..., by_transaction: bool = ..., by_spender: bool = ..., metadata_keys: _Optional[_Iterable[str]] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ..., spender_prefix: _Optional[str] = ..., by_booking_time: bool = ...) -> None: ...
 
 class UsageRow(_message.Message):
-    __slots__ = ("period", "start", "end", "ledger", "currency", "group", "account_id", "label", "spender", "metadata", "transaction_id", "timestamp", "description", "transaction_count", "debits", "credits", "refunded_debits", "refunded_credits", "net", "balance")
+    __slots__ = ("period", "start", "end", "ledger", "currency", "group", "account_id", "label", "spender", "metadata", "transaction_id", "timestamp", "description", "transaction_count", "debits", "credits", "refunded_debits", "refunded_credits", "net", "balance", "quantities", "paid_by_credit")
     class MetadataEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class QuantitiesEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
         VALUE_FIELD_NUMBER: _ClassVar[int]
@@ -193,6 +208,8 @@ class UsageRow(_message.Message):
     REFUNDED_CREDITS_FIELD_NUMBER: _ClassVar[int]
     NET_FIELD_NUMBER: _ClassVar[int]
     BALANCE_FIELD_NUMBER: _ClassVar[int]
+    QUANTITIES_FIELD_NUMBER: _ClassVar[int]
+    PAID_BY_CREDIT_FIELD_NUMBER: _ClassVar[int]
     period: str
     start: int
     end: int
@@ -213,7 +230,9 @@ class UsageRow(_message.Message):
     refunded_credits: str
     net: str
     balance: str
-    def __init__(self, period: _Optional[str] = ..., start: _Optional[int] = ..., end: _Optional[int] = ..., ledger: _Optional[int] = ..., currency: _Optional[str] = ..., group: _Optional[str] = ..., account_id: _Optional[str] = ..., label: _Optional[str] = ..., spender: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., transaction_id: _Optional[str] = ..., timestamp: _Optional[int] = ..., description: _Optional[str] = ..., transaction_count: _Optional[int] = ..., debits: _Optional[str] = ..., credits: _Optional[str] = ..., refunded_debits: _Optional[str] = ..., refunded_credits: _Optional[str] = ..., net: _Optional[str] = ..., balance: _Optional[str] = ...) -> None: ...
+    quantities: _containers.ScalarMap[str, str]
+    paid_by_credit: str
+    def __init__(self, period: _Optional[str] = ..., start: _Optional[int] = ..., end: _Optional[int] = ..., ledger: _Optional[int] = ..., currency: _Optional[str] = ..., group: _Optional[str] = ..., account_id: _Optional[str] = ..., label: _Optional[str] = ..., spender: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., transaction_id: _Optional[str] = ..., timestamp: _Optional[int] = ..., description: _Optional[str] = ..., transaction_count: _Optional[int] = ..., debits: _Optional[str] = ..., credits: _Optional[str] = ..., refunded_debits: _Optional[str] = ..., refunded_credits: _Optional[str] = ..., net: _Optional[str] = ..., balance: _Optional[str] = ..., quantities: _Optional[_Mapping[str, str]] = ..., paid_by_credit: _Optional[str] = ...) -> None: ...
 
 class UsagePage(_message.Message):
     __slots__ = ("rows", "next_page_token", "progress", "opening_balance", "closing_balance")
@@ -292,7 +311,7 @@ class FindTransactionsRequest(_message.Message):
     def __init__(self, id: _Optional[str] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class TransactionView(_message.Message):
-    __slots__ = ("id", "status", "timestamp", "key", "client", "description", "metadata", "legs", "decline")
+    __slots__ = ("id", "status", "timestamp", "key", "client", "description", "metadata", "legs", "decline", "quantities", "used_at")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -300,6 +319,13 @@ class TransactionView(_message.Message):
         key: str
         value: str
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class QuantitiesEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
     ID_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
@@ -309,6 +335,8 @@ class TransactionView(_message.Message):
     METADATA_FIELD_NUMBER: _ClassVar[int]
     LEGS_FIELD_NUMBER: _ClassVar[int]
     DECLINE_FIELD_NUMBER: _ClassVar[int]
+    QUANTITIES_FIELD_NUMBER: _ClassVar[int]
+    USED_AT_FIELD_NUMBER: _ClassVar[int]
     id: str
     status: str
     timestamp: int
@@ -318,7 +346,9 @@ class TransactionView(_message.Message):
     metadata: _containers.ScalarMap[str, str]
     legs: _containers.RepeatedCompositeFieldContainer[_billing_pb2.TransferView]
     decline: DeclineView
-    def __init__(self, id: _Optional[str] = ..., status: _Optional[str] = ..., timestamp: _Optional[int] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., legs: _Optional[_Iterable[_Union[_billing_pb2.TransferView, _Mapping]]] = ..., decline: _Optional[_Union[DeclineView, _Mapping]] = ...) -> None: ...
+    quantities: _containers.ScalarMap[str, int]
+    used_at: int
+    def __init__(self, id: _Optional[str] = ..., status: _Optional[str] = ..., timestamp: _Optional[int] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., legs: _Optional[_Iterable[_Union[_billing_pb2.TransferView, _Mapping]]] = ..., decline: _Optional[_Union[DeclineView, _Mapping]] = ..., quantities: _Optional[_Mapping[str, int]] = ..., used_at: _Optional[int] = ...) -> None: ...
 
 class FoundTransactions(_message.Message):
     __slots__ = ("transactions", "searched")
@@ -329,7 +359,7 @@ class FoundTransactions(_message.Message):
     def __init__(self, transactions: _Optional[_Iterable[_Union[TransactionView, _Mapping]]] = ..., searched: _Optional[str] = ...) -> None: ...
 
 class PaymentView(_message.Message):
-    __slots__ = ("id", "status", "key", "client", "description", "metadata", "payer_id", "payer_name", "payee_id", "payee_name", "currency", "held", "charged", "paid_by_credit", "shared", "refunded", "shortfall", "debt", "shares", "timeline", "decline")
+    __slots__ = ("id", "status", "key", "client", "description", "metadata", "payer_id", "payer_name", "payee_id", "payee_name", "currency", "held", "charged", "paid_by_credit", "shared", "refunded", "shortfall", "debt", "shares", "timeline", "decline", "quantities", "used_at", "spenders")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -337,6 +367,13 @@ class PaymentView(_message.Message):
         key: str
         value: str
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class QuantitiesEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
     ID_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
@@ -358,6 +395,9 @@ class PaymentView(_message.Message):
     SHARES_FIELD_NUMBER: _ClassVar[int]
     TIMELINE_FIELD_NUMBER: _ClassVar[int]
     DECLINE_FIELD_NUMBER: _ClassVar[int]
+    QUANTITIES_FIELD_NUMBER: _ClassVar[int]
+    USED_AT_FIELD_NUMBER: _ClassVar[int]
+    SPENDERS_FIELD_NUMBER: _ClassVar[int]
     id: str
     status: str
     key: str
@@ -379,7 +419,10 @@ class PaymentView(_message.Message):
     shares: _containers.RepeatedCompositeFieldContainer[PaymentShare]
     timeline: _containers.RepeatedCompositeFieldContainer[PaymentStep]
     decline: DeclineView
-    def __init__(self, id: _Optional[str] = ..., status: _Optional[str] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., payer_id: _Optional[str] = ..., payer_name: _Optional[str] = ..., payee_id: _Optional[str] = ..., payee_name: _Optional[str] = ..., currency: _Optional[str] = ..., held: _Optional[str] = ..., charged: _Optional[str] = ..., paid_by_credit: _Optional[str] = ..., shared: _Optional[str] = ..., refunded: _Optional[str] = ..., shortfall: _Optional[str] = ..., debt: _Optional[str] = ..., shares: _Optional[_Iterable[_Union[PaymentShare, _Mapping]]] = ..., timeline: _Optional[_Iterable[_Union[PaymentStep, _Mapping]]] = ..., decline: _Optional[_Union[DeclineView, _Mapping]] = ...) -> None: ...
+    quantities: _containers.ScalarMap[str, int]
+    used_at: int
+    spenders: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, id: _Optional[str] = ..., status: _Optional[str] = ..., key: _Optional[str] = ..., client: _Optional[str] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., payer_id: _Optional[str] = ..., payer_name: _Optional[str] = ..., payee_id: _Optional[str] = ..., payee_name: _Optional[str] = ..., currency: _Optional[str] = ..., held: _Optional[str] = ..., charged: _Optional[str] = ..., paid_by_credit: _Optional[str] = ..., shared: _Optional[str] = ..., refunded: _Optional[str] = ..., shortfall: _Optional[str] = ..., debt: _Optional[str] = ..., shares: _Optional[_Iterable[_Union[PaymentShare, _Mapping]]] = ..., timeline: _Optional[_Iterable[_Union[PaymentStep, _Mapping]]] = ..., decline: _Optional[_Union[DeclineView, _Mapping]] = ..., quantities: _Optional[_Mapping[str, int]] = ..., used_at: _Optional[int] = ..., spenders: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class PaymentShare(_message.Message):
     __slots__ = ("account_id", "account_name", "amount", "refunded")

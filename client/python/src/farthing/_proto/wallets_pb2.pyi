@@ -42,7 +42,7 @@ class WalletChange(_message.Message):
     def __init__(self, key: _Optional[str] = ..., account: _Optional[str] = ..., grant: _Optional[_Union[NewCreditGrant, _Mapping]] = ..., revoke: _Optional[str] = ..., limit: _Optional[_Union[SpendingLimitChange, _Mapping]] = ..., alert: _Optional[_Union[LowBalanceAlert, _Mapping]] = ..., description: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class NewCreditGrant(_message.Message):
-    __slots__ = ("from_account", "amount", "expires_at", "expires_in_s", "priority", "payee", "remainder_to", "suspense_account", "paid_from", "payees")
+    __slots__ = ("from_account", "amount", "expires_at", "expires_in_s", "priority", "payee", "remainder_to", "suspense_account", "paid_from", "payees", "starts_at")
     FROM_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
@@ -53,6 +53,7 @@ class NewCreditGrant(_message.Message):
     SUSPENSE_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     PAID_FROM_FIELD_NUMBER: _ClassVar[int]
     PAYEES_FIELD_NUMBER: _ClassVar[int]
+    STARTS_AT_FIELD_NUMBER: _ClassVar[int]
     from_account: str
     amount: str
     expires_at: int
@@ -63,21 +64,32 @@ class NewCreditGrant(_message.Message):
     suspense_account: str
     paid_from: str
     payees: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, from_account: _Optional[str] = ..., amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., expires_in_s: _Optional[int] = ..., priority: _Optional[int] = ..., payee: _Optional[str] = ..., remainder_to: _Optional[str] = ..., suspense_account: _Optional[str] = ..., paid_from: _Optional[str] = ..., payees: _Optional[_Iterable[str]] = ...) -> None: ...
+    starts_at: int
+    def __init__(self, from_account: _Optional[str] = ..., amount: _Optional[str] = ..., expires_at: _Optional[int] = ..., expires_in_s: _Optional[int] = ..., priority: _Optional[int] = ..., payee: _Optional[str] = ..., remainder_to: _Optional[str] = ..., suspense_account: _Optional[str] = ..., paid_from: _Optional[str] = ..., payees: _Optional[_Iterable[str]] = ..., starts_at: _Optional[int] = ...) -> None: ...
 
 class SpendingLimitChange(_message.Message):
-    __slots__ = ("period", "spender", "amount", "anchor", "utc_offset_minutes")
+    __slots__ = ("period", "spender", "amount", "anchor", "utc_offset_minutes", "spent", "thresholds")
     PERIOD_FIELD_NUMBER: _ClassVar[int]
     SPENDER_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     ANCHOR_FIELD_NUMBER: _ClassVar[int]
     UTC_OFFSET_MINUTES_FIELD_NUMBER: _ClassVar[int]
+    SPENT_FIELD_NUMBER: _ClassVar[int]
+    THRESHOLDS_FIELD_NUMBER: _ClassVar[int]
     period: str
     spender: str
     amount: str
     anchor: int
     utc_offset_minutes: int
-    def __init__(self, period: _Optional[str] = ..., spender: _Optional[str] = ..., amount: _Optional[str] = ..., anchor: _Optional[int] = ..., utc_offset_minutes: _Optional[int] = ...) -> None: ...
+    spent: str
+    thresholds: Thresholds
+    def __init__(self, period: _Optional[str] = ..., spender: _Optional[str] = ..., amount: _Optional[str] = ..., anchor: _Optional[int] = ..., utc_offset_minutes: _Optional[int] = ..., spent: _Optional[str] = ..., thresholds: _Optional[_Union[Thresholds, _Mapping]] = ...) -> None: ...
+
+class Thresholds(_message.Message):
+    __slots__ = ("percents",)
+    PERCENTS_FIELD_NUMBER: _ClassVar[int]
+    percents: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, percents: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class LowBalanceAlert(_message.Message):
     __slots__ = ("below", "rearm_at", "is_low")
@@ -130,7 +142,7 @@ class WalletView(_message.Message):
     def __init__(self, account_id: _Optional[str] = ..., name: _Optional[str] = ..., currency: _Optional[str] = ..., cash: _Optional[str] = ..., credit: _Optional[str] = ..., grants: _Optional[_Iterable[_Union[CreditGrant, _Mapping]]] = ..., limits: _Optional[_Iterable[_Union[_billing_pb2.SpendingLimit, _Mapping]]] = ..., next_spender: _Optional[str] = ..., alert: _Optional[_Union[LowBalanceAlert, _Mapping]] = ...) -> None: ...
 
 class CreditGrant(_message.Message):
-    __slots__ = ("id", "amount", "remaining", "held", "expires_at", "priority", "payee_id", "remainder_to_id", "payees")
+    __slots__ = ("id", "amount", "remaining", "held", "expires_at", "priority", "payee_id", "remainder_to_id", "payees", "starts_at")
     ID_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     REMAINING_FIELD_NUMBER: _ClassVar[int]
@@ -140,6 +152,7 @@ class CreditGrant(_message.Message):
     PAYEE_ID_FIELD_NUMBER: _ClassVar[int]
     REMAINDER_TO_ID_FIELD_NUMBER: _ClassVar[int]
     PAYEES_FIELD_NUMBER: _ClassVar[int]
+    STARTS_AT_FIELD_NUMBER: _ClassVar[int]
     id: str
     amount: str
     remaining: str
@@ -149,4 +162,5 @@ class CreditGrant(_message.Message):
     payee_id: str
     remainder_to_id: str
     payees: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ..., remaining: _Optional[str] = ..., held: _Optional[str] = ..., expires_at: _Optional[int] = ..., priority: _Optional[int] = ..., payee_id: _Optional[str] = ..., remainder_to_id: _Optional[str] = ..., payees: _Optional[_Iterable[str]] = ...) -> None: ...
+    starts_at: int
+    def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ..., remaining: _Optional[str] = ..., held: _Optional[str] = ..., expires_at: _Optional[int] = ..., priority: _Optional[int] = ..., payee_id: _Optional[str] = ..., remainder_to_id: _Optional[str] = ..., payees: _Optional[_Iterable[str]] = ..., starts_at: _Optional[int] = ...) -> None: ...
