@@ -57,6 +57,8 @@ class Proxy(grpc.GenericRpcHandler):
         """Writes fail for the client, but remain on their way until `deliver`."""
         self.withhold_next = False
         """The same, for one write."""
+        self.withhold_containing: bytes | None = None
+        """The same, for the writes that contain these bytes."""
         self.withheld: list[tuple[str, bytes]] = []
         self._closed = threading.Event()
         self.requests: list[Request] = []
@@ -93,7 +95,8 @@ class Proxy(grpc.GenericRpcHandler):
     def _forward(self, path: str, request: bytes, context: Any) -> bytes:
         self.requests.append(Request(path, dict(context.invocation_metadata()), request))
         is_write = any(name in path for name in _WRITES)
-        if is_write and (self.withhold or self.withhold_next):
+        marker = self.withhold_containing
+        if is_write and (self.withhold or self.withhold_next or (marker and marker in request)):
             self.withhold_next = False
             self.withheld.append((path, request))
             context.abort(grpc.StatusCode.UNAVAILABLE, "the connection was lost")
