@@ -43,7 +43,9 @@ impl fmt::Display for AmountError {
             Self::Malformed => {
                 "an amount must be digits with at most one decimal point between them"
             }
-            Self::TooManyDecimals => "the amount has more decimals than its ledger",
+            Self::TooManyDecimals => {
+                "the amount has more decimals than its ledger; round it, or register a ledger with a larger scale"
+            }
             Self::Overflow => "the amount is too large",
         })
     }

@@ -23,7 +23,7 @@ pub(super) enum LedgerCommand {
         /// Currency: 1 to 16 characters of A-Z 0-9 . _ -
         #[arg(long, value_name = "CODE")]
         currency: String,
-        /// Decimal places of amounts, 0 to 38.
+        /// Decimal places of amounts, 0 to 38. It is permanent, so fit your smallest price: 9 allows token prices such as 0.00000015.
         #[arg(long, value_name = "DIGITS")]
         scale: u8,
     },
