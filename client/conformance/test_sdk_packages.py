@@ -37,11 +37,12 @@ def test_the_installed_package_runs_the_guide(language: str, cluster: Cluster, t
     project, source = tmp_path / "project", tmp_path / "example"
     project.mkdir()
     source.write_text(example(language), encoding="utf-8")
-    guide = (ROOT / "docs/coding/typescript.md").read_text(encoding="utf-8")
+    guide = (ROOT / f"docs/coding/{language}.md").read_text(encoding="utf-8")
+    for command in re.findall(r"^farthing (ledger create [^#\n]*)", guide, re.MULTILINE):
+        cluster.run(*command.split())
     role = re.search(r"^farthing role set billing (\S+)$", guide, re.MULTILINE)
-    assert role
-    identity = cluster.new_client(role[1]) if language == "typescript" else cluster.identity()
-    connection = {"FARTHING_ENDPOINTS": ",".join(cluster.endpoints), "FARTHING_IDENTITY": identity}
+    assert role, "the guide must give its service a role"
+    connection = {"FARTHING_ENDPOINTS": ",".join(cluster.endpoints), "FARTHING_IDENTITY": cluster.new_client(role[1])}
     # The package shares its build steps with the driver, which another process may be building.
     build(language)
     make(language, "example", f"PROJECT={project}", f"EXAMPLE={source}", **connection)

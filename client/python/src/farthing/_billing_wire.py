@@ -101,6 +101,8 @@ def _reader(annotation: Any, field: Any) -> Reader | None:
     if origin is dict:
         # Sums travel as text.
         return (lambda pairs: {name: int(pairs[name]) for name in pairs}) if arguments[1] is int else dict
+    if origin is tuple:
+        return tuple
     if origin:
         inner = _reader(arguments[0], field) or (lambda value: value)
         if NoneType not in arguments:

@@ -290,7 +290,7 @@ class SpendingLimit:
     spent: Decimal
     remaining: Decimal
     resets_at: int | None
-    thresholds: Sequence[int] = ()
+    thresholds: tuple[int, ...] = ()
     """The percentages of the amount at which it emits ``limit.threshold_reached``."""
 
 
