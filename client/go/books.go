@@ -72,7 +72,7 @@ type LiabilityQuery struct {
 	OnProgress func(ReportProgress) // As in [PeriodQuery].
 }
 
-// LiabilityRow divides the balance of a group: Balance = Cash + Credit + ExpiredCredit - Debt.
+// LiabilityRow divides the balance of a group: Balance = Cash + Credit + ExpiredCredit + Suspense + EarnedByStreams - Debt.
 // Open holds change none of them.
 type LiabilityRow struct {
 	ReportGroup
@@ -81,6 +81,9 @@ type LiabilityRow struct {
 	Credit        Decimal // Granted credit that had neither been spent nor ended.
 	ExpiredCredit Decimal // Expired or revoked credit that had not left the wallets yet.
 	Debt, Balance Decimal
+
+	Suspense        Decimal // Money that waited in suspense accounts. It is owed to customers, like cash.
+	EarnedByStreams Decimal // What streams had earned and not yet paid to their payees.
 }
 
 // ListPeriods lists opening and closing balances, oldest period first. It reads no transfers.
@@ -111,6 +114,7 @@ func (c *Client) ListLiabilities(q LiabilityQuery) Pager[LiabilityRow] {
 			return LiabilityRow{
 				ReportGroup: d.reportGroup(r), AccountCount: r.AccountCount, Cash: d.total(r.Cash), Credit: d.total(r.Credit),
 				ExpiredCredit: d.total(r.ExpiredCredit), Debt: d.total(r.Debt), Balance: d.total(r.Balance),
+				Suspense: d.total(r.Suspense), EarnedByStreams: d.total(r.EarnedByStreams),
 			}
 		})
 	})

@@ -1,19 +1,19 @@
 // Package farthing is the client of the Farthing ledger.
 //
-// Most applications need only [NewClient] and three calls:
+// Most applications need only [NewClient] and four calls:
 //
 //   - [Client.OpenAccountsIn] opens accounts and wallets by name, in a currency.
+//   - [Client.Meter] bills a call whose cost is known only when it ends.
 //   - [Client.Transact] books a transfer, hold, capture, settlement, void or refund under an idempotency key.
 //   - [Client.GetWallet] reads a wallet's cash, credit and spending limits.
 //
-// A metered call holds an estimate, and then settles the actual cost by the hold's key:
+// A metered call holds an estimate, runs its work, and then settles the actual cost:
 //
-//	hold := farthing.Leg{Kind: farthing.LegHold, Debit: "users:42", Credit: "revenue", Amount: farthing.MustDecimal("0.004")}
-//	if _, err := client.Transact(ctx, farthing.Transaction{Key: "call-1", Legs: []farthing.Leg{hold}}); err != nil {
-//		return err // An ErrDeclined with the reason "exceeds_credits" if the wallet cannot pay.
-//	}
-//	cost := farthing.Leg{Kind: farthing.LegCapture, Settle: true, OriginalKey: "call-1", Amount: farthing.MustDecimal("0.0027")}
-//	_, err := client.Transact(ctx, farthing.Transaction{Key: "call-1-cost", Legs: []farthing.Leg{cost}})
+//	meter := farthing.Meter{Key: "call-1", Debit: "users:42", Credit: "revenue", Estimate: farthing.MustDecimal("0.004")}
+//	_, err := client.Meter(ctx, meter, func(call *farthing.Call) error {
+//		// Run the model here.
+//		return call.Charge(farthing.MustDecimal("0.0027"), map[string]uint64{"input_tokens": 18000})
+//	})
 //
 // After [ErrDeclined], the ledger has decided, and the key keeps that result. After [ErrInvalid] or [ErrRefused],
 // the request was refused and did not use its key.
@@ -21,7 +21,7 @@
 // [Client.CreateTransfers] is the fast path for plain transfers, with ids and [Units] instead of names, keys and [Decimal] amounts.
 //
 // The client finds the leader, batches concurrent writes and retries until the context's deadline.
-// An error means that nothing was applied, unless it is [ErrUnknownOutcome] or [ErrArchived].
+// An error means that nothing was applied, unless it is [ErrUnknownOutcome] or [ErrArchived], or comes from metering.
 // Timestamps are in nanoseconds since the Unix epoch.
 package farthing
 
@@ -56,6 +56,10 @@ type Options struct {
 	// The connection still needs an identity. Edges accept no API keys.
 	// Nil means no key. An empty key, as from an unset variable, is refused.
 	APIKey *Secret
+	// OnUnsettled receives the failed settlements that [Client.Meter] cannot return, such as those in the background.
+	// It may run concurrently, and must not call Flush or Close. Without it, they are logged with log/slog,
+	// and the next Flush or Close returns them.
+	OnUnsettled func(*UnsettledError) `json:"-"`
 }
 
 // Client is safe for concurrent use. Share one, so that it can batch calls.
@@ -65,6 +69,7 @@ type Client struct {
 	consistency *wire.Consistency
 	queueBytes  int64
 	queued      *atomic.Int64
+	background  *backgroundCalls
 
 	accounts, transfers *batcher[packedResult]
 	transactions        *batcher[TransactionResult]
@@ -104,6 +109,7 @@ func NewClient(options Options) (*Client, error) {
 		retrier:    newRetrier(options.Timeout),
 		queueBytes: cmp.Or(options.QueueBytes, 64<<20),
 		queued:     new(atomic.Int64),
+		background: &backgroundCalls{onUnsettled: options.OnUnsettled, pending: map[chan struct{}]bool{}},
 	}
 	r.lifetime = c.lifetime
 	c.accounts = c.packedBatcher(wire.SectionKind_SECTION_KIND_ACCOUNTS)
@@ -112,10 +118,12 @@ func NewClient(options Options) (*Client, error) {
 	return c, nil
 }
 
-// Close ends all calls and connections. Writes in flight fail with [ErrUnknownOutcome].
+// Close finishes the background settlements like [Client.Flush], and then ends all calls and connections.
+// Other writes in flight fail with [ErrUnknownOutcome].
 func (c *Client) Close() error {
-	c.close()
-	return nil
+	defer c.close()
+	c.background.stop()
+	return c.Flush(context.Background())
 }
 
 // WithStaleReads returns a view of the same client whose reads need no quorum and may be out of date.

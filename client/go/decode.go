@@ -119,7 +119,7 @@ func (d *decoder) transferView(v *wire.TransferView) *TransferView {
 		Key: v.Key, Description: v.Description, Metadata: v.Metadata, Currency: v.Currency, Scale: uint8(v.Scale),
 		HasKey: v.GetHasKey(), Grants: d.grantParts(v.Draw), Spender: v.Spender,
 		TransactionID: d.id(v.TransactionId), Label: v.Label, DebitLabel: v.DebitAccountLabel, CreditLabel: v.CreditAccountLabel,
-		PayoutID: d.id(v.PayoutId), ShareOf: d.id(v.ShareOf),
+		PayoutID: d.id(v.PayoutId), ShareOf: d.id(v.ShareOf), Spenders: v.Spenders, Quantities: v.Quantities, UsedAt: timeOf(v.UsedAt),
 	}
 	view.Amount = view.Units.Decimal(view.Scale)
 	if h := v.Hold; h != nil {

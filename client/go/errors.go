@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Every error of this package matches exactly one of these with [errors.Is]. If a context ended
-// the call, the error also matches the context's error, so test for ErrUnknownOutcome first.
+// Every error of this package, except [AlreadyMeteredError] and [UnsettledError], matches exactly one of these with [errors.Is].
+// If a context ended the call, the error also matches the context's error, so test for ErrUnknownOutcome first.
 var (
 	// ErrUnknownOutcome means that a write may have been applied. Resend it unchanged, with the
 	// same ids or keys, unless Error.Reason is ORIGINAL_ARCHIVED: a retry gets that again.

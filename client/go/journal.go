@@ -36,7 +36,7 @@ type JournalLine struct {
 	Date          string // The last local day of the period. An opening entry has the first.
 	Ledger        uint32
 	Currency      string
-	Kind          string // "account", "rounding", or "other" for the accounts that the report does not cover.
+	Kind          string // "account", "debt", "rounding", or "other" for the accounts that the report does not cover.
 	Account       string
 	Debit, Credit Decimal // One of the two is zero.
 }

@@ -2,6 +2,7 @@ package farthing
 
 import (
 	"context"
+	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
 	"google.golang.org/protobuf/proto"
@@ -17,6 +18,8 @@ type TransactionView struct {
 	Metadata    map[string]string
 	Legs        []*TransferView // Those that the caller may read, in order.
 	Decline     *DeclineView    // Nil if Status is "ok".
+	Quantities  map[string]uint64
+	UsedAt      time.Time // Zero if none was stated.
 }
 
 // KeyQuery selects the uses of an idempotency key.
@@ -102,6 +105,7 @@ func (d *decoder) transactionView(v *wire.TransactionView) TransactionView {
 	view := TransactionView{
 		ID: d.id(v.Id), Status: v.Status, Timestamp: v.Timestamp, Key: v.Key, Client: v.Client,
 		Description: v.Description, Metadata: v.Metadata, Legs: convert(v.Legs, d.transferView),
+		Quantities: v.Quantities, UsedAt: timeOf(v.UsedAt),
 	}
 	if v.Decline != nil {
 		view.Decline = new(d.declineView(v.Decline))

@@ -3,6 +3,7 @@ package farthing
 import (
 	"context"
 	"strings"
+	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
 )
@@ -32,6 +33,10 @@ type PaymentView struct {
 	Shares   []PaymentShare // Those whose payee or recipient the caller may read.
 	Timeline []PaymentStep  // Oldest first, with at most 1,000 refunds.
 	Decline  *DeclineView   // Nil unless Status is "declined".
+
+	Spenders   []string          // As in [TransferView].
+	Quantities map[string]uint64 // Those of its charge or settlement, as is UsedAt.
+	UsedAt     time.Time         // Zero if none was stated.
 }
 
 // PaymentShare is what one recipient got of a payment.
@@ -88,6 +93,7 @@ func (d *decoder) paymentView(v *wire.PaymentView) *PaymentView {
 		Held: d.total(v.Held), Charged: d.total(v.Charged), PaidByCredit: d.total(v.PaidByCredit), Shared: d.total(v.Shared),
 		Refunded: d.total(v.Refunded), Shortfall: d.total(v.Shortfall), Debt: d.total(v.Debt),
 		Shares: convert(v.Shares, d.paymentShare), Timeline: convert(v.Timeline, d.paymentStep),
+		Spenders: v.Spenders, Quantities: v.Quantities, UsedAt: timeOf(v.UsedAt),
 	}
 	if v.Decline != nil {
 		view.Decline = new(d.declineView(v.Decline))

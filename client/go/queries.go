@@ -39,6 +39,7 @@ type TransferQuery struct {
 	Metadata map[string]string // Every pair must match.
 	RefundOf ID
 	Filter   Filter
+	Spender  string // One of the transfer's Spenders. It needs the wallet as Account. A page may be empty and not the last.
 }
 
 // BalanceChange is one row of an account's statement.
@@ -63,7 +64,7 @@ func (c *Client) ListTransfers(q TransferQuery) Pager[*TransferView] {
 	return newPager(c, "Billing/ListTransfers", func(page *wire.PageRequest) proto.Message {
 		return &wire.ListTransfersRequest{
 			Filter: q.Filter.transfers(q.Account, q.Side), Metadata: q.Metadata, RefundOf: q.RefundOf.orEmpty(),
-			Page: page, Consistency: c.consistency,
+			Spender: q.Spender, Page: page, Consistency: c.consistency,
 		}
 	}, transferViews)
 }

@@ -77,7 +77,7 @@ type Movement struct {
 	Amount     Decimal
 	Draw       Draw
 	Grants     GrantParts // The grants of Draw.CreditAmount. Empty unless the caller may read the wallet.
-	Spender    string     // The label that it was spent under. Empty unless the caller may read the wallet.
+	Spender    string     // The first label that it was spent under. Empty unless the caller may read the wallet.
 	Suspended  bool       // It went to the suspense account.
 	IsShare    bool       // It pays a share, or takes one back.
 }

@@ -2,6 +2,7 @@ package farthing
 
 import (
 	"context"
+	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
 )
@@ -59,7 +60,7 @@ type Leg struct {
 	// The pointer keeps Leg comparable.
 	Fallbacks       *[]string
 	OnShortfall     Shortfall
-	Spender         string // The label whose spending limits apply to the transaction.
+	Spender         string // The first of the transaction's Spenders.
 	CashOnly        bool   // A transfer or hold spends no granted credit.
 	Settle          bool   // With LegCapture: books the actual cost, also above the hold or after its expiry. It counts as two legs.
 	PayeeControls   bool   // Only Credit can capture or void the hold.
@@ -94,6 +95,18 @@ type Transaction struct {
 	Legs        []Leg
 	Description string
 	Metadata    map[string]string
+
+	// Quantities says what was used, such as "input_tokens": up to 8 integers below 2^53. A name has 1 to 32
+	// ASCII letters, digits and underscores. Those of a refund are subtracted.
+	Quantities map[string]uint64
+	// UsedAt is when the usage happened, up to 90 days ago. The default is now. Usage reports and spending limits
+	// follow it. It is for transfers, captures and settlements, and needs the backdate_usage permission.
+	UsedAt time.Time
+	// Spenders are the labels whose spending limits apply: up to 8, of up to 100 characters each.
+	// A capture or settlement also counts under those of its hold.
+	Spenders []string
+
+	nonce uint64
 }
 
 // Transact applies one transaction at most once. The error is nil only if its status is "ok".
@@ -107,6 +120,9 @@ func (c *Client) Transact(ctx context.Context, transaction Transaction) (Transac
 func (c *Client) CreateTransactions(ctx context.Context, transactions ...Transaction) ([]TransactionResult, error) {
 	items := len(transactions)
 	for i, t := range transactions {
+		if !fitsTimestamp(t.UsedAt) {
+			return nil, invalid("transaction %d: UsedAt must be between the years 1970 and 2262", i)
+		}
 		items += len(t.Legs)
 		for j := range t.Legs {
 			leg := &t.Legs[j]
@@ -160,7 +176,10 @@ func (c *Client) GetTransactions(ctx context.Context, keys ...string) ([]Transac
 }
 
 func (t Transaction) toWire() *wire.Transaction {
-	return &wire.Transaction{Key: t.Key, Legs: convert(t.Legs, Leg.toWire), Description: t.Description, Metadata: t.Metadata}
+	return &wire.Transaction{
+		Key: t.Key, Legs: convert(t.Legs, Leg.toWire), Description: t.Description, Metadata: t.Metadata,
+		Quantities: t.Quantities, UsedAt: timestampOf(t.UsedAt), Spenders: t.Spenders, Nonce: t.nonce,
+	}
 }
 
 func (l Leg) toWire() *wire.Leg {

@@ -1,18 +1,25 @@
 package farthing
 
 import (
+	"math/big"
+
 	"farthing.internal/farthing.git/client/go/wire"
 	"google.golang.org/protobuf/proto"
 )
 
 // UsageQuery selects and groups posted transfers.
 type UsageQuery struct {
-	Accounts      ReportAccounts // With one account, the report is a summarised statement.
+	Accounts      ReportAccounts // With one account and ByBookingTime, the report is a summarised statement.
 	Range         ReportRange
 	ByTransaction bool
 	BySpender     bool
 	MetadataKeys  []string             // Up to 4 keys of transaction metadata to group by.
 	OnProgress    func(ReportProgress) // As in [PeriodQuery].
+
+	// SpenderPrefix groups each transfer under the first of its spenders that starts with it, such as "key:".
+	// It implies BySpender.
+	SpenderPrefix string
+	ByBookingTime bool // Ignores times of use, as a statement must.
 }
 
 // UsageRow is a sum of posted transfers. A refund counts in the period in which it was booked, under the label,
@@ -32,7 +39,13 @@ type UsageRow struct {
 	Debits, Credits                 Decimal // Net of refunds.
 	RefundedDebits, RefundedCredits Decimal // What has been subtracted from each.
 	Net                             Decimal // Credits minus Debits.
-	Balance                         Decimal // Set for one account: its opening balance plus Net up to this row.
+	// Balance is set for one account: its opening balance plus Net up to this row.
+	// It is not set once a time of use has moved a transaction to another period.
+	Balance Decimal
+
+	PaidByCredit Decimal // The part of the row's charges that granted credit paid, net of refunds.
+	// Quantities are sums, net of refunds. A transaction counts once in each row that has one of its transfers.
+	Quantities map[string]*big.Int
 }
 
 // UsagePage is one page of a usage report. It may have no rows and not be the last.
@@ -57,7 +70,8 @@ func usagePager[T any](c *Client, q UsageQuery, items func(UsagePage) []T) Pager
 	return newPager(c, "Books/ListUsage", func(page *wire.PageRequest) proto.Message {
 		return &wire.ListUsageRequest{
 			Accounts: q.Accounts.toWire(), Range: q.Range.toWire(), ByTransaction: q.ByTransaction, BySpender: q.BySpender,
-			MetadataKeys: q.MetadataKeys, Page: page, Consistency: c.consistency,
+			MetadataKeys: q.MetadataKeys, SpenderPrefix: q.SpenderPrefix, ByBookingTime: q.ByBookingTime,
+			Page: page, Consistency: c.consistency,
 		}
 	}, func(d *decoder, page *wire.UsagePage) []T {
 		notify(q.OnProgress, page.Progress)
@@ -75,6 +89,16 @@ func (d *decoder) usageRow(r *wire.UsageRow) UsageRow {
 		TransactionID: d.id(r.TransactionId), Timestamp: r.Timestamp, Description: r.Description,
 		TransactionCount: r.TransactionCount, Debits: d.total(r.Debits), Credits: d.total(r.Credits),
 		RefundedDebits: d.total(r.RefundedDebits), RefundedCredits: d.total(r.RefundedCredits),
-		Net: d.total(r.Net), Balance: d.decimal(r.Balance),
+		Net: d.total(r.Net), Balance: d.decimal(r.Balance), PaidByCredit: d.total(r.PaidByCredit), Quantities: d.sums(r.Quantities),
 	}
+}
+
+func (d *decoder) sums(texts map[string]string) map[string]*big.Int {
+	sums := make(map[string]*big.Int, len(texts))
+	for name, text := range texts {
+		sum, ok := new(big.Int).SetString(text, 10)
+		d.require(ok, "quantity")
+		sums[name] = sum
+	}
+	return sums
 }

@@ -2,6 +2,7 @@ package farthing
 
 import (
 	"context"
+	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
 	"google.golang.org/protobuf/proto"
@@ -39,13 +40,17 @@ type TransferView struct {
 	Draw                  *Draw      // Nil if it moved only cash, and in full.
 	HasKey                bool       // Also if Key is not shown.
 	Grants                GrantParts // As in [Movement].
-	Spender               string     // As in [Movement].
+	Spender               string     // The first of Spenders.
 
 	TransactionID           ID     // For [Client.FindTransaction]. A plain transfer has its own id.
 	Label                   string // What Farthing booked it for, such as "Payout". Empty for an ordinary payment. Not stable.
 	DebitLabel, CreditLabel string // As in [AccountView].
 	PayoutID                ID     // The payout whose money it moves.
 	ShareOf                 ID     // For a share: the transfer that collected it.
+
+	Spenders   []string          // The labels that it, or its original, was spent under. Empty unless the caller may read the wallet.
+	Quantities map[string]uint64 // Those of its transaction, on the first transfer that is not a share, so that they add up.
+	UsedAt     time.Time         // Zero unless its transaction stated a time of use.
 }
 
 // Hold is the current state of a hold.

@@ -3,7 +3,6 @@ package farthing
 import (
 	"context"
 	"errors"
-	"math"
 	"time"
 
 	"farthing.internal/farthing.git/client/go/wire"
@@ -54,19 +53,26 @@ type NewGrant struct {
 	// This or Payees is required.
 	Payee  string
 	Payees []string // Further accounts and prefixes that it may pay; at most 8 with Payee.
+	// StartsAt is when the credit can first be spent. The default is at once. ExpiresInSeconds counts from it.
+	StartsAt time.Time
 }
 
-// LimitChange sets or removes a spending limit.
+// LimitChange sets, edits or removes a spending limit.
 type LimitChange struct {
 	Period           Period
-	Spender          string // Empty for the account's own limit.
-	Amount           Decimal
-	Remove           bool   // Instead of Amount.
-	UTCOffsetMinutes *int32 // From -840 to 840. Without this and ZonedAnchor, an edit keeps both.
+	Spender          string  // A label, or a client such as "client/agent". Empty for the account's own limit.
+	Amount           Decimal // Without it, Spent and Thresholds edit an existing limit.
+	Remove           bool    // Instead of Amount, Spent and Thresholds.
+	UTCOffsetMinutes *int32  // From -840 to 840. Without this and ZonedAnchor, an edit keeps both.
 	// ZonedAnchor is the start of any one window. By default, windows follow the calendar.
 	// Its UTC offset at that instant is the default of UTCOffsetMinutes.
 	// The offset stays fixed when daylight saving time starts or ends.
 	ZonedAnchor time.Time
+	// Spent sets the counter of the current window; "0" resets it. By default, it is kept.
+	Spent Decimal
+	// Thresholds are up to 8 percentages of Amount, from 1 to 100. Posted spending that reaches one emits
+	// a limit.threshold_reached event, once a window. Nil keeps them, and an empty slice removes them.
+	Thresholds []uint32
 }
 
 // Alert emits a wallet.low_balance event when a wallet's posted funds plus its overdraft limit fall below a threshold.
@@ -81,7 +87,7 @@ type Wallet struct {
 	ID             ID
 	Name, Currency string
 	Cash           Decimal         // The balance without credit and holds; negative in debt.
-	Credit         Decimal         // Neither held nor expired.
+	Credit         Decimal         // Started, and neither held nor expired.
 	Grants         []Grant         // Unexpired, in spending order.
 	Limits         []SpendingLimit // The account's own, then those of its spenders.
 	Alert          *Alert
@@ -96,14 +102,16 @@ type Grant struct {
 	Payee                   ID       // Zero unless it may pay exactly one account.
 	Payees                  []string // All that it may pay: account ids and name prefixes. None = any account.
 	RemainderTo             ID       // Zero if the remainder returns to the account that funded it.
+	StartsAt                uint64   // 0 = when it was granted.
 }
 
 // SpendingLimit is a limit in its current window.
 type SpendingLimit struct {
 	Spender                  string // Empty for the account's own limit.
 	Period                   Period
-	Amount, Spent, Remaining Decimal // Spent includes holds.
-	ResetsAt                 uint64  // 0 = never.
+	Amount, Spent, Remaining Decimal  // Spent includes holds.
+	ResetsAt                 uint64   // 0 = never.
+	Thresholds               []uint32 // The percentages of Amount at which it emits an event, in ascending order.
 }
 
 // ChangeWallet applies one change at most once. The error is nil only if its status is "ok".
@@ -120,8 +128,10 @@ func (c *Client) ChangeWallets(ctx context.Context, changes ...WalletChange) ([]
 		case actions != 1:
 			return nil, invalid("change %d needs exactly one of Grant, Revoke, Limit and Alert", i)
 		// On the wire a missing amount removes the limit, which must not happen by accident.
-		case change.Limit != nil && change.Limit.Remove == change.Limit.Amount.IsSet():
-			return nil, invalid("change %d: a limit needs either Amount or Remove", i)
+		case change.Limit != nil && change.Limit.Remove == change.Limit.sets():
+			return nil, invalid("change %d: a limit needs either Remove, or any of Amount, Spent and Thresholds", i)
+		case change.Grant != nil && !fitsTimestamp(change.Grant.StartsAt):
+			return nil, invalid("change %d: StartsAt must be between the years 1970 and 2262", i)
 		case change.Alert != nil && !change.Alert.Below.IsSet():
 			return nil, invalid("change %d: an alert needs Below", i)
 		case change.Grant == nil && (change.RemainderTo != "" || change.SuspenseAccount != ""):
@@ -169,6 +179,7 @@ func (w WalletChange) toWire() (change *wire.WalletChange, actions int) {
 		change.Action = &wire.WalletChange_Grant{Grant: &wire.NewCreditGrant{
 			FromAccount: g.From, Amount: g.Amount.String(), ExpiresAt: g.ExpiresAt, ExpiresInS: g.ExpiresInSeconds,
 			Priority: g.Priority, Payee: g.Payee, Payees: g.Payees, RemainderTo: w.RemainderTo, SuspenseAccount: w.SuspenseAccount,
+			StartsAt: timestampOf(g.StartsAt),
 		}}
 	}
 	if w.Revoke != (ID{}) {
@@ -179,7 +190,11 @@ func (w WalletChange) toWire() (change *wire.WalletChange, actions int) {
 		actions++
 		change.Action = &wire.WalletChange_Limit{Limit: &wire.SpendingLimitChange{
 			Period: string(l.Period), Spender: l.Spender, Amount: l.Amount.optional(), UtcOffsetMinutes: l.UTCOffsetMinutes,
+			Spent: l.Spent.optional(),
 		}}
+		if l.Thresholds != nil {
+			change.GetLimit().Thresholds = &wire.Thresholds{Percents: l.Thresholds}
+		}
 	}
 	if a := w.Alert; a != nil {
 		actions++
@@ -188,12 +203,13 @@ func (w WalletChange) toWire() (change *wire.WalletChange, actions int) {
 	return change, actions
 }
 
+func (l *LimitChange) sets() bool { return l.Amount.IsSet() || l.Spent.IsSet() || l.Thresholds != nil }
+
 func setZonedAnchor(limit *wire.SpendingLimitChange, anchor time.Time) error {
-	// A timestamp of 0 would select the calendar.
-	if !anchor.After(time.Unix(0, 0)) || anchor.After(time.Unix(0, math.MaxInt64)) {
+	if !fitsTimestamp(anchor) {
 		return errors.New("ZonedAnchor must be between the years 1970 and 2262")
 	}
-	limit.Anchor = uint64(anchor.UnixNano())
+	limit.Anchor = timestampOf(anchor)
 	if _, seconds := anchor.Zone(); seconds != 0 && limit.UtcOffsetMinutes == nil {
 		if seconds%60 != 0 {
 			return errors.New("the UTC offset of ZonedAnchor must be a whole number of minutes")
@@ -218,6 +234,7 @@ func (d *decoder) grant(g *wire.CreditGrant) Grant {
 	return Grant{
 		ID: d.id(g.Id), Amount: d.total(g.Amount), Remaining: d.total(g.Remaining), Held: d.total(g.Held),
 		ExpiresAt: g.ExpiresAt, Priority: g.Priority, Payee: d.id(g.PayeeId), Payees: g.Payees, RemainderTo: d.id(g.RemainderToId),
+		StartsAt: g.StartsAt,
 	}
 }
 
@@ -230,7 +247,7 @@ func (d *decoder) exceededLimit(l *wire.SpendingLimit) *SpendingLimit {
 
 func (d *decoder) spendingLimit(l *wire.SpendingLimit) SpendingLimit {
 	return SpendingLimit{
-		Spender: l.Spender, Period: Period(l.Period), ResetsAt: l.ResetsAt,
+		Spender: l.Spender, Period: Period(l.Period), ResetsAt: l.ResetsAt, Thresholds: l.Thresholds,
 		Amount: d.total(l.Amount), Spent: d.total(l.Spent), Remaining: d.total(l.Remaining),
 	}
 }

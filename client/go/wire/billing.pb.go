@@ -1196,6 +1196,10 @@ type Transaction struct {
 	Legs          []*Leg                 `protobuf:"bytes,2,rep,name=legs,proto3" json:"legs,omitempty"`
 	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
 	Metadata      map[string]string      `protobuf:"bytes,4,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Quantities    map[string]uint64      `protobuf:"bytes,5,rep,name=quantities,proto3" json:"quantities,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	UsedAt        uint64                 `protobuf:"varint,6,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"`
+	Spenders      []string               `protobuf:"bytes,7,rep,name=spenders,proto3" json:"spenders,omitempty"`
+	Nonce         uint64                 `protobuf:"fixed64,8,opt,name=nonce,proto3" json:"nonce,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1256,6 +1260,34 @@ func (x *Transaction) GetMetadata() map[string]string {
 		return x.Metadata
 	}
 	return nil
+}
+
+func (x *Transaction) GetQuantities() map[string]uint64 {
+	if x != nil {
+		return x.Quantities
+	}
+	return nil
+}
+
+func (x *Transaction) GetUsedAt() uint64 {
+	if x != nil {
+		return x.UsedAt
+	}
+	return 0
+}
+
+func (x *Transaction) GetSpenders() []string {
+	if x != nil {
+		return x.Spenders
+	}
+	return nil
+}
+
+func (x *Transaction) GetNonce() uint64 {
+	if x != nil {
+		return x.Nonce
+	}
+	return 0
 }
 
 type CreateTransactionsRequest struct {
@@ -1722,6 +1754,7 @@ type SpendingLimit struct {
 	Spent         string                 `protobuf:"bytes,4,opt,name=spent,proto3" json:"spent,omitempty"`
 	Remaining     string                 `protobuf:"bytes,5,opt,name=remaining,proto3" json:"remaining,omitempty"`
 	ResetsAt      uint64                 `protobuf:"varint,6,opt,name=resets_at,json=resetsAt,proto3" json:"resets_at,omitempty"`
+	Thresholds    []uint32               `protobuf:"varint,7,rep,packed,name=thresholds,proto3" json:"thresholds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1796,6 +1829,13 @@ func (x *SpendingLimit) GetResetsAt() uint64 {
 		return x.ResetsAt
 	}
 	return 0
+}
+
+func (x *SpendingLimit) GetThresholds() []uint32 {
+	if x != nil {
+		return x.Thresholds
+	}
+	return nil
 }
 
 type TransactionResults struct {
@@ -1949,6 +1989,9 @@ type TransferView struct {
 	CreditAccountLabel string                 `protobuf:"bytes,43,opt,name=credit_account_label,json=creditAccountLabel,proto3" json:"credit_account_label,omitempty"`
 	PayoutId           string                 `protobuf:"bytes,44,opt,name=payout_id,json=payoutId,proto3" json:"payout_id,omitempty"`
 	ShareOf            string                 `protobuf:"bytes,45,opt,name=share_of,json=shareOf,proto3" json:"share_of,omitempty"`
+	Spenders           []string               `protobuf:"bytes,46,rep,name=spenders,proto3" json:"spenders,omitempty"`
+	Quantities         map[string]uint64      `protobuf:"bytes,47,rep,name=quantities,proto3" json:"quantities,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	UsedAt             uint64                 `protobuf:"varint,48,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2128,6 +2171,27 @@ func (x *TransferView) GetShareOf() string {
 		return x.ShareOf
 	}
 	return ""
+}
+
+func (x *TransferView) GetSpenders() []string {
+	if x != nil {
+		return x.Spenders
+	}
+	return nil
+}
+
+func (x *TransferView) GetQuantities() map[string]uint64 {
+	if x != nil {
+		return x.Quantities
+	}
+	return nil
+}
+
+func (x *TransferView) GetUsedAt() uint64 {
+	if x != nil {
+		return x.UsedAt
+	}
+	return 0
 }
 
 type GetRequest struct {
@@ -2385,6 +2449,7 @@ type ListTransfersRequest struct {
 	RefundOf      string                 `protobuf:"bytes,3,opt,name=refund_of,json=refundOf,proto3" json:"refund_of,omitempty"`
 	Page          *PageRequest           `protobuf:"bytes,4,opt,name=page,proto3" json:"page,omitempty"`
 	Consistency   *Consistency           `protobuf:"bytes,5,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	Spender       string                 `protobuf:"bytes,6,opt,name=spender,proto3" json:"spender,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2452,6 +2517,13 @@ func (x *ListTransfersRequest) GetConsistency() *Consistency {
 		return x.Consistency
 	}
 	return nil
+}
+
+func (x *ListTransfersRequest) GetSpender() string {
+	if x != nil {
+		return x.Spender
+	}
+	return ""
 }
 
 type ListHoldsRequest struct {
@@ -3317,15 +3389,24 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\vpayee_bears\x187 \x01(\bR\n" +
 	"payeeBearsB\t\n" +
 	"\a_amountB\x11\n" +
-	"\x0f_original_index\"\xe8\x01\n" +
+	"\x0f_original_index\"\xbc\x03\n" +
 	"\vTransaction\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12$\n" +
 	"\x04legs\x18\x02 \x03(\v2\x10.farthing.v1.LegR\x04legs\x12 \n" +
 	"\vdescription\x18\x03 \x01(\tR\vdescription\x12B\n" +
-	"\bmetadata\x18\x04 \x03(\v2&.farthing.v1.Transaction.MetadataEntryR\bmetadata\x1a;\n" +
+	"\bmetadata\x18\x04 \x03(\v2&.farthing.v1.Transaction.MetadataEntryR\bmetadata\x12H\n" +
+	"\n" +
+	"quantities\x18\x05 \x03(\v2(.farthing.v1.Transaction.QuantitiesEntryR\n" +
+	"quantities\x12\x17\n" +
+	"\aused_at\x18\x06 \x01(\x04R\x06usedAt\x12\x1a\n" +
+	"\bspenders\x18\a \x03(\tR\bspenders\x12\x14\n" +
+	"\x05nonce\x18\b \x01(\x06R\x05nonce\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x86\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fQuantitiesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\x86\x01\n" +
 	"\x19CreateTransactionsRequest\x12<\n" +
 	"\ftransactions\x18\x01 \x03(\v2\x18.farthing.v1.TransactionR\ftransactions\x12+\n" +
 	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\x8f\x04\n" +
@@ -3365,14 +3446,17 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x04draw\x18\x03 \x01(\v2\x11.farthing.v1.DrawR\x04draw\x12\x18\n" +
 	"\aspender\x18\x04 \x01(\tR\aspender\x12\x1c\n" +
 	"\tsuspended\x18\x05 \x01(\bR\tsuspended\x12\x19\n" +
-	"\bis_share\x18\x06 \x01(\bR\aisShare\"\xaa\x01\n" +
+	"\bis_share\x18\x06 \x01(\bR\aisShare\"\xca\x01\n" +
 	"\rSpendingLimit\x12\x18\n" +
 	"\aspender\x18\x01 \x01(\tR\aspender\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\tR\x06period\x12\x16\n" +
 	"\x06amount\x18\x03 \x01(\tR\x06amount\x12\x14\n" +
 	"\x05spent\x18\x04 \x01(\tR\x05spent\x12\x1c\n" +
 	"\tremaining\x18\x05 \x01(\tR\tremaining\x12\x1b\n" +
-	"\tresets_at\x18\x06 \x01(\x04R\bresetsAt\"k\n" +
+	"\tresets_at\x18\x06 \x01(\x04R\bresetsAt\x12\x1e\n" +
+	"\n" +
+	"thresholds\x18\a \x03(\rR\n" +
+	"thresholds\"k\n" +
 	"\x12TransactionResults\x128\n" +
 	"\aresults\x18\x01 \x03(\v2\x1e.farthing.v1.TransactionResultR\aresults\x12\x1b\n" +
 	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\"\xc0\x01\n" +
@@ -3383,7 +3467,7 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\rposted_amount\x18\x03 \x01(\tR\fpostedAmount\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x04 \x01(\x04R\texpiresAt\x12%\n" +
-	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\xd7\x06\n" +
+	"\x0epayee_controls\x18\x14 \x01(\bR\rpayeeControls\"\x96\b\n" +
 	"\fTransferView\x121\n" +
 	"\btransfer\x18\x01 \x01(\v2\x15.farthing.v1.TransferR\btransfer\x12(\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x14.farthing.v1.LegKindR\x04kind\x12,\n" +
@@ -3407,10 +3491,18 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x13debit_account_label\x18* \x01(\tR\x11debitAccountLabel\x120\n" +
 	"\x14credit_account_label\x18+ \x01(\tR\x12creditAccountLabel\x12\x1b\n" +
 	"\tpayout_id\x18, \x01(\tR\bpayoutId\x12\x19\n" +
-	"\bshare_of\x18- \x01(\tR\ashareOf\x1a;\n" +
+	"\bshare_of\x18- \x01(\tR\ashareOf\x12\x1a\n" +
+	"\bspenders\x18. \x03(\tR\bspenders\x12I\n" +
+	"\n" +
+	"quantities\x18/ \x03(\v2).farthing.v1.TransferView.QuantitiesEntryR\n" +
+	"quantities\x12\x17\n" +
+	"\aused_at\x180 \x01(\x04R\x06usedAt\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fQuantitiesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01B\n" +
 	"\n" +
 	"\b_has_key\"h\n" +
 	"\n" +
@@ -3436,13 +3528,14 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdc\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf6\x02\n" +
 	"\x14ListTransfersRequest\x123\n" +
 	"\x06filter\x18\x01 \x01(\v2\x1b.farthing.v1.TransferFilterR\x06filter\x12K\n" +
 	"\bmetadata\x18\x02 \x03(\v2/.farthing.v1.ListTransfersRequest.MetadataEntryR\bmetadata\x12\x1b\n" +
 	"\trefund_of\x18\x03 \x01(\tR\brefundOf\x12,\n" +
 	"\x04page\x18\x04 \x01(\v2\x18.farthing.v1.PageRequestR\x04page\x12:\n" +
-	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\x1a;\n" +
+	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\x12\x18\n" +
+	"\aspender\x18\x06 \x01(\tR\aspender\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x96\x01\n" +
@@ -3553,7 +3646,7 @@ func file_farthing_v1_billing_proto_rawDescGZIP() []byte {
 }
 
 var file_farthing_v1_billing_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_farthing_v1_billing_proto_goTypes = []any{
 	(LegKind)(0),                      // 0: farthing.v1.LegKind
 	(OnShortfall)(0),                  // 1: farthing.v1.OnShortfall
@@ -3599,29 +3692,31 @@ var file_farthing_v1_billing_proto_goTypes = []any{
 	nil,                               // 41: farthing.v1.AccountUpdate.MetadataEntry
 	nil,                               // 42: farthing.v1.AccountView.MetadataEntry
 	nil,                               // 43: farthing.v1.Transaction.MetadataEntry
-	nil,                               // 44: farthing.v1.TransferView.MetadataEntry
-	nil,                               // 45: farthing.v1.ListAccountsRequest.MetadataEntry
-	nil,                               // 46: farthing.v1.ListTransfersRequest.MetadataEntry
-	(AccountFlag)(0),                  // 47: farthing.v1.AccountFlag
-	(*Refusal)(nil),                   // 48: farthing.v1.Refusal
-	(*Account)(nil),                   // 49: farthing.v1.Account
-	(*Transfer)(nil),                  // 50: farthing.v1.Transfer
-	(*Consistency)(nil),               // 51: farthing.v1.Consistency
-	(*AccountFilter)(nil),             // 52: farthing.v1.AccountFilter
-	(*PageRequest)(nil),               // 53: farthing.v1.PageRequest
-	(*TransferFilter)(nil),            // 54: farthing.v1.TransferFilter
-	(*BalanceAmounts)(nil),            // 55: farthing.v1.BalanceAmounts
+	nil,                               // 44: farthing.v1.Transaction.QuantitiesEntry
+	nil,                               // 45: farthing.v1.TransferView.MetadataEntry
+	nil,                               // 46: farthing.v1.TransferView.QuantitiesEntry
+	nil,                               // 47: farthing.v1.ListAccountsRequest.MetadataEntry
+	nil,                               // 48: farthing.v1.ListTransfersRequest.MetadataEntry
+	(AccountFlag)(0),                  // 49: farthing.v1.AccountFlag
+	(*Refusal)(nil),                   // 50: farthing.v1.Refusal
+	(*Account)(nil),                   // 51: farthing.v1.Account
+	(*Transfer)(nil),                  // 52: farthing.v1.Transfer
+	(*Consistency)(nil),               // 53: farthing.v1.Consistency
+	(*AccountFilter)(nil),             // 54: farthing.v1.AccountFilter
+	(*PageRequest)(nil),               // 55: farthing.v1.PageRequest
+	(*TransferFilter)(nil),            // 56: farthing.v1.TransferFilter
+	(*BalanceAmounts)(nil),            // 57: farthing.v1.BalanceAmounts
 }
 var file_farthing_v1_billing_proto_depIdxs = []int32{
-	47, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
+	49, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
 	40, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
 	4,  // 2: farthing.v1.OpenAccountsRequest.accounts:type_name -> farthing.v1.NewAccount
 	41, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
 	6,  // 4: farthing.v1.UpdateAccountsRequest.updates:type_name -> farthing.v1.AccountUpdate
-	48, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
+	50, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
 	10, // 6: farthing.v1.AccountResult.account:type_name -> farthing.v1.AccountView
 	8,  // 7: farthing.v1.AccountResults.results:type_name -> farthing.v1.AccountResult
-	49, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
+	51, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
 	42, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
 	0,  // 10: farthing.v1.Leg.kind:type_name -> farthing.v1.LegKind
 	11, // 11: farthing.v1.Leg.risk_decline:type_name -> farthing.v1.RiskDecline
@@ -3629,75 +3724,77 @@ var file_farthing_v1_billing_proto_depIdxs = []int32{
 	12, // 13: farthing.v1.Leg.shares:type_name -> farthing.v1.Share
 	13, // 14: farthing.v1.Transaction.legs:type_name -> farthing.v1.Leg
 	43, // 15: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
-	14, // 16: farthing.v1.CreateTransactionsRequest.transactions:type_name -> farthing.v1.Transaction
-	48, // 17: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
-	50, // 18: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
-	17, // 19: farthing.v1.TransactionResult.balances:type_name -> farthing.v1.AccountBalance
-	20, // 20: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
-	21, // 21: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
-	19, // 22: farthing.v1.Draw.grants:type_name -> farthing.v1.GrantPart
-	18, // 23: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
-	16, // 24: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
-	2,  // 25: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
-	50, // 26: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
-	0,  // 27: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
-	44, // 28: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
-	23, // 29: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
-	18, // 30: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
-	51, // 31: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
-	10, // 32: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
-	24, // 33: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
-	52, // 34: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
-	45, // 35: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
-	53, // 36: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 37: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
-	54, // 38: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
-	46, // 39: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
-	53, // 40: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 41: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
-	53, // 42: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 43: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
-	24, // 44: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
-	55, // 45: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
-	3,  // 46: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
-	53, // 47: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
-	51, // 48: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
-	55, // 49: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
-	33, // 50: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
-	24, // 51: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
-	24, // 52: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
-	10, // 53: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
-	10, // 54: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
-	36, // 55: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
-	5,  // 56: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
-	7,  // 57: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
-	15, // 58: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
-	25, // 59: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
-	25, // 60: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
-	25, // 61: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
-	28, // 62: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
-	29, // 63: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
-	30, // 64: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
-	32, // 65: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
-	35, // 66: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
-	38, // 67: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
-	9,  // 68: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
-	9,  // 69: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
-	22, // 70: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
-	22, // 71: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
-	26, // 72: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
-	27, // 73: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
-	26, // 74: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
-	27, // 75: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
-	27, // 76: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
-	34, // 77: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
-	37, // 78: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
-	39, // 79: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
-	68, // [68:80] is the sub-list for method output_type
-	56, // [56:68] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	44, // 16: farthing.v1.Transaction.quantities:type_name -> farthing.v1.Transaction.QuantitiesEntry
+	14, // 17: farthing.v1.CreateTransactionsRequest.transactions:type_name -> farthing.v1.Transaction
+	50, // 18: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
+	52, // 19: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
+	17, // 20: farthing.v1.TransactionResult.balances:type_name -> farthing.v1.AccountBalance
+	20, // 21: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
+	21, // 22: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
+	19, // 23: farthing.v1.Draw.grants:type_name -> farthing.v1.GrantPart
+	18, // 24: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
+	16, // 25: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
+	2,  // 26: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
+	52, // 27: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
+	0,  // 28: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
+	45, // 29: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
+	23, // 30: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
+	18, // 31: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
+	46, // 32: farthing.v1.TransferView.quantities:type_name -> farthing.v1.TransferView.QuantitiesEntry
+	53, // 33: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
+	10, // 34: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
+	24, // 35: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
+	54, // 36: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
+	47, // 37: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
+	55, // 38: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
+	53, // 39: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
+	56, // 40: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
+	48, // 41: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
+	55, // 42: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
+	53, // 43: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
+	55, // 44: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
+	53, // 45: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
+	24, // 46: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
+	57, // 47: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
+	3,  // 48: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
+	55, // 49: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
+	53, // 50: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
+	57, // 51: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
+	33, // 52: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
+	24, // 53: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
+	24, // 54: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
+	10, // 55: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
+	10, // 56: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
+	36, // 57: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
+	5,  // 58: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
+	7,  // 59: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
+	15, // 60: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
+	25, // 61: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
+	25, // 62: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
+	25, // 63: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
+	28, // 64: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
+	29, // 65: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
+	30, // 66: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
+	32, // 67: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
+	35, // 68: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
+	38, // 69: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
+	9,  // 70: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
+	9,  // 71: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
+	22, // 72: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
+	22, // 73: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
+	26, // 74: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
+	27, // 75: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
+	26, // 76: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
+	27, // 77: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
+	27, // 78: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
+	34, // 79: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
+	37, // 80: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
+	39, // 81: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
+	70, // [70:82] is the sub-list for method output_type
+	58, // [58:70] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_billing_proto_init() }
@@ -3731,7 +3828,7 @@ func file_farthing_v1_billing_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_billing_proto_rawDesc), len(file_farthing_v1_billing_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -570,19 +570,21 @@ func (x *ListLiabilitiesRequest) GetConsistency() *Consistency {
 }
 
 type LiabilityRow struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ledger        uint32                 `protobuf:"varint,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
-	Currency      string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	Group         string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
-	AccountId     string                 `protobuf:"bytes,4,opt,name=account_id,json=accountId,proto3" json:"account_id,omitempty"`
-	AccountCount  uint64                 `protobuf:"varint,5,opt,name=account_count,json=accountCount,proto3" json:"account_count,omitempty"`
-	Cash          string                 `protobuf:"bytes,6,opt,name=cash,proto3" json:"cash,omitempty"`
-	Credit        string                 `protobuf:"bytes,7,opt,name=credit,proto3" json:"credit,omitempty"`
-	ExpiredCredit string                 `protobuf:"bytes,8,opt,name=expired_credit,json=expiredCredit,proto3" json:"expired_credit,omitempty"`
-	Debt          string                 `protobuf:"bytes,9,opt,name=debt,proto3" json:"debt,omitempty"`
-	Balance       string                 `protobuf:"bytes,10,opt,name=balance,proto3" json:"balance,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Ledger          uint32                 `protobuf:"varint,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Currency        string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	Group           string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
+	AccountId       string                 `protobuf:"bytes,4,opt,name=account_id,json=accountId,proto3" json:"account_id,omitempty"`
+	AccountCount    uint64                 `protobuf:"varint,5,opt,name=account_count,json=accountCount,proto3" json:"account_count,omitempty"`
+	Cash            string                 `protobuf:"bytes,6,opt,name=cash,proto3" json:"cash,omitempty"`
+	Credit          string                 `protobuf:"bytes,7,opt,name=credit,proto3" json:"credit,omitempty"`
+	ExpiredCredit   string                 `protobuf:"bytes,8,opt,name=expired_credit,json=expiredCredit,proto3" json:"expired_credit,omitempty"`
+	Debt            string                 `protobuf:"bytes,9,opt,name=debt,proto3" json:"debt,omitempty"`
+	Balance         string                 `protobuf:"bytes,10,opt,name=balance,proto3" json:"balance,omitempty"`
+	Suspense        string                 `protobuf:"bytes,11,opt,name=suspense,proto3" json:"suspense,omitempty"`
+	EarnedByStreams string                 `protobuf:"bytes,12,opt,name=earned_by_streams,json=earnedByStreams,proto3" json:"earned_by_streams,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LiabilityRow) Reset() {
@@ -685,6 +687,20 @@ func (x *LiabilityRow) GetBalance() string {
 	return ""
 }
 
+func (x *LiabilityRow) GetSuspense() string {
+	if x != nil {
+		return x.Suspense
+	}
+	return ""
+}
+
+func (x *LiabilityRow) GetEarnedByStreams() string {
+	if x != nil {
+		return x.EarnedByStreams
+	}
+	return ""
+}
+
 type LiabilityPage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rows          []*LiabilityRow        `protobuf:"bytes,1,rep,name=rows,proto3" json:"rows,omitempty"`
@@ -754,6 +770,8 @@ type ListUsageRequest struct {
 	MetadataKeys  []string               `protobuf:"bytes,5,rep,name=metadata_keys,json=metadataKeys,proto3" json:"metadata_keys,omitempty"`
 	Page          *PageRequest           `protobuf:"bytes,6,opt,name=page,proto3" json:"page,omitempty"`
 	Consistency   *Consistency           `protobuf:"bytes,7,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	SpenderPrefix string                 `protobuf:"bytes,8,opt,name=spender_prefix,json=spenderPrefix,proto3" json:"spender_prefix,omitempty"`
+	ByBookingTime bool                   `protobuf:"varint,9,opt,name=by_booking_time,json=byBookingTime,proto3" json:"by_booking_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -837,6 +855,20 @@ func (x *ListUsageRequest) GetConsistency() *Consistency {
 	return nil
 }
 
+func (x *ListUsageRequest) GetSpenderPrefix() string {
+	if x != nil {
+		return x.SpenderPrefix
+	}
+	return ""
+}
+
+func (x *ListUsageRequest) GetByBookingTime() bool {
+	if x != nil {
+		return x.ByBookingTime
+	}
+	return false
+}
+
 type UsageRow struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Period           string                 `protobuf:"bytes,1,opt,name=period,proto3" json:"period,omitempty"`
@@ -859,6 +891,8 @@ type UsageRow struct {
 	RefundedCredits  string                 `protobuf:"bytes,18,opt,name=refunded_credits,json=refundedCredits,proto3" json:"refunded_credits,omitempty"`
 	Net              string                 `protobuf:"bytes,19,opt,name=net,proto3" json:"net,omitempty"`
 	Balance          string                 `protobuf:"bytes,20,opt,name=balance,proto3" json:"balance,omitempty"`
+	Quantities       map[string]string      `protobuf:"bytes,21,rep,name=quantities,proto3" json:"quantities,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	PaidByCredit     string                 `protobuf:"bytes,22,opt,name=paid_by_credit,json=paidByCredit,proto3" json:"paid_by_credit,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1029,6 +1063,20 @@ func (x *UsageRow) GetNet() string {
 func (x *UsageRow) GetBalance() string {
 	if x != nil {
 		return x.Balance
+	}
+	return ""
+}
+
+func (x *UsageRow) GetQuantities() map[string]string {
+	if x != nil {
+		return x.Quantities
+	}
+	return nil
+}
+
+func (x *UsageRow) GetPaidByCredit() string {
+	if x != nil {
+		return x.PaidByCredit
 	}
 	return ""
 }
@@ -1448,6 +1496,8 @@ type TransactionView struct {
 	Metadata      map[string]string      `protobuf:"bytes,7,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Legs          []*TransferView        `protobuf:"bytes,8,rep,name=legs,proto3" json:"legs,omitempty"`
 	Decline       *DeclineView           `protobuf:"bytes,9,opt,name=decline,proto3" json:"decline,omitempty"`
+	Quantities    map[string]uint64      `protobuf:"bytes,10,rep,name=quantities,proto3" json:"quantities,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	UsedAt        uint64                 `protobuf:"varint,11,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1545,6 +1595,20 @@ func (x *TransactionView) GetDecline() *DeclineView {
 	return nil
 }
 
+func (x *TransactionView) GetQuantities() map[string]uint64 {
+	if x != nil {
+		return x.Quantities
+	}
+	return nil
+}
+
+func (x *TransactionView) GetUsedAt() uint64 {
+	if x != nil {
+		return x.UsedAt
+	}
+	return 0
+}
+
 type FoundTransactions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Transactions  []*TransactionView     `protobuf:"bytes,1,rep,name=transactions,proto3" json:"transactions,omitempty"`
@@ -1620,6 +1684,9 @@ type PaymentView struct {
 	Shares        []*PaymentShare        `protobuf:"bytes,19,rep,name=shares,proto3" json:"shares,omitempty"`
 	Timeline      []*PaymentStep         `protobuf:"bytes,20,rep,name=timeline,proto3" json:"timeline,omitempty"`
 	Decline       *DeclineView           `protobuf:"bytes,21,opt,name=decline,proto3" json:"decline,omitempty"`
+	Quantities    map[string]uint64      `protobuf:"bytes,22,rep,name=quantities,proto3" json:"quantities,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	UsedAt        uint64                 `protobuf:"varint,23,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"`
+	Spenders      []string               `protobuf:"bytes,24,rep,name=spenders,proto3" json:"spenders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1797,6 +1864,27 @@ func (x *PaymentView) GetTimeline() []*PaymentStep {
 func (x *PaymentView) GetDecline() *DeclineView {
 	if x != nil {
 		return x.Decline
+	}
+	return nil
+}
+
+func (x *PaymentView) GetQuantities() map[string]uint64 {
+	if x != nil {
+		return x.Quantities
+	}
+	return nil
+}
+
+func (x *PaymentView) GetUsedAt() uint64 {
+	if x != nil {
+		return x.UsedAt
+	}
+	return 0
+}
+
+func (x *PaymentView) GetSpenders() []string {
+	if x != nil {
+		return x.Spenders
 	}
 	return nil
 }
@@ -2455,7 +2543,7 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x05as_of\x18\x02 \x01(\tR\x04asOf\x12\x1b\n" +
 	"\ttime_zone\x18\x03 \x01(\tR\btimeZone\x12,\n" +
 	"\x04page\x18\x04 \x01(\v2\x18.farthing.v1.PageRequestR\x04page\x12:\n" +
-	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\x9d\x02\n" +
+	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xe5\x02\n" +
 	"\fLiabilityRow\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\rR\x06ledger\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x14\n" +
@@ -2468,11 +2556,13 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x0eexpired_credit\x18\b \x01(\tR\rexpiredCredit\x12\x12\n" +
 	"\x04debt\x18\t \x01(\tR\x04debt\x12\x18\n" +
 	"\abalance\x18\n" +
-	" \x01(\tR\abalance\"\x9f\x01\n" +
+	" \x01(\tR\abalance\x12\x1a\n" +
+	"\bsuspense\x18\v \x01(\tR\bsuspense\x12*\n" +
+	"\x11earned_by_streams\x18\f \x01(\tR\x0fearnedByStreams\"\x9f\x01\n" +
 	"\rLiabilityPage\x12-\n" +
 	"\x04rows\x18\x01 \x03(\v2\x19.farthing.v1.LiabilityRowR\x04rows\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x127\n" +
-	"\bprogress\x18\x03 \x01(\v2\x1b.farthing.v1.ReportProgressR\bprogress\"\xd0\x02\n" +
+	"\bprogress\x18\x03 \x01(\v2\x1b.farthing.v1.ReportProgressR\bprogress\"\x9f\x03\n" +
 	"\x10ListUsageRequest\x127\n" +
 	"\baccounts\x18\x01 \x01(\v2\x1b.farthing.v1.ReportAccountsR\baccounts\x12.\n" +
 	"\x05range\x18\x02 \x01(\v2\x18.farthing.v1.ReportRangeR\x05range\x12%\n" +
@@ -2481,7 +2571,9 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"by_spender\x18\x04 \x01(\bR\tbySpender\x12#\n" +
 	"\rmetadata_keys\x18\x05 \x03(\tR\fmetadataKeys\x12,\n" +
 	"\x04page\x18\x06 \x01(\v2\x18.farthing.v1.PageRequestR\x04page\x12:\n" +
-	"\vconsistency\x18\a \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xa7\x05\n" +
+	"\vconsistency\x18\a \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\x12%\n" +
+	"\x0espender_prefix\x18\b \x01(\tR\rspenderPrefix\x12&\n" +
+	"\x0fby_booking_time\x18\t \x01(\bR\rbyBookingTime\"\xd3\x06\n" +
 	"\bUsageRow\x12\x16\n" +
 	"\x06period\x18\x01 \x01(\tR\x06period\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\x04R\x05start\x12\x10\n" +
@@ -2504,8 +2596,15 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x0frefunded_debits\x18\x11 \x01(\tR\x0erefundedDebits\x12)\n" +
 	"\x10refunded_credits\x18\x12 \x01(\tR\x0frefundedCredits\x12\x10\n" +
 	"\x03net\x18\x13 \x01(\tR\x03net\x12\x18\n" +
-	"\abalance\x18\x14 \x01(\tR\abalance\x1a;\n" +
+	"\abalance\x18\x14 \x01(\tR\abalance\x12E\n" +
+	"\n" +
+	"quantities\x18\x15 \x03(\v2%.farthing.v1.UsageRow.QuantitiesEntryR\n" +
+	"quantities\x12$\n" +
+	"\x0epaid_by_credit\x18\x16 \x01(\tR\fpaidByCredit\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fQuantitiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe9\x01\n" +
 	"\tUsagePage\x12)\n" +
@@ -2541,7 +2640,7 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06client\x18\x03 \x01(\tR\x06client\x12:\n" +
-	"\vconsistency\x18\x04 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\x8b\x03\n" +
+	"\vconsistency\x18\x04 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\"\xb1\x04\n" +
 	"\x0fTransactionView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x1c\n" +
@@ -2551,13 +2650,21 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\vdescription\x18\x06 \x01(\tR\vdescription\x12F\n" +
 	"\bmetadata\x18\a \x03(\v2*.farthing.v1.TransactionView.MetadataEntryR\bmetadata\x12-\n" +
 	"\x04legs\x18\b \x03(\v2\x19.farthing.v1.TransferViewR\x04legs\x122\n" +
-	"\adecline\x18\t \x01(\v2\x18.farthing.v1.DeclineViewR\adecline\x1a;\n" +
+	"\adecline\x18\t \x01(\v2\x18.farthing.v1.DeclineViewR\adecline\x12L\n" +
+	"\n" +
+	"quantities\x18\n" +
+	" \x03(\v2,.farthing.v1.TransactionView.QuantitiesEntryR\n" +
+	"quantities\x12\x17\n" +
+	"\aused_at\x18\v \x01(\x04R\x06usedAt\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"q\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fQuantitiesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"q\n" +
 	"\x11FoundTransactions\x12@\n" +
 	"\ftransactions\x18\x01 \x03(\v2\x1c.farthing.v1.TransactionViewR\ftransactions\x12\x1a\n" +
-	"\bsearched\x18\x02 \x01(\tR\bsearched\"\xe9\x05\n" +
+	"\bsearched\x18\x02 \x01(\tR\bsearched\"\xa7\a\n" +
 	"\vPaymentView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x10\n" +
@@ -2582,10 +2689,18 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x04debt\x18\x12 \x01(\tR\x04debt\x121\n" +
 	"\x06shares\x18\x13 \x03(\v2\x19.farthing.v1.PaymentShareR\x06shares\x124\n" +
 	"\btimeline\x18\x14 \x03(\v2\x18.farthing.v1.PaymentStepR\btimeline\x122\n" +
-	"\adecline\x18\x15 \x01(\v2\x18.farthing.v1.DeclineViewR\adecline\x1a;\n" +
+	"\adecline\x18\x15 \x01(\v2\x18.farthing.v1.DeclineViewR\adecline\x12H\n" +
+	"\n" +
+	"quantities\x18\x16 \x03(\v2(.farthing.v1.PaymentView.QuantitiesEntryR\n" +
+	"quantities\x12\x17\n" +
+	"\aused_at\x18\x17 \x01(\x04R\x06usedAt\x12\x1a\n" +
+	"\bspenders\x18\x18 \x03(\tR\bspenders\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x84\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fQuantitiesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\x84\x01\n" +
 	"\fPaymentShare\x12\x1d\n" +
 	"\n" +
 	"account_id\x18\x01 \x01(\tR\taccountId\x12!\n" +
@@ -2659,7 +2774,7 @@ func file_farthing_v1_books_proto_rawDescGZIP() []byte {
 	return file_farthing_v1_books_proto_rawDescData
 }
 
-var file_farthing_v1_books_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_farthing_v1_books_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_farthing_v1_books_proto_goTypes = []any{
 	(*ReportAccounts)(nil),          // 0: farthing.v1.ReportAccounts
 	(*ReportRange)(nil),             // 1: farthing.v1.ReportRange
@@ -2689,81 +2804,87 @@ var file_farthing_v1_books_proto_goTypes = []any{
 	(*FindPayoutRequest)(nil),       // 25: farthing.v1.FindPayoutRequest
 	(*FoundPayout)(nil),             // 26: farthing.v1.FoundPayout
 	nil,                             // 27: farthing.v1.UsageRow.MetadataEntry
-	nil,                             // 28: farthing.v1.TransactionView.MetadataEntry
-	nil,                             // 29: farthing.v1.PaymentView.MetadataEntry
-	(Grouping)(0),                   // 30: farthing.v1.Grouping
-	(*PageRequest)(nil),             // 31: farthing.v1.PageRequest
-	(*Consistency)(nil),             // 32: farthing.v1.Consistency
-	(*TransferView)(nil),            // 33: farthing.v1.TransferView
-	(*AccountBalance)(nil),          // 34: farthing.v1.AccountBalance
-	(*SpendingLimit)(nil),           // 35: farthing.v1.SpendingLimit
-	(*PayoutView)(nil),              // 36: farthing.v1.PayoutView
+	nil,                             // 28: farthing.v1.UsageRow.QuantitiesEntry
+	nil,                             // 29: farthing.v1.TransactionView.MetadataEntry
+	nil,                             // 30: farthing.v1.TransactionView.QuantitiesEntry
+	nil,                             // 31: farthing.v1.PaymentView.MetadataEntry
+	nil,                             // 32: farthing.v1.PaymentView.QuantitiesEntry
+	(Grouping)(0),                   // 33: farthing.v1.Grouping
+	(*PageRequest)(nil),             // 34: farthing.v1.PageRequest
+	(*Consistency)(nil),             // 35: farthing.v1.Consistency
+	(*TransferView)(nil),            // 36: farthing.v1.TransferView
+	(*AccountBalance)(nil),          // 37: farthing.v1.AccountBalance
+	(*SpendingLimit)(nil),           // 38: farthing.v1.SpendingLimit
+	(*PayoutView)(nil),              // 39: farthing.v1.PayoutView
 }
 var file_farthing_v1_books_proto_depIdxs = []int32{
-	30, // 0: farthing.v1.ReportAccounts.group_by:type_name -> farthing.v1.Grouping
+	33, // 0: farthing.v1.ReportAccounts.group_by:type_name -> farthing.v1.Grouping
 	0,  // 1: farthing.v1.ListPeriodsRequest.accounts:type_name -> farthing.v1.ReportAccounts
 	1,  // 2: farthing.v1.ListPeriodsRequest.range:type_name -> farthing.v1.ReportRange
-	31, // 3: farthing.v1.ListPeriodsRequest.page:type_name -> farthing.v1.PageRequest
-	32, // 4: farthing.v1.ListPeriodsRequest.consistency:type_name -> farthing.v1.Consistency
+	34, // 3: farthing.v1.ListPeriodsRequest.page:type_name -> farthing.v1.PageRequest
+	35, // 4: farthing.v1.ListPeriodsRequest.consistency:type_name -> farthing.v1.Consistency
 	4,  // 5: farthing.v1.PeriodPage.rows:type_name -> farthing.v1.PeriodRow
 	2,  // 6: farthing.v1.PeriodPage.progress:type_name -> farthing.v1.ReportProgress
 	0,  // 7: farthing.v1.ListLiabilitiesRequest.accounts:type_name -> farthing.v1.ReportAccounts
-	31, // 8: farthing.v1.ListLiabilitiesRequest.page:type_name -> farthing.v1.PageRequest
-	32, // 9: farthing.v1.ListLiabilitiesRequest.consistency:type_name -> farthing.v1.Consistency
+	34, // 8: farthing.v1.ListLiabilitiesRequest.page:type_name -> farthing.v1.PageRequest
+	35, // 9: farthing.v1.ListLiabilitiesRequest.consistency:type_name -> farthing.v1.Consistency
 	7,  // 10: farthing.v1.LiabilityPage.rows:type_name -> farthing.v1.LiabilityRow
 	2,  // 11: farthing.v1.LiabilityPage.progress:type_name -> farthing.v1.ReportProgress
 	0,  // 12: farthing.v1.ListUsageRequest.accounts:type_name -> farthing.v1.ReportAccounts
 	1,  // 13: farthing.v1.ListUsageRequest.range:type_name -> farthing.v1.ReportRange
-	31, // 14: farthing.v1.ListUsageRequest.page:type_name -> farthing.v1.PageRequest
-	32, // 15: farthing.v1.ListUsageRequest.consistency:type_name -> farthing.v1.Consistency
+	34, // 14: farthing.v1.ListUsageRequest.page:type_name -> farthing.v1.PageRequest
+	35, // 15: farthing.v1.ListUsageRequest.consistency:type_name -> farthing.v1.Consistency
 	27, // 16: farthing.v1.UsageRow.metadata:type_name -> farthing.v1.UsageRow.MetadataEntry
-	10, // 17: farthing.v1.UsagePage.rows:type_name -> farthing.v1.UsageRow
-	2,  // 18: farthing.v1.UsagePage.progress:type_name -> farthing.v1.ReportProgress
-	0,  // 19: farthing.v1.ListJournalRequest.accounts:type_name -> farthing.v1.ReportAccounts
-	1,  // 20: farthing.v1.ListJournalRequest.range:type_name -> farthing.v1.ReportRange
-	31, // 21: farthing.v1.ListJournalRequest.page:type_name -> farthing.v1.PageRequest
-	32, // 22: farthing.v1.ListJournalRequest.consistency:type_name -> farthing.v1.Consistency
-	13, // 23: farthing.v1.JournalPage.lines:type_name -> farthing.v1.JournalLine
-	2,  // 24: farthing.v1.JournalPage.progress:type_name -> farthing.v1.ReportProgress
-	32, // 25: farthing.v1.FindTransactionsRequest.consistency:type_name -> farthing.v1.Consistency
-	28, // 26: farthing.v1.TransactionView.metadata:type_name -> farthing.v1.TransactionView.MetadataEntry
-	33, // 27: farthing.v1.TransactionView.legs:type_name -> farthing.v1.TransferView
-	23, // 28: farthing.v1.TransactionView.decline:type_name -> farthing.v1.DeclineView
-	16, // 29: farthing.v1.FoundTransactions.transactions:type_name -> farthing.v1.TransactionView
-	29, // 30: farthing.v1.PaymentView.metadata:type_name -> farthing.v1.PaymentView.MetadataEntry
-	19, // 31: farthing.v1.PaymentView.shares:type_name -> farthing.v1.PaymentShare
-	20, // 32: farthing.v1.PaymentView.timeline:type_name -> farthing.v1.PaymentStep
-	23, // 33: farthing.v1.PaymentView.decline:type_name -> farthing.v1.DeclineView
-	18, // 34: farthing.v1.FoundPayments.payments:type_name -> farthing.v1.PaymentView
-	1,  // 35: farthing.v1.ListDeclinesRequest.range:type_name -> farthing.v1.ReportRange
-	31, // 36: farthing.v1.ListDeclinesRequest.page:type_name -> farthing.v1.PageRequest
-	32, // 37: farthing.v1.ListDeclinesRequest.consistency:type_name -> farthing.v1.Consistency
-	34, // 38: farthing.v1.DeclineView.balance:type_name -> farthing.v1.AccountBalance
-	35, // 39: farthing.v1.DeclineView.exceeded_limit:type_name -> farthing.v1.SpendingLimit
-	23, // 40: farthing.v1.DeclinePage.declines:type_name -> farthing.v1.DeclineView
-	32, // 41: farthing.v1.FindPayoutRequest.consistency:type_name -> farthing.v1.Consistency
-	36, // 42: farthing.v1.FoundPayout.payout:type_name -> farthing.v1.PayoutView
-	3,  // 43: farthing.v1.Books.ListPeriods:input_type -> farthing.v1.ListPeriodsRequest
-	6,  // 44: farthing.v1.Books.ListLiabilities:input_type -> farthing.v1.ListLiabilitiesRequest
-	9,  // 45: farthing.v1.Books.ListUsage:input_type -> farthing.v1.ListUsageRequest
-	12, // 46: farthing.v1.Books.ListJournal:input_type -> farthing.v1.ListJournalRequest
-	15, // 47: farthing.v1.Books.FindTransactions:input_type -> farthing.v1.FindTransactionsRequest
-	15, // 48: farthing.v1.Books.FindPayments:input_type -> farthing.v1.FindTransactionsRequest
-	22, // 49: farthing.v1.Books.ListDeclines:input_type -> farthing.v1.ListDeclinesRequest
-	25, // 50: farthing.v1.Books.FindPayout:input_type -> farthing.v1.FindPayoutRequest
-	5,  // 51: farthing.v1.Books.ListPeriods:output_type -> farthing.v1.PeriodPage
-	8,  // 52: farthing.v1.Books.ListLiabilities:output_type -> farthing.v1.LiabilityPage
-	11, // 53: farthing.v1.Books.ListUsage:output_type -> farthing.v1.UsagePage
-	14, // 54: farthing.v1.Books.ListJournal:output_type -> farthing.v1.JournalPage
-	17, // 55: farthing.v1.Books.FindTransactions:output_type -> farthing.v1.FoundTransactions
-	21, // 56: farthing.v1.Books.FindPayments:output_type -> farthing.v1.FoundPayments
-	24, // 57: farthing.v1.Books.ListDeclines:output_type -> farthing.v1.DeclinePage
-	26, // 58: farthing.v1.Books.FindPayout:output_type -> farthing.v1.FoundPayout
-	51, // [51:59] is the sub-list for method output_type
-	43, // [43:51] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	28, // 17: farthing.v1.UsageRow.quantities:type_name -> farthing.v1.UsageRow.QuantitiesEntry
+	10, // 18: farthing.v1.UsagePage.rows:type_name -> farthing.v1.UsageRow
+	2,  // 19: farthing.v1.UsagePage.progress:type_name -> farthing.v1.ReportProgress
+	0,  // 20: farthing.v1.ListJournalRequest.accounts:type_name -> farthing.v1.ReportAccounts
+	1,  // 21: farthing.v1.ListJournalRequest.range:type_name -> farthing.v1.ReportRange
+	34, // 22: farthing.v1.ListJournalRequest.page:type_name -> farthing.v1.PageRequest
+	35, // 23: farthing.v1.ListJournalRequest.consistency:type_name -> farthing.v1.Consistency
+	13, // 24: farthing.v1.JournalPage.lines:type_name -> farthing.v1.JournalLine
+	2,  // 25: farthing.v1.JournalPage.progress:type_name -> farthing.v1.ReportProgress
+	35, // 26: farthing.v1.FindTransactionsRequest.consistency:type_name -> farthing.v1.Consistency
+	29, // 27: farthing.v1.TransactionView.metadata:type_name -> farthing.v1.TransactionView.MetadataEntry
+	36, // 28: farthing.v1.TransactionView.legs:type_name -> farthing.v1.TransferView
+	23, // 29: farthing.v1.TransactionView.decline:type_name -> farthing.v1.DeclineView
+	30, // 30: farthing.v1.TransactionView.quantities:type_name -> farthing.v1.TransactionView.QuantitiesEntry
+	16, // 31: farthing.v1.FoundTransactions.transactions:type_name -> farthing.v1.TransactionView
+	31, // 32: farthing.v1.PaymentView.metadata:type_name -> farthing.v1.PaymentView.MetadataEntry
+	19, // 33: farthing.v1.PaymentView.shares:type_name -> farthing.v1.PaymentShare
+	20, // 34: farthing.v1.PaymentView.timeline:type_name -> farthing.v1.PaymentStep
+	23, // 35: farthing.v1.PaymentView.decline:type_name -> farthing.v1.DeclineView
+	32, // 36: farthing.v1.PaymentView.quantities:type_name -> farthing.v1.PaymentView.QuantitiesEntry
+	18, // 37: farthing.v1.FoundPayments.payments:type_name -> farthing.v1.PaymentView
+	1,  // 38: farthing.v1.ListDeclinesRequest.range:type_name -> farthing.v1.ReportRange
+	34, // 39: farthing.v1.ListDeclinesRequest.page:type_name -> farthing.v1.PageRequest
+	35, // 40: farthing.v1.ListDeclinesRequest.consistency:type_name -> farthing.v1.Consistency
+	37, // 41: farthing.v1.DeclineView.balance:type_name -> farthing.v1.AccountBalance
+	38, // 42: farthing.v1.DeclineView.exceeded_limit:type_name -> farthing.v1.SpendingLimit
+	23, // 43: farthing.v1.DeclinePage.declines:type_name -> farthing.v1.DeclineView
+	35, // 44: farthing.v1.FindPayoutRequest.consistency:type_name -> farthing.v1.Consistency
+	39, // 45: farthing.v1.FoundPayout.payout:type_name -> farthing.v1.PayoutView
+	3,  // 46: farthing.v1.Books.ListPeriods:input_type -> farthing.v1.ListPeriodsRequest
+	6,  // 47: farthing.v1.Books.ListLiabilities:input_type -> farthing.v1.ListLiabilitiesRequest
+	9,  // 48: farthing.v1.Books.ListUsage:input_type -> farthing.v1.ListUsageRequest
+	12, // 49: farthing.v1.Books.ListJournal:input_type -> farthing.v1.ListJournalRequest
+	15, // 50: farthing.v1.Books.FindTransactions:input_type -> farthing.v1.FindTransactionsRequest
+	15, // 51: farthing.v1.Books.FindPayments:input_type -> farthing.v1.FindTransactionsRequest
+	22, // 52: farthing.v1.Books.ListDeclines:input_type -> farthing.v1.ListDeclinesRequest
+	25, // 53: farthing.v1.Books.FindPayout:input_type -> farthing.v1.FindPayoutRequest
+	5,  // 54: farthing.v1.Books.ListPeriods:output_type -> farthing.v1.PeriodPage
+	8,  // 55: farthing.v1.Books.ListLiabilities:output_type -> farthing.v1.LiabilityPage
+	11, // 56: farthing.v1.Books.ListUsage:output_type -> farthing.v1.UsagePage
+	14, // 57: farthing.v1.Books.ListJournal:output_type -> farthing.v1.JournalPage
+	17, // 58: farthing.v1.Books.FindTransactions:output_type -> farthing.v1.FoundTransactions
+	21, // 59: farthing.v1.Books.FindPayments:output_type -> farthing.v1.FoundPayments
+	24, // 60: farthing.v1.Books.ListDeclines:output_type -> farthing.v1.DeclinePage
+	26, // 61: farthing.v1.Books.FindPayout:output_type -> farthing.v1.FoundPayout
+	54, // [54:62] is the sub-list for method output_type
+	46, // [46:54] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_books_proto_init() }
@@ -2782,7 +2903,7 @@ func file_farthing_v1_books_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_books_proto_rawDesc), len(file_farthing_v1_books_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -223,6 +223,7 @@ type NewCreditGrant struct {
 	SuspenseAccount string                 `protobuf:"bytes,8,opt,name=suspense_account,json=suspenseAccount,proto3" json:"suspense_account,omitempty"`
 	PaidFrom        string                 `protobuf:"bytes,9,opt,name=paid_from,json=paidFrom,proto3" json:"paid_from,omitempty"`
 	Payees          []string               `protobuf:"bytes,10,rep,name=payees,proto3" json:"payees,omitempty"`
+	StartsAt        uint64                 `protobuf:"varint,11,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -327,6 +328,13 @@ func (x *NewCreditGrant) GetPayees() []string {
 	return nil
 }
 
+func (x *NewCreditGrant) GetStartsAt() uint64 {
+	if x != nil {
+		return x.StartsAt
+	}
+	return 0
+}
+
 type SpendingLimitChange struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Period           string                 `protobuf:"bytes,1,opt,name=period,proto3" json:"period,omitempty"`
@@ -334,6 +342,8 @@ type SpendingLimitChange struct {
 	Amount           *string                `protobuf:"bytes,3,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
 	Anchor           uint64                 `protobuf:"varint,4,opt,name=anchor,proto3" json:"anchor,omitempty"`
 	UtcOffsetMinutes *int32                 `protobuf:"zigzag32,5,opt,name=utc_offset_minutes,json=utcOffsetMinutes,proto3,oneof" json:"utc_offset_minutes,omitempty"`
+	Spent            *string                `protobuf:"bytes,6,opt,name=spent,proto3,oneof" json:"spent,omitempty"`
+	Thresholds       *Thresholds            `protobuf:"bytes,7,opt,name=thresholds,proto3" json:"thresholds,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -403,6 +413,64 @@ func (x *SpendingLimitChange) GetUtcOffsetMinutes() int32 {
 	return 0
 }
 
+func (x *SpendingLimitChange) GetSpent() string {
+	if x != nil && x.Spent != nil {
+		return *x.Spent
+	}
+	return ""
+}
+
+func (x *SpendingLimitChange) GetThresholds() *Thresholds {
+	if x != nil {
+		return x.Thresholds
+	}
+	return nil
+}
+
+type Thresholds struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Percents      []uint32               `protobuf:"varint,1,rep,packed,name=percents,proto3" json:"percents,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Thresholds) Reset() {
+	*x = Thresholds{}
+	mi := &file_farthing_v1_wallets_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Thresholds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Thresholds) ProtoMessage() {}
+
+func (x *Thresholds) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_wallets_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Thresholds.ProtoReflect.Descriptor instead.
+func (*Thresholds) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Thresholds) GetPercents() []uint32 {
+	if x != nil {
+		return x.Percents
+	}
+	return nil
+}
+
 type LowBalanceAlert struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Below         string                 `protobuf:"bytes,1,opt,name=below,proto3" json:"below,omitempty"`
@@ -414,7 +482,7 @@ type LowBalanceAlert struct {
 
 func (x *LowBalanceAlert) Reset() {
 	*x = LowBalanceAlert{}
-	mi := &file_farthing_v1_wallets_proto_msgTypes[4]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -426,7 +494,7 @@ func (x *LowBalanceAlert) String() string {
 func (*LowBalanceAlert) ProtoMessage() {}
 
 func (x *LowBalanceAlert) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_wallets_proto_msgTypes[4]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -439,7 +507,7 @@ func (x *LowBalanceAlert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LowBalanceAlert.ProtoReflect.Descriptor instead.
 func (*LowBalanceAlert) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{4}
+	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LowBalanceAlert) GetBelow() string {
@@ -474,7 +542,7 @@ type GetWalletRequest struct {
 
 func (x *GetWalletRequest) Reset() {
 	*x = GetWalletRequest{}
-	mi := &file_farthing_v1_wallets_proto_msgTypes[5]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -486,7 +554,7 @@ func (x *GetWalletRequest) String() string {
 func (*GetWalletRequest) ProtoMessage() {}
 
 func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_wallets_proto_msgTypes[5]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -499,7 +567,7 @@ func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletRequest.ProtoReflect.Descriptor instead.
 func (*GetWalletRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{5}
+	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetWalletRequest) GetAccount() string {
@@ -533,7 +601,7 @@ type GetWalletReply struct {
 
 func (x *GetWalletReply) Reset() {
 	*x = GetWalletReply{}
-	mi := &file_farthing_v1_wallets_proto_msgTypes[6]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -545,7 +613,7 @@ func (x *GetWalletReply) String() string {
 func (*GetWalletReply) ProtoMessage() {}
 
 func (x *GetWalletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_wallets_proto_msgTypes[6]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -558,7 +626,7 @@ func (x *GetWalletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletReply.ProtoReflect.Descriptor instead.
 func (*GetWalletReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{6}
+	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetWalletReply) GetWallet() *WalletView {
@@ -592,7 +660,7 @@ type WalletView struct {
 
 func (x *WalletView) Reset() {
 	*x = WalletView{}
-	mi := &file_farthing_v1_wallets_proto_msgTypes[7]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -604,7 +672,7 @@ func (x *WalletView) String() string {
 func (*WalletView) ProtoMessage() {}
 
 func (x *WalletView) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_wallets_proto_msgTypes[7]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -617,7 +685,7 @@ func (x *WalletView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletView.ProtoReflect.Descriptor instead.
 func (*WalletView) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{7}
+	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WalletView) GetAccountId() string {
@@ -694,13 +762,14 @@ type CreditGrant struct {
 	PayeeId       string                 `protobuf:"bytes,7,opt,name=payee_id,json=payeeId,proto3" json:"payee_id,omitempty"`
 	RemainderToId string                 `protobuf:"bytes,8,opt,name=remainder_to_id,json=remainderToId,proto3" json:"remainder_to_id,omitempty"`
 	Payees        []string               `protobuf:"bytes,9,rep,name=payees,proto3" json:"payees,omitempty"`
+	StartsAt      uint64                 `protobuf:"varint,10,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreditGrant) Reset() {
 	*x = CreditGrant{}
-	mi := &file_farthing_v1_wallets_proto_msgTypes[8]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +781,7 @@ func (x *CreditGrant) String() string {
 func (*CreditGrant) ProtoMessage() {}
 
 func (x *CreditGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_wallets_proto_msgTypes[8]
+	mi := &file_farthing_v1_wallets_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +794,7 @@ func (x *CreditGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditGrant.ProtoReflect.Descriptor instead.
 func (*CreditGrant) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{8}
+	return file_farthing_v1_wallets_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CreditGrant) GetId() string {
@@ -791,6 +860,13 @@ func (x *CreditGrant) GetPayees() []string {
 	return nil
 }
 
+func (x *CreditGrant) GetStartsAt() uint64 {
+	if x != nil {
+		return x.StartsAt
+	}
+	return 0
+}
+
 var File_farthing_v1_wallets_proto protoreflect.FileDescriptor
 
 const file_farthing_v1_wallets_proto_rawDesc = "" +
@@ -810,7 +886,7 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\b\n" +
-	"\x06action\"\xfd\x02\n" +
+	"\x06action\"\x9a\x03\n" +
 	"\x0eNewCreditGrant\x12!\n" +
 	"\ffrom_account\x18\x01 \x01(\tR\vfromAccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\"\n" +
@@ -824,18 +900,27 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\x10suspense_account\x18\b \x01(\tR\x0fsuspenseAccount\x12\x1b\n" +
 	"\tpaid_from\x18\t \x01(\tR\bpaidFrom\x12\x16\n" +
 	"\x06payees\x18\n" +
-	" \x03(\tR\x06payeesB\r\n" +
+	" \x03(\tR\x06payees\x12\x1b\n" +
+	"\tstarts_at\x18\v \x01(\x04R\bstartsAtB\r\n" +
 	"\v_expires_atB\x0f\n" +
 	"\r_expires_in_sB\v\n" +
-	"\t_priority\"\xd1\x01\n" +
+	"\t_priority\"\xaf\x02\n" +
 	"\x13SpendingLimitChange\x12\x16\n" +
 	"\x06period\x18\x01 \x01(\tR\x06period\x12\x18\n" +
 	"\aspender\x18\x02 \x01(\tR\aspender\x12\x1b\n" +
 	"\x06amount\x18\x03 \x01(\tH\x00R\x06amount\x88\x01\x01\x12\x16\n" +
 	"\x06anchor\x18\x04 \x01(\x04R\x06anchor\x121\n" +
-	"\x12utc_offset_minutes\x18\x05 \x01(\x11H\x01R\x10utcOffsetMinutes\x88\x01\x01B\t\n" +
+	"\x12utc_offset_minutes\x18\x05 \x01(\x11H\x01R\x10utcOffsetMinutes\x88\x01\x01\x12\x19\n" +
+	"\x05spent\x18\x06 \x01(\tH\x02R\x05spent\x88\x01\x01\x127\n" +
+	"\n" +
+	"thresholds\x18\a \x01(\v2\x17.farthing.v1.ThresholdsR\n" +
+	"thresholdsB\t\n" +
 	"\a_amountB\x15\n" +
-	"\x13_utc_offset_minutes\"_\n" +
+	"\x13_utc_offset_minutesB\b\n" +
+	"\x06_spent\"(\n" +
+	"\n" +
+	"Thresholds\x12\x1a\n" +
+	"\bpercents\x18\x01 \x03(\rR\bpercents\"_\n" +
 	"\x0fLowBalanceAlert\x12\x14\n" +
 	"\x05below\x18\x01 \x01(\tR\x05below\x12\x19\n" +
 	"\brearm_at\x18\x02 \x01(\tR\arearmAt\x12\x15\n" +
@@ -858,7 +943,7 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\x06grants\x18\x06 \x03(\v2\x18.farthing.v1.CreditGrantR\x06grants\x122\n" +
 	"\x06limits\x18\a \x03(\v2\x1a.farthing.v1.SpendingLimitR\x06limits\x12!\n" +
 	"\fnext_spender\x18\b \x01(\tR\vnextSpender\x122\n" +
-	"\x05alert\x18\t \x01(\v2\x1c.farthing.v1.LowBalanceAlertR\x05alert\"\xfd\x01\n" +
+	"\x05alert\x18\t \x01(\v2\x1c.farthing.v1.LowBalanceAlertR\x05alert\"\x9a\x02\n" +
 	"\vCreditGrant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\x1c\n" +
@@ -869,7 +954,9 @@ const file_farthing_v1_wallets_proto_rawDesc = "" +
 	"\bpriority\x18\x06 \x01(\rR\bpriority\x12\x19\n" +
 	"\bpayee_id\x18\a \x01(\tR\apayeeId\x12&\n" +
 	"\x0fremainder_to_id\x18\b \x01(\tR\rremainderToId\x12\x16\n" +
-	"\x06payees\x18\t \x03(\tR\x06payees2\xa7\x01\n" +
+	"\x06payees\x18\t \x03(\tR\x06payees\x12\x1b\n" +
+	"\tstarts_at\x18\n" +
+	" \x01(\x04R\bstartsAt2\xa7\x01\n" +
 	"\aWallets\x12S\n" +
 	"\rChangeWallets\x12!.farthing.v1.ChangeWalletsRequest\x1a\x1f.farthing.v1.TransactionResults\x12G\n" +
 	"\tGetWallet\x12\x1d.farthing.v1.GetWalletRequest\x1a\x1b.farthing.v1.GetWalletReplyb\x06proto3"
@@ -886,42 +973,44 @@ func file_farthing_v1_wallets_proto_rawDescGZIP() []byte {
 	return file_farthing_v1_wallets_proto_rawDescData
 }
 
-var file_farthing_v1_wallets_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_farthing_v1_wallets_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_farthing_v1_wallets_proto_goTypes = []any{
 	(*ChangeWalletsRequest)(nil), // 0: farthing.v1.ChangeWalletsRequest
 	(*WalletChange)(nil),         // 1: farthing.v1.WalletChange
 	(*NewCreditGrant)(nil),       // 2: farthing.v1.NewCreditGrant
 	(*SpendingLimitChange)(nil),  // 3: farthing.v1.SpendingLimitChange
-	(*LowBalanceAlert)(nil),      // 4: farthing.v1.LowBalanceAlert
-	(*GetWalletRequest)(nil),     // 5: farthing.v1.GetWalletRequest
-	(*GetWalletReply)(nil),       // 6: farthing.v1.GetWalletReply
-	(*WalletView)(nil),           // 7: farthing.v1.WalletView
-	(*CreditGrant)(nil),          // 8: farthing.v1.CreditGrant
-	nil,                          // 9: farthing.v1.WalletChange.MetadataEntry
-	(*Consistency)(nil),          // 10: farthing.v1.Consistency
-	(*SpendingLimit)(nil),        // 11: farthing.v1.SpendingLimit
-	(*TransactionResults)(nil),   // 12: farthing.v1.TransactionResults
+	(*Thresholds)(nil),           // 4: farthing.v1.Thresholds
+	(*LowBalanceAlert)(nil),      // 5: farthing.v1.LowBalanceAlert
+	(*GetWalletRequest)(nil),     // 6: farthing.v1.GetWalletRequest
+	(*GetWalletReply)(nil),       // 7: farthing.v1.GetWalletReply
+	(*WalletView)(nil),           // 8: farthing.v1.WalletView
+	(*CreditGrant)(nil),          // 9: farthing.v1.CreditGrant
+	nil,                          // 10: farthing.v1.WalletChange.MetadataEntry
+	(*Consistency)(nil),          // 11: farthing.v1.Consistency
+	(*SpendingLimit)(nil),        // 12: farthing.v1.SpendingLimit
+	(*TransactionResults)(nil),   // 13: farthing.v1.TransactionResults
 }
 var file_farthing_v1_wallets_proto_depIdxs = []int32{
 	1,  // 0: farthing.v1.ChangeWalletsRequest.changes:type_name -> farthing.v1.WalletChange
 	2,  // 1: farthing.v1.WalletChange.grant:type_name -> farthing.v1.NewCreditGrant
 	3,  // 2: farthing.v1.WalletChange.limit:type_name -> farthing.v1.SpendingLimitChange
-	4,  // 3: farthing.v1.WalletChange.alert:type_name -> farthing.v1.LowBalanceAlert
-	9,  // 4: farthing.v1.WalletChange.metadata:type_name -> farthing.v1.WalletChange.MetadataEntry
-	10, // 5: farthing.v1.GetWalletRequest.consistency:type_name -> farthing.v1.Consistency
-	7,  // 6: farthing.v1.GetWalletReply.wallet:type_name -> farthing.v1.WalletView
-	8,  // 7: farthing.v1.WalletView.grants:type_name -> farthing.v1.CreditGrant
-	11, // 8: farthing.v1.WalletView.limits:type_name -> farthing.v1.SpendingLimit
-	4,  // 9: farthing.v1.WalletView.alert:type_name -> farthing.v1.LowBalanceAlert
-	0,  // 10: farthing.v1.Wallets.ChangeWallets:input_type -> farthing.v1.ChangeWalletsRequest
-	5,  // 11: farthing.v1.Wallets.GetWallet:input_type -> farthing.v1.GetWalletRequest
-	12, // 12: farthing.v1.Wallets.ChangeWallets:output_type -> farthing.v1.TransactionResults
-	6,  // 13: farthing.v1.Wallets.GetWallet:output_type -> farthing.v1.GetWalletReply
-	12, // [12:14] is the sub-list for method output_type
-	10, // [10:12] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	5,  // 3: farthing.v1.WalletChange.alert:type_name -> farthing.v1.LowBalanceAlert
+	10, // 4: farthing.v1.WalletChange.metadata:type_name -> farthing.v1.WalletChange.MetadataEntry
+	4,  // 5: farthing.v1.SpendingLimitChange.thresholds:type_name -> farthing.v1.Thresholds
+	11, // 6: farthing.v1.GetWalletRequest.consistency:type_name -> farthing.v1.Consistency
+	8,  // 7: farthing.v1.GetWalletReply.wallet:type_name -> farthing.v1.WalletView
+	9,  // 8: farthing.v1.WalletView.grants:type_name -> farthing.v1.CreditGrant
+	12, // 9: farthing.v1.WalletView.limits:type_name -> farthing.v1.SpendingLimit
+	5,  // 10: farthing.v1.WalletView.alert:type_name -> farthing.v1.LowBalanceAlert
+	0,  // 11: farthing.v1.Wallets.ChangeWallets:input_type -> farthing.v1.ChangeWalletsRequest
+	6,  // 12: farthing.v1.Wallets.GetWallet:input_type -> farthing.v1.GetWalletRequest
+	13, // 13: farthing.v1.Wallets.ChangeWallets:output_type -> farthing.v1.TransactionResults
+	7,  // 14: farthing.v1.Wallets.GetWallet:output_type -> farthing.v1.GetWalletReply
+	13, // [13:15] is the sub-list for method output_type
+	11, // [11:13] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_wallets_proto_init() }
@@ -945,7 +1034,7 @@ func file_farthing_v1_wallets_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_wallets_proto_rawDesc), len(file_farthing_v1_wallets_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -30,6 +30,8 @@ type booksRequest struct {
 	TimeZone       string   `json:"time_zone"`
 	ByTransaction  bool     `json:"by_transaction"`
 	BySpender      bool     `json:"by_spender"`
+	SpenderPrefix  string   `json:"spender_prefix"`
+	ByBookingTime  bool     `json:"by_booking_time"`
 	MetadataKeys   []string `json:"metadata_keys"`
 	IncludeOpening bool     `json:"include_opening"`
 	Decimals       *uint32
@@ -53,6 +55,7 @@ func (d *driver) books(ctx context.Context, r *request, b booksRequest) (any, er
 	case "list_usage":
 		return d.usage(ctx, r, farthing.UsageQuery{
 			Accounts: accounts, Range: span, ByTransaction: b.ByTransaction, BySpender: b.BySpender, MetadataKeys: b.MetadataKeys,
+			SpenderPrefix: b.SpenderPrefix, ByBookingTime: b.ByBookingTime,
 		})
 	case "list_journal":
 		return rows(ctx, r, c.ListJournal(journal), journalLine)
@@ -104,7 +107,7 @@ func periodRow(r farthing.PeriodRow) any {
 func liabilityRow(r farthing.LiabilityRow) any {
 	return grouped(r.ReportGroup, object{
 		"account_count": r.AccountCount, "cash": r.Cash, "credit": r.Credit, "expired_credit": r.ExpiredCredit,
-		"debt": r.Debt, "balance": r.Balance,
+		"suspense": r.Suspense, "earned_by_streams": r.EarnedByStreams, "debt": r.Debt, "balance": r.Balance,
 	})
 }
 
@@ -113,7 +116,7 @@ func usageRow(r farthing.UsageRow) any {
 		"period": r.Period, "label": r.Label, "spender": r.Spender, "metadata": r.Metadata,
 		"transaction_id": optional(r.TransactionID), "description": r.Description, "transaction_count": r.TransactionCount,
 		"debits": r.Debits, "credits": r.Credits, "refunded_debits": r.RefundedDebits, "refunded_credits": r.RefundedCredits,
-		"net": r.Net, "balance": r.Balance,
+		"quantities": r.Quantities, "paid_by_credit": r.PaidByCredit, "net": r.Net, "balance": r.Balance,
 	})
 }
 
@@ -127,7 +130,7 @@ func journalLine(l farthing.JournalLine) any {
 func transactionView(v farthing.TransactionView) any {
 	view := object{
 		"id": v.ID, "status": v.Status, "key": v.Key, "client": v.Client, "description": v.Description,
-		"metadata": v.Metadata, "legs": each(v.Legs, transferView),
+		"metadata": v.Metadata, "legs": each(v.Legs, transferView), "quantities": v.Quantities, "used_at_s": seconds(v.UsedAt),
 	}
 	if v.Decline != nil {
 		view["decline"] = declineView(*v.Decline)
@@ -144,6 +147,7 @@ func paymentView(v *farthing.PaymentView, err error) (any, error) {
 		"payer_id": optional(v.Payer), "payer_name": v.PayerName, "payee_id": optional(v.Payee), "payee_name": v.PayeeName,
 		"currency": v.Currency, "held": v.Held, "charged": v.Charged, "paid_by_credit": v.PaidByCredit, "shared": v.Shared,
 		"refunded": v.Refunded, "shortfall": v.Shortfall, "debt": v.Debt,
+		"spenders": v.Spenders, "quantities": v.Quantities, "used_at_s": seconds(v.UsedAt),
 	}
 	view["shares"] = each(v.Shares, func(s farthing.PaymentShare) object {
 		return object{"account_id": s.Account, "account_name": s.AccountName, "amount": s.Amount, "refunded": s.Refunded}

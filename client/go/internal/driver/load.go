@@ -13,7 +13,9 @@ import (
 	farthing "farthing.internal/farthing.git/client/go"
 )
 
-func (d *driver) load(r *request) (any, error) {
+type parties struct{ Debit, Credit farthing.ID }
+
+func (d *driver) load(_ context.Context, r *request, p parties) (any, error) {
 	var (
 		next, ok, resent atomic.Uint64
 		group            sync.WaitGroup
@@ -21,7 +23,7 @@ func (d *driver) load(r *request) (any, error) {
 	failures, start := make([]error, r.Callers), time.Now()
 	for caller := range failures {
 		group.Go(func() {
-			send := d.sender(r)
+			send := d.sender(r, p)
 			for end := next.Add(r.Batch); end <= r.Count; {
 				ctx, cancel := r.context()
 				paid, err := send(ctx, r.First+end-r.Batch)
@@ -47,10 +49,10 @@ func (d *driver) load(r *request) (any, error) {
 }
 
 // sender returns one caller's function, which sends a batch and counts its successful payments.
-func (d *driver) sender(r *request) func(ctx context.Context, first uint64) (uint64, error) {
+func (d *driver) sender(r *request, p parties) func(ctx context.Context, first uint64) (uint64, error) {
 	if r.Mode == "transactions" {
 		batch := make([]farthing.Transaction, r.Batch)
-		legs := []farthing.Leg{{Debit: r.Debit.String(), Credit: r.Credit.String(), Amount: farthing.MustDecimal("0.01")}}
+		legs := []farthing.Leg{{Debit: p.Debit.String(), Credit: p.Credit.String(), Amount: farthing.MustDecimal("0.01")}}
 		return func(ctx context.Context, first uint64) (uint64, error) {
 			for i := range batch {
 				batch[i] = farthing.Transaction{Key: "load-" + strconv.FormatUint(first+uint64(i), 10), Legs: legs}
@@ -61,7 +63,7 @@ func (d *driver) sender(r *request) func(ctx context.Context, first uint64) (uin
 	batch := make([]farthing.Transfer, r.Batch)
 	return func(ctx context.Context, first uint64) (uint64, error) {
 		for i := range batch {
-			batch[i] = farthing.Transfer{Debit: r.Debit, Credit: r.Credit, Units: farthing.MinorUnits(1), Ledger: r.Ledger, Code: 1}
+			batch[i] = farthing.Transfer{Debit: p.Debit, Credit: p.Credit, Units: farthing.MinorUnits(1), Ledger: r.Ledger, Code: 1}
 			binary.BigEndian.PutUint64(batch[i].ID[8:], first+uint64(i))
 		}
 		return successes(d.client.CreateTransfers(ctx, batch...))

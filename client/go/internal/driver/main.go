@@ -36,10 +36,11 @@ type driver struct {
 	mu       sync.Mutex
 	edges    map[[2]string]*farthing.Edge
 	payments map[farthing.ID]*farthing.Payment
+	handled  []object
 }
 
 func main() {
-	var d driver
+	d := driver{handled: []object{}}
 	input, output := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
 		var line json.RawMessage
@@ -65,16 +66,31 @@ func (d *driver) prepare(line json.RawMessage) func() object {
 		ctx, cancel := r.context()
 		defer cancel()
 		value, err := d.run(ctx, &r)
-		if details, ok := errors.AsType[*farthing.Error](err); ok {
-			return object{
-				"error": errorKinds[details.Kind], "reason": details.Reason, "cause": details.Cause, "message": err.Error(),
-				"key_conflict": errors.Is(err, farthing.ErrKeyConflict),
-			}
-		} else if err != nil {
-			return object{"error": "driver", "message": err.Error()}
+		if err != nil {
+			return failure(err)
 		}
 		return object{"ok": value}
 	}
+}
+
+func failure(err error) object {
+	if e, ok := errors.AsType[*farthing.UnsettledError](err); ok {
+		return object{
+			"error": "unsettled", "message": err.Error(), "cause": failure(e.Cause),
+			"key": e.Key, "cost": e.Cost, "shares": each(e.Shares, share), "quantities": e.Quantities,
+		}
+	}
+	if e, ok := errors.AsType[*farthing.AlreadyMeteredError](err); ok {
+		payment, _ := paymentView(e.Payment, nil)
+		return object{"error": "already_metered", "message": err.Error(), "payment": payment}
+	}
+	if details, ok := errors.AsType[*farthing.Error](err); ok {
+		return object{
+			"error": errorKinds[details.Kind], "reason": details.Reason, "cause": details.Cause, "message": err.Error(),
+			"key_conflict": errors.Is(err, farthing.ErrKeyConflict),
+		}
+	}
+	return object{"error": "driver", "message": err.Error()}
 }
 
 func (r *request) context() (context.Context, context.CancelFunc) {

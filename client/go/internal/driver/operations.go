@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"time"
 
 	farthing "farthing.internal/farthing.git/client/go"
 )
@@ -28,10 +29,14 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 			c.Close()
 		}
 		d.edges, d.payments = map[[2]string]*farthing.Edge{}, map[farthing.ID]*farthing.Payment{}
-		d.client, err = farthing.NewClient(farthing.Options{
+		options := farthing.Options{
 			Endpoints: r.Endpoints, Identity: r.Identity, ClusterID: r.ClusterID, QueueBytes: r.QueueBytes,
-			PEM: r.PEM, APIKey: r.APIKey,
-		})
+			PEM: r.PEM, APIKey: r.APIKey, Timeout: time.Duration(r.DefaultDeadlineMillis) * time.Millisecond,
+		}
+		if r.OnUnsettled {
+			options.OnUnsettled = d.keepUnsettled
+		}
+		d.client, err = farthing.NewClient(options)
 		return true, err
 	case "create_ledgers":
 		return outcomes(c.CreateLedgers(ctx, each(r.Items, item.ledger)...))
@@ -71,7 +76,7 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 	case "list_accounts":
 		return rows(ctx, r, c.ListAccounts(farthing.AccountQuery{NamePrefix: r.NamePrefix, Metadata: r.Metadata}), accountView)
 	case "list_transfers":
-		return rows(ctx, r, c.ListTransfers(farthing.TransferQuery{Account: r.Account, Metadata: r.Metadata}), transferView)
+		return rows(ctx, r, c.ListTransfers(farthing.TransferQuery{Account: r.Account, Metadata: r.Metadata, Spender: r.Spender}), transferView)
 	case "list_holds":
 		return rows(ctx, r, c.ListHolds(r.Account), transferView)
 	case "totals":
@@ -94,6 +99,14 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 	case "transact":
 		result, err := c.Transact(ctx, r.Item.transaction())
 		return transactionResult(result), err
+	case "meter":
+		return with(ctx, r, d.meter)
+	case "settle_call":
+		return with(ctx, r, d.settleCall)
+	case "void_call":
+		return true, c.VoidCall(ctx, r.Key)
+	case "flush":
+		return d.flush(ctx)
 	case "serialise":
 		return d.serialise(ctx, r)
 	case "change_wallet":
@@ -130,7 +143,7 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 	case "concurrent":
 		return d.concurrent(r.Calls), nil
 	case "load":
-		return d.load(r)
+		return with(ctx, r, d.load)
 	}
 	return nil, fmt.Errorf("unknown op %q", r.Op)
 }

@@ -5,12 +5,13 @@ import (
 	"encoding/json"
 	"log"
 	"slices"
+	"time"
 
 	farthing "farthing.internal/farthing.git/client/go"
 )
 
 type request struct {
-	Op, Text, Identity, Account, Edge, Token, Mode string
+	Op, Text, Identity, Account, Edge, Token, Mode, Spender string
 
 	DeadlineMillis *int64      `json:"deadline_ms"`
 	ClusterID      farthing.ID `json:"cluster_id"`
@@ -23,7 +24,6 @@ type request struct {
 	Items                               []item
 	Calls                               []json.RawMessage
 	Metadata                            map[string]string
-	Debit, Credit                       farthing.ID
 	Scale                               uint8
 	Ledger, Size                        uint32
 	After, Count, Callers, Batch, First uint64
@@ -46,6 +46,9 @@ type request struct {
 	Transaction, Transfer item
 	Cancel, Incurred      bool
 
+	DefaultDeadlineMillis int64 `json:"default_deadline_ms"`
+	OnUnsettled           bool  `json:"on_unsettled"`
+
 	line json.RawMessage
 }
 
@@ -66,6 +69,10 @@ type item struct {
 	Flags                      []string
 	Metadata                   map[string]string
 	Legs                       []leg
+
+	Quantities map[string]uint64
+	UsedAt     time.Time `json:"used_at"`
+	Spenders   []string
 }
 
 type leg struct {
@@ -171,7 +178,9 @@ func (i item) transaction() farthing.Transaction {
 		}
 		return leg
 	})
-	return farthing.Transaction{Key: i.Key, Description: i.Description, Metadata: i.Metadata, Legs: legs}
+	return farthing.Transaction{
+		Key: i.Key, Description: i.Description, Metadata: i.Metadata, Legs: legs, Quantities: i.Quantities, UsedAt: i.UsedAt, Spenders: i.Spenders,
+	}
 }
 
 func outcomes(all []farthing.Outcome, err error) (any, error) {
@@ -259,6 +268,7 @@ func transferView(v *farthing.TransferView) any {
 		"description": v.Description, "metadata": v.Metadata, "refunded": v.Refunded, "spender": v.Spender,
 		"transaction_id": optional(v.TransactionID), "label": v.Label, "payout_id": optional(v.PayoutID),
 		"debit_account_label": v.DebitLabel, "credit_account_label": v.CreditLabel, "share_of": optional(v.ShareOf),
+		"spenders": v.Spenders, "quantities": v.Quantities, "used_at_s": seconds(v.UsedAt),
 	}
 	if v.Draw != nil {
 		view["draw"] = draw(*v.Draw, v.Grants)

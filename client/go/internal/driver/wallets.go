@@ -28,8 +28,9 @@ type grant struct {
 	Priority         *uint32
 	Payee            string
 	Payees           []string
-	RemainderTo      string `json:"remainder_to"`
-	SuspenseAccount  string `json:"suspense_account"`
+	RemainderTo      string    `json:"remainder_to"`
+	SuspenseAccount  string    `json:"suspense_account"`
+	StartsAt         time.Time `json:"starts_at"`
 }
 
 type limitChange struct {
@@ -38,6 +39,8 @@ type limitChange struct {
 	Amount           farthing.Decimal
 	Anchor           time.Time
 	UTCOffsetMinutes *int32 `json:"utc_offset_minutes"`
+	Spent            farthing.Decimal
+	Thresholds       []uint32
 }
 
 type alert struct {
@@ -64,13 +67,14 @@ func (d *driver) changeWallet(ctx context.Context, r *request, w walletChange) (
 	if g := w.Grant; g != nil {
 		change.Grant = &farthing.NewGrant{
 			From: g.From, Amount: g.Amount, ExpiresAt: g.ExpiresAt, ExpiresInSeconds: g.ExpiresInSeconds, Priority: g.Priority,
-			Payee: g.Payee, Payees: g.Payees,
+			Payee: g.Payee, Payees: g.Payees, StartsAt: g.StartsAt,
 		}
 		change.RemainderTo, change.SuspenseAccount = g.RemainderTo, g.SuspenseAccount
 	}
 	if l := w.Limit; l != nil {
 		change.Limit = &farthing.LimitChange{
-			Period: l.Period, Spender: l.Spender, Amount: l.Amount, Remove: !l.Amount.IsSet(), ZonedAnchor: l.Anchor, UTCOffsetMinutes: l.UTCOffsetMinutes,
+			Period: l.Period, Spender: l.Spender, Amount: l.Amount, ZonedAnchor: l.Anchor, UTCOffsetMinutes: l.UTCOffsetMinutes,
+			Spent: l.Spent, Thresholds: l.Thresholds, Remove: !l.Amount.IsSet() && !l.Spent.IsSet() && l.Thresholds == nil,
 		}
 	}
 	if a := w.Alert; a != nil {
@@ -108,7 +112,10 @@ func draw(d farthing.Draw, parts farthing.GrantParts) object {
 }
 
 func limit(l farthing.SpendingLimit) object {
-	return object{"spender": l.Spender, "period": l.Period, "amount": l.Amount, "remaining": l.Remaining, "resets_at_s": l.ResetsAt / 1e9}
+	return object{
+		"spender": l.Spender, "period": l.Period, "amount": l.Amount, "remaining": l.Remaining, "resets_at_s": l.ResetsAt / 1e9,
+		"spent": l.Spent, "thresholds": l.Thresholds,
+	}
 }
 
 func wallet(w *farthing.Wallet) any {
@@ -117,7 +124,7 @@ func wallet(w *farthing.Wallet) any {
 	}
 	grants := each(w.Grants, func(g farthing.Grant) object {
 		return object{
-			"id": g.ID, "remaining": g.Remaining, "priority": g.Priority,
+			"id": g.ID, "remaining": g.Remaining, "priority": g.Priority, "starts_at_s": g.StartsAt / 1e9,
 			"payee_id": optional(g.Payee), "payees": g.Payees, "remainder_to_id": optional(g.RemainderTo),
 		}
 	})
