@@ -1,17 +1,24 @@
 package farthing.client;
 
 import farthing.client.FarthingException.Kind;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 
 /** Refuses input that the wire format would truncate or alter. */
 final class Check {
   static final int MAX_ITEMS = 8189;
   static final int MAX_BILLING_ITEMS = 1000;
   static final int MAX_REQUEST_BYTES = 2 << 20;
+  static final int MAX_SHARES = 16;
+  private static final int MAX_CALL_KEY_BYTES = 255 - ":cost".length();
+  private static final int MAX_QUANTITIES = 8;
+  private static final long MAX_QUANTITY = (1L << 53) - 1;
+  private static final Pattern QUANTITY_NAME = Pattern.compile("[A-Za-z0-9_]{1,32}");
 
   private Check() {}
 
@@ -86,10 +93,36 @@ final class Check {
     return text(key);
   }
 
+  /** The key of a metered call leaves space for a suffix. */
+  static String callKey(String key) {
+    int bytes = text(key).getBytes(StandardCharsets.UTF_8).length;
+    that(
+        bytes > 0 && bytes <= MAX_CALL_KEY_BYTES,
+        "the key of a metered call must have 1 to 250 bytes");
+    // Its hold would use up the key of another call's settlement or void.
+    that(
+        !key.endsWith(":cost") && !key.endsWith(":void"),
+        "the key of a metered call must not end in :cost or :void");
+    return key;
+  }
+
   static Map<String, String> metadata(Map<String, String> metadata) {
     metadata.keySet().forEach(Check::text);
     metadata.values().forEach(Check::text);
     return metadata;
+  }
+
+  static Map<String, Long> quantities(Map<String, Long> given) {
+    Map<String, Long> quantities = Map.copyOf(given);
+    range("the number of quantities", quantities.size(), MAX_QUANTITIES);
+    quantities.forEach(
+        (name, count) -> {
+          that(
+              QUANTITY_NAME.matcher(name).matches(),
+              "a quantity's name must have 1 to 32 ASCII letters, digits and underscores");
+          range("the quantity " + name, count, MAX_QUANTITY);
+        });
+    return quantities;
   }
 
   static String apiKey(String key) {

@@ -13,15 +13,18 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * A thread-safe client of a Farthing cluster. Share one, so that it can batch concurrent writes.
  *
- * <p>Most applications need only {@link #openAccounts}, {@link #transact} and {@link Wallets#get}.
- * They take account names, idempotency keys and decimal amounts. {@link #createTransfers} is the
- * fast path for plain transfers, with ids and minor units.
+ * <p>Most applications need only {@link #openAccounts}, {@link #meter}, {@link #transact} and
+ * {@link Wallets#get}. They take account names, idempotency keys and decimal amounts. {@link
+ * #createTransfers} is the fast path for plain transfers, with ids and minor units.
  *
  * <p>A call retries until its timeout. Its future then fails with a {@link FarthingException},
  * which means that nothing was applied unless it is an {@link UnknownOutcomeException}. Cancelling
@@ -34,10 +37,12 @@ import java.util.stream.Stream;
 public final class Client implements AutoCloseable {
   private final Reads reads;
   private final Writes writes;
+  private final Metering metering;
 
-  private Client(Reads reads, Writes writes) {
+  private Client(Reads reads, Writes writes, Metering metering) {
     this.reads = reads;
     this.writes = writes;
+    this.metering = metering;
   }
 
   /** Takes the host:port of at least one node or load balancer. */
@@ -50,14 +55,16 @@ public final class Client implements AutoCloseable {
     return new Client(
         new Reads(
             reads.route(), reads.options().withTimeout(Loop.nanos(timeout)), reads.consistency()),
-        writes);
+        writes,
+        metering);
   }
 
   /** Returns a view whose calls carry a W3C trace context. A null or malformed value is dropped. */
   public Client withTraceparent(String traceparent) {
     return new Client(
         new Reads(reads.route(), reads.options().withTraceparent(traceparent), reads.consistency()),
-        writes);
+        writes,
+        metering);
   }
 
   /**
@@ -73,8 +80,9 @@ public final class Client implements AutoCloseable {
     return with(Consistency.newBuilder().setMinLogIndex(logIndex));
   }
 
-  private Client with(Consistency.Builder consistency) {
-    return new Client(new Reads(reads.route(), reads.options(), consistency.build()), writes);
+  Client with(Consistency.Builder consistency) {
+    return new Client(
+        new Reads(reads.route(), reads.options(), consistency.build()), writes, metering);
   }
 
   /** Returns the caller's principal, such as "client/shop". */
@@ -182,6 +190,56 @@ public final class Client implements AutoCloseable {
   public CompletableFuture<List<TransactionResult>> createTransactions(
       List<Transaction> transactions) {
     return Futures.checked(() -> writes.createTransactions(transactions, reads.options()));
+  }
+
+  /**
+   * Holds an estimate, runs the work on this thread, and settles the cost that the work passed to
+   * {@link Meter.Call#charge}.
+   *
+   * <p>A recorded cost is settled even if the work throws or is interrupted. Without one, the hold
+   * is then voided. An interrupt stops neither.
+   *
+   * @throws E if the work throws it. A failed settlement then goes to {@link Builder#onUnsettled}
+   * @throws FarthingException if the hold is declined or fails, so that the work does not run. Work
+   *     that succeeds without a cost is INVALID, and leaves the hold open
+   * @throws AlreadyMeteredException if another attempt has used the key, so that the work does not
+   *     run
+   * @throws UnsettledException if the settlement fails
+   */
+  public <T, E extends Exception> Meter.Result<T> meter(Meter meter, Meter.Work<T, E> work)
+      throws E {
+    return metering.run(this, meter, work);
+  }
+
+  /**
+   * Like {@link #meter}, for work that ends when its stage completes. Cancel that stage to cancel
+   * the work. Cancelling the returned future only keeps the work from starting.
+   */
+  public <T> CompletableFuture<Meter.Result<T>> meterAsync(
+      Meter meter, Function<Meter.Call, ? extends CompletionStage<T>> work) {
+    return metering.runAsync(this, meter, work);
+  }
+
+  /**
+   * Bills a metered call, for example after a crash. It is safe to repeat with the same settlement.
+   * The future fails only with an {@link UnsettledException}.
+   */
+  public CompletableFuture<TransactionResult> settleCall(Settlement settlement) {
+    return Metering.settle(this, settlement);
+  }
+
+  /** Releases the hold of a metered call, unless it has expired already. It is safe to repeat. */
+  public CompletableFuture<Void> voidCall(String key) {
+    return Metering.voidCall(this, key);
+  }
+
+  /**
+   * Waits for the background settlements that have started. Without {@link Builder#onUnsettled},
+   * the future fails with the first {@link UnsettledException} since the last flush, which has up
+   * to 1,023 others as suppressed exceptions. All of them are logged.
+   */
+  public CompletableFuture<Void> flush() {
+    return metering.flush();
   }
 
   /** Freezes, unfreezes, closes or reopens an account. A decline is a result. */
@@ -331,12 +389,17 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Closes the client with all its views and edges, without waiting. Writes in flight have an
-   * unknown outcome.
+   * Finishes the background settlements like {@link #flush}, and then closes the client with all
+   * its views and edges. Other writes in flight have an unknown outcome. Waiting needs a free
+   * thread of {@link Builder#executor}.
    */
   @Override
   public void close() {
-    reads.route().loop.close();
+    try {
+      Futures.join(metering.close());
+    } finally {
+      reads.route().loop.close();
+    }
   }
 
   /** The options of a client. */
@@ -349,6 +412,7 @@ public final class Client implements AutoCloseable {
     private long timeoutNanos = Options.DEFAULT.timeoutNanos();
     private long queueBytes = 64 << 20;
     private Executor executor;
+    private Consumer<UnsettledException> onUnsettled;
 
     private Builder(String[] endpoints) {
       Check.that(endpoints.length > 0, "a client needs at least one endpoint");
@@ -408,6 +472,16 @@ public final class Client implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Receives the failed settlements that {@link #meter} cannot throw, such as those in the
+     * background. It may run concurrently, and must not wait for {@link #flush} or {@link #close}.
+     * Without it, or if it throws, they are logged and fail the next flush or close.
+     */
+    public Builder onUnsettled(Consumer<UnsettledException> handler) {
+      onUnsettled = Objects.requireNonNull(handler);
+      return this;
+    }
+
     /** Reads the identity and returns a client. The first call connects. */
     public Client build() {
       Libraries.prepare();
@@ -415,7 +489,9 @@ public final class Client implements AutoCloseable {
       endpoints.forEach(identity::checkDestination);
       var route = new ClusterRoute(new Loop(queueBytes, executor), identity, endpoints, clusterId);
       return new Client(
-          new Reads(route, new Options(timeoutNanos, ""), Reads.LINEARIZABLE), new Writes(route));
+          new Reads(route, new Options(timeoutNanos, ""), Reads.LINEARIZABLE),
+          new Writes(route),
+          new Metering(onUnsettled));
     }
   }
 }

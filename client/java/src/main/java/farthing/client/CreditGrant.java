@@ -29,7 +29,12 @@ public final class CreditGrant {
     return new CreditGrant(wire.toBuilder().setExpiresAt(Check.timestamp(time)));
   }
 
-  /** Sets the lifetime, in whole seconds. */
+  /** Sets when the credit can first be spent. It is booked at once. */
+  public CreditGrant withStartsAt(Instant time) {
+    return new CreditGrant(wire.toBuilder().setStartsAt(Check.timestamp(time)));
+  }
+
+  /** Sets the lifetime from its start, in whole seconds. */
   public CreditGrant withExpiresIn(Duration lifetime) {
     return new CreditGrant(wire.toBuilder().setExpiresInS(Check.seconds(lifetime)));
   }

@@ -7,6 +7,7 @@ import io.grpc.Status;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,6 +37,10 @@ final class Decode {
 
   static Optional<UUID> optionalId(String text) {
     return text.isEmpty() ? Optional.empty() : Optional.of(UUID.fromString(text));
+  }
+
+  static Optional<Instant> optionalTime(long timestamp) {
+    return timestamp == 0 ? Optional.empty() : Optional.of(Instant.EPOCH.plusNanos(timestamp));
   }
 
   /** Reads an amount that already has its decimals. */

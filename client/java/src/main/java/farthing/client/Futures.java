@@ -24,6 +24,15 @@ final class Futures {
     return cause instanceof RuntimeException unchecked ? unchecked : new CompletionException(cause);
   }
 
+  /** Waits despite an interrupt, and throws the failure itself. */
+  static <T> T join(CompletableFuture<T> future) {
+    try {
+      return future.join();
+    } catch (CompletionException error) {
+      throw unwrap(error);
+    }
+  }
+
   /** Unlike {@code join}, this ends when the thread is interrupted. */
   static <T> T await(CompletableFuture<T> future) {
     try {

@@ -9,7 +9,8 @@ import java.math.BigDecimal;
  *
  * @param entry the name that all lines of the entry share, such as "978/2026-12"
  * @param date the period's last local day, such as "2026-12-31". An opening entry has the first
- * @param kind "account", "rounding", or "other" for the accounts that the report does not cover
+ * @param kind "account", "debt", "rounding", or "other" for the accounts that the report does not
+ *     cover
  * @param account the account of the general ledger
  * @param debit the debit, which is zero if the line is a credit
  * @param credit the credit, which is zero if the line is a debit

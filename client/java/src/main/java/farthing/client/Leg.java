@@ -161,7 +161,7 @@ public final class Leg {
     return new Leg(wire.toBuilder().setTimeoutS(Check.seconds(timeout)));
   }
 
-  /** Sets the label whose spending limits apply to the whole transaction. */
+  /** Sets the first label of {@link Transaction#withSpenders}. */
   public Leg withSpender(String spender) {
     return new Leg(wire.toBuilder().setSpender(Check.text(spender)));
   }

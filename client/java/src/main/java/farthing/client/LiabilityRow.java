@@ -14,7 +14,9 @@ import java.util.UUID;
  * @param cash the cash of the accounts that have some. One account's debt does not reduce it
  * @param credit the granted credit that had neither been spent nor ended
  * @param expiredCredit the expired or revoked credit that had not left the wallets yet
- * @param balance cash plus credit plus expired credit minus debt
+ * @param balance the sum of the other amounts, with debt subtracted
+ * @param suspense the money that waited in suspense accounts. It is owed to customers, like cash
+ * @param earnedByStreams what streams had earned and not yet paid to their payees
  */
 public record LiabilityRow(
     long ledger,
@@ -27,7 +29,9 @@ public record LiabilityRow(
     BigDecimal credit,
     BigDecimal expiredCredit,
     BigDecimal debt,
-    BigDecimal balance) {
+    BigDecimal balance,
+    BigDecimal suspense,
+    BigDecimal earnedByStreams) {
   static LiabilityRow from(BooksOuterClass.LiabilityRow wire) {
     return new LiabilityRow(
         Integer.toUnsignedLong(wire.getLedger()),
@@ -39,6 +43,8 @@ public record LiabilityRow(
         Decode.decimal(wire.getCredit()),
         Decode.decimal(wire.getExpiredCredit()),
         Decode.decimal(wire.getDebt()),
-        Decode.decimal(wire.getBalance()));
+        Decode.decimal(wire.getBalance()),
+        Decode.decimal(wire.getSuspense()),
+        Decode.decimal(wire.getEarnedByStreams()));
   }
 }

@@ -23,7 +23,10 @@ public final class LimitWindow {
         WalletsOuterClass.SpendingLimitChange.newBuilder().setPeriod(Check.text(period)), 0);
   }
 
-  /** Selects a spender's limit instead of the account's own. */
+  /**
+   * Selects the limit of a label, or of a client such as "client/agent", instead of the account's
+   * own.
+   */
   public LimitWindow withSpender(String spender) {
     return new LimitWindow(wire.toBuilder().setSpender(Check.text(spender)), anchorOffsetSeconds);
   }

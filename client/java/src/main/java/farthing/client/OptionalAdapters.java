@@ -6,6 +6,7 @@ import com.google.gson.TypeAdapter;
 import com.google.gson.TypeAdapterFactory;
 import com.google.gson.reflect.TypeToken;
 import java.lang.reflect.ParameterizedType;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -38,6 +39,18 @@ public final class OptionalAdapters implements TypeAdapterFactory {
         content,
         (Optional<V> value) -> value == null ? null : value.orElse(null),
         Optional::ofNullable);
+  }
+
+  /** Writes an optional time as RFC 3339 text. Not every supported Gson can write an Instant. */
+  static final class Time implements TypeAdapterFactory {
+    @Override
+    public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> type) {
+      return ResultAdapters.via(
+          gson.getAdapter(String.class),
+          (Optional<Instant> time) ->
+              time == null ? null : time.map(Instant::toString).orElse(null),
+          text -> Optional.ofNullable(text).map(Instant::parse));
+    }
   }
 
   /** For fields of the SDK's records. An application's own adapter takes precedence. */

@@ -3,6 +3,7 @@ package farthing.client;
 import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BooksOuterClass;
 import java.math.BigDecimal;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +27,9 @@ import java.util.UUID;
  * @param shares those whose payee or recipient the caller may read
  * @param timeline oldest first, with at most 1,000 refunds
  * @param decline the details of its decline, if the status is "declined"
+ * @param spenders as in {@link TransferView#spenders}
+ * @param quantities those of its charge or settlement
+ * @param usedAt the time of use that its charge or settlement stated
  */
 public record PaymentView(
     UUID id,
@@ -49,7 +53,10 @@ public record PaymentView(
     List<PaidShare> shares,
     List<Step> timeline,
     @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
-        Optional<DeclineView> decline) {
+        Optional<DeclineView> decline,
+    List<String> spenders,
+    Map<String, Long> quantities,
+    @JsonAdapter(value = OptionalAdapters.Time.class, nullSafe = false) Optional<Instant> usedAt) {
 
   /**
    * What one recipient got of the payment.
@@ -118,6 +125,9 @@ public record PaymentView(
         Decode.decimal(wire.getDebt()),
         Decode.each(wire.getSharesList(), PaidShare::from),
         Decode.each(wire.getTimelineList(), Step::from),
-        wire.hasDecline() ? Optional.of(DeclineView.from(wire.getDecline())) : Optional.empty());
+        wire.hasDecline() ? Optional.of(DeclineView.from(wire.getDecline())) : Optional.empty(),
+        List.copyOf(wire.getSpendersList()),
+        wire.getQuantitiesMap(),
+        Decode.optionalTime(wire.getUsedAt()));
   }
 }

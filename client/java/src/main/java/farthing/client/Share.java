@@ -2,6 +2,7 @@ package farthing.client;
 
 import farthing.v1.BillingOuterClass;
 import java.math.BigDecimal;
+import java.util.Optional;
 
 /**
  * A part of what a leg collects, which its payee passes on to an account. Shares are paid in order,
@@ -22,6 +23,23 @@ public final class Share {
   /** The share is at most this amount. */
   public static Share amount(String account, BigDecimal amount) {
     return new Share(to(account).setAmount(Amounts.format(amount)));
+  }
+
+  public String account() {
+    return wire.getAccount();
+  }
+
+  public Optional<BigDecimal> percent() {
+    return Decode.optionalDecimal(wire.getPercent());
+  }
+
+  public Optional<BigDecimal> amount() {
+    return Decode.optionalDecimal(wire.getAmount());
+  }
+
+  @Override
+  public String toString() {
+    return account() + "=" + (wire.hasPercent() ? wire.getPercent() + "%" : wire.getAmount());
   }
 
   private static BillingOuterClass.Share.Builder to(String account) {

@@ -1,6 +1,7 @@
 package farthing.client;
 
 import farthing.v1.BillingOuterClass;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
@@ -8,7 +9,7 @@ import java.util.Map;
 public final class Transaction {
   final BillingOuterClass.Transaction wire;
 
-  private Transaction(BillingOuterClass.Transaction.Builder builder) {
+  Transaction(BillingOuterClass.Transaction.Builder builder) {
     wire = builder.build();
   }
 
@@ -37,5 +38,33 @@ public final class Transaction {
   /** Adds pairs, up to 16 in all. */
   public Transaction withMetadata(Map<String, String> metadata) {
     return new Transaction(wire.toBuilder().putAllMetadata(Check.metadata(metadata)));
+  }
+
+  /**
+   * Adds what was used, such as "input_tokens": up to 8 integers from 0 to 2^53 - 1. A name has 1
+   * to 32 ASCII letters, digits and underscores. Those of a refund are subtracted.
+   */
+  public Transaction withQuantities(Map<String, Long> quantities) {
+    return new Transaction(wire.toBuilder().putAllQuantities(Check.quantities(quantities)));
+  }
+
+  /**
+   * Sets when the usage happened, up to 90 days ago. Usage reports and spending limits follow it.
+   * It is for transfers, captures and settlements, and needs the {@code backdate_usage} permission.
+   */
+  public Transaction withUsedAt(Instant time) {
+    return new Transaction(wire.toBuilder().setUsedAt(Check.timestamp(time)));
+  }
+
+  /**
+   * Adds labels whose spending limits apply: up to 8, of up to 100 characters each. A capture or
+   * settlement also counts under those of its hold.
+   */
+  public Transaction withSpenders(List<String> spenders) {
+    return new Transaction(wire.toBuilder().addAllSpenders(Decode.each(spenders, Check::text)));
+  }
+
+  Transaction withNonce(long nonce) {
+    return new Transaction(wire.toBuilder().setNonce(nonce));
   }
 }

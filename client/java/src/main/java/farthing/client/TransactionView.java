@@ -2,6 +2,7 @@ package farthing.client;
 
 import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BooksOuterClass;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import java.util.UUID;
  * @param client the principal that sent it, under the same condition as {@link #key}
  * @param legs the legs that the caller may read, in order
  * @param decline the details of its decline, unless the status is "ok"
+ * @param usedAt the time of use that it stated
  */
 public record TransactionView(
     UUID id,
@@ -27,7 +29,9 @@ public record TransactionView(
     Map<String, String> metadata,
     List<TransferView> legs,
     @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
-        Optional<DeclineView> decline) {
+        Optional<DeclineView> decline,
+    Map<String, Long> quantities,
+    @JsonAdapter(value = OptionalAdapters.Time.class, nullSafe = false) Optional<Instant> usedAt) {
   static TransactionView from(BooksOuterClass.TransactionView wire) {
     return new TransactionView(
         UUID.fromString(wire.getId()),
@@ -38,6 +42,8 @@ public record TransactionView(
         wire.getDescription(),
         wire.getMetadataMap(),
         Decode.each(wire.getLegsList(), leg -> TransferView.from(leg).orElseThrow()),
-        wire.hasDecline() ? Optional.of(DeclineView.from(wire.getDecline())) : Optional.empty());
+        wire.hasDecline() ? Optional.of(DeclineView.from(wire.getDecline())) : Optional.empty(),
+        wire.getQuantitiesMap(),
+        Decode.optionalTime(wire.getUsedAt()));
   }
 }

@@ -46,14 +46,22 @@ public final class TransferQuery {
     return new TransferQuery(wire.toBuilder().setRefundOf(original.toString()));
   }
 
+  /**
+   * Selects the charges under a label. It needs the wallet as the account. A page may be empty and
+   * not the last.
+   */
+  public TransferQuery withSpender(String spender) {
+    return new TransferQuery(wire.toBuilder().setSpender(Check.text(spender)));
+  }
+
   public TransferQuery withFilter(Filter filter) {
     return new TransferQuery(wire.toBuilder().mergeFilter(filter.wire));
   }
 
   TransferFilter filterOnly() {
     Check.that(
-        wire.getMetadataCount() == 0 && wire.getRefundOf().isEmpty(),
-        "only listTransfers can select by metadata or refund");
+        wire.getMetadataCount() == 0 && wire.getRefundOf().isEmpty() && wire.getSpender().isEmpty(),
+        "only listTransfers can select by metadata, refund or spender");
     return wire.getFilter();
   }
 }

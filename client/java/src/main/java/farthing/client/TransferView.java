@@ -3,6 +3,7 @@ package farthing.client;
 import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BillingOuterClass;
 import java.math.BigDecimal;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,8 +16,7 @@ import java.util.UUID;
  * @param originalId what a capture, void or refund refers to
  * @param refunded the total of its refunds so far
  * @param draw its credit, shortfall and debt; empty if only cash moved, and in full
- * @param spender the label that it, or its original, was spent under; empty unless the caller may
- *     read the wallet
+ * @param spender the first of its spenders, or ""
  * @param payeeControls it is a hold that only its payee can capture or void
  * @param hasKey it has a key, shown or not
  * @param transactionId its transaction, for {@link Lookups#findTransaction}. A plain transfer has
@@ -28,6 +28,11 @@ import java.util.UUID;
  * @param creditAccountLabel the same for the credit account
  * @param payoutId the payout whose money it moves
  * @param shareOf for a share: the transfer that collected it
+ * @param spenders the labels that it, or its original, was spent under; empty unless the caller may
+ *     read the wallet
+ * @param quantities those of its transaction, on the first transfer that is not a share, so that
+ *     they add up
+ * @param usedAt the time of use that its transaction stated
  */
 public record TransferView(
     Transfer transfer,
@@ -53,8 +58,10 @@ public record TransferView(
     String debitAccountLabel,
     String creditAccountLabel,
     @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false) Optional<UUID> payoutId,
-    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
-        Optional<UUID> shareOf) {
+    @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false) Optional<UUID> shareOf,
+    List<String> spenders,
+    Map<String, Long> quantities,
+    @JsonAdapter(value = OptionalAdapters.Time.class, nullSafe = false) Optional<Instant> usedAt) {
   /**
    * The current state of a hold.
    *
@@ -131,6 +138,9 @@ public record TransferView(
             wire.getDebitAccountLabel(),
             wire.getCreditAccountLabel(),
             Decode.optionalId(wire.getPayoutId()),
-            Decode.optionalId(wire.getShareOf())));
+            Decode.optionalId(wire.getShareOf()),
+            List.copyOf(wire.getSpendersList()),
+            wire.getQuantitiesMap(),
+            Decode.optionalTime(wire.getUsedAt())));
   }
 }

@@ -11,7 +11,7 @@ public final class UsageQuery {
     wire = builder.build();
   }
 
-  /** With one account, the report is a summarised statement. */
+  /** With one account and {@link #withBookingTime}, the report is a summarised statement. */
   public static UsageQuery of(ReportAccounts accounts, ReportRange range) {
     return new UsageQuery(
         ListUsageRequest.newBuilder().setAccounts(accounts.wire).setRange(range.wire));
@@ -25,6 +25,16 @@ public final class UsageQuery {
   /** Also groups by spender. */
   public UsageQuery withSpenders() {
     return new UsageQuery(wire.toBuilder().setBySpender(true));
+  }
+
+  /** Also groups by the first of a transfer's spenders that has a prefix, such as "key:". */
+  public UsageQuery withSpenderPrefix(String prefix) {
+    return new UsageQuery(wire.toBuilder().setSpenderPrefix(Check.text(prefix)));
+  }
+
+  /** Ignores times of use, as a statement must. */
+  public UsageQuery withBookingTime() {
+    return new UsageQuery(wire.toBuilder().setByBookingTime(true));
   }
 
   /** Also groups by up to 4 keys of transaction metadata. */

@@ -3,9 +3,11 @@ package farthing.client;
 import com.google.gson.annotations.JsonAdapter;
 import farthing.v1.BooksOuterClass;
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * A sum of posted transfers. A refund counts in its own period, under the label, spender and
@@ -28,7 +30,11 @@ import java.util.UUID;
  * @param refundedDebits the refunds that were subtracted from the debits
  * @param refundedCredits the refunds that were subtracted from the credits
  * @param net credits minus debits
- * @param balance the running balance after this row, if the report covers one account
+ * @param balance the running balance after this row, if the report covers one account. It is empty
+ *     once a time of use has moved a transaction to another period
+ * @param quantities sums, net of refunds. A transaction counts once in each row that has one of its
+ *     transfers
+ * @param paidByCredit the part of the row's charges that granted credit paid, net of refunds
  */
 public record UsageRow(
     String period,
@@ -53,7 +59,9 @@ public record UsageRow(
     BigDecimal refundedCredits,
     BigDecimal net,
     @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
-        Optional<BigDecimal> balance) {
+        Optional<BigDecimal> balance,
+    Map<String, BigInteger> quantities,
+    BigDecimal paidByCredit) {
   static UsageRow from(BooksOuterClass.UsageRow wire) {
     return new UsageRow(
         wire.getPeriod(),
@@ -75,6 +83,11 @@ public record UsageRow(
         Decode.decimal(wire.getRefundedDebits()),
         Decode.decimal(wire.getRefundedCredits()),
         Decode.decimal(wire.getNet()),
-        Decode.optionalDecimal(wire.getBalance()));
+        Decode.optionalDecimal(wire.getBalance()),
+        wire.getQuantitiesMap().entrySet().stream()
+            .collect(
+                Collectors.toUnmodifiableMap(
+                    Map.Entry::getKey, sum -> new BigInteger(sum.getValue()))),
+        Decode.decimal(wire.getPaidByCredit()));
   }
 }

@@ -2,7 +2,10 @@ package farthing.client;
 
 import farthing.v1.WalletsOuterClass;
 import farthing.v1.WalletsOuterClass.LowBalanceAlert;
+import farthing.v1.WalletsOuterClass.SpendingLimitChange;
+import farthing.v1.WalletsOuterClass.Thresholds;
 import java.math.BigDecimal;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -31,6 +34,20 @@ public final class WalletChange {
       String key, String account, BigDecimal amount, LimitWindow window) {
     return new WalletChange(
         of(key, account).setLimit(window.toWire().setAmount(Amounts.format(amount))));
+  }
+
+  /** Sets only the counter of an existing limit's current window. Zero resets it. */
+  public static WalletChange setSpent(
+      String key, String account, BigDecimal spent, LimitWindow window) {
+    return new WalletChange(
+        of(key, account).setLimit(window.toWire().setSpent(Amounts.format(spent))));
+  }
+
+  /** Sets only the thresholds of an existing limit, as in {@link #withThresholds}. */
+  public static WalletChange setThresholds(
+      String key, String account, List<Integer> percents, LimitWindow window) {
+    return new WalletChange(
+        of(key, account).setLimit(window.toWire().setThresholds(thresholds(percents))));
   }
 
   public static WalletChange removeLimit(String key, String account, LimitWindow window) {
@@ -65,6 +82,34 @@ public final class WalletChange {
   /** Adds pairs, up to 16 in all. */
   public WalletChange withMetadata(Map<String, String> metadata) {
     return new WalletChange(wire.toBuilder().putAllMetadata(Check.metadata(metadata)));
+  }
+
+  /** Also sets the counter of the limit's current window. By default, it is kept. */
+  public WalletChange withSpent(BigDecimal spent) {
+    return new WalletChange(wire.toBuilder().setLimit(limit().setSpent(Amounts.format(spent))));
+  }
+
+  /**
+   * Also replaces the limit's thresholds: up to 8 percentages of its amount, from 1 to 100. Posted
+   * spending that reaches one emits a {@code limit.threshold_reached} event, once a window. By
+   * default, they are kept.
+   */
+  public WalletChange withThresholds(List<Integer> percents) {
+    return new WalletChange(wire.toBuilder().setLimit(limit().setThresholds(thresholds(percents))));
+  }
+
+  /** On the wire, a removal with a counter or thresholds would keep the limit. */
+  private SpendingLimitChange.Builder limit() {
+    SpendingLimitChange limit = wire.getLimit();
+    Check.that(
+        limit.hasAmount() || limit.hasSpent() || limit.hasThresholds(),
+        "only a change that sets a limit has a counter or thresholds");
+    return limit.toBuilder();
+  }
+
+  private static Thresholds.Builder thresholds(List<Integer> percents) {
+    return Thresholds.newBuilder()
+        .addAllPercents(Decode.each(percents, percent -> Check.unsigned32("a threshold", percent)));
   }
 
   private static WalletsOuterClass.WalletChange.Builder of(String key, String account) {

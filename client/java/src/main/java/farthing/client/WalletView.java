@@ -11,7 +11,7 @@ import java.util.UUID;
  * An account's cash, credit, limits and alert.
  *
  * @param cash the balance without credit and holds; negative in debt
- * @param credit neither held nor expired
+ * @param credit started, and neither held nor expired
  * @param grants in spending order
  */
 public record WalletView(
@@ -31,6 +31,7 @@ public record WalletView(
    * @param payeeId the account, if it may pay exactly one
    * @param remainderToId the account that receives its remainder; empty for the funding account
    * @param payees all that it may pay: account ids and name prefixes; empty for any account
+   * @param startsAt a timestamp, or 0 if it started when it was granted
    */
   public record Grant(
       UUID id,
@@ -43,7 +44,8 @@ public record WalletView(
           Optional<UUID> payeeId,
       @JsonAdapter(value = OptionalAdapters.Fallback.class, nullSafe = false)
           Optional<UUID> remainderToId,
-      List<String> payees) {
+      List<String> payees,
+      long startsAt) {
 
     static Grant from(WalletsOuterClass.CreditGrant wire) {
       return new Grant(
@@ -55,7 +57,8 @@ public record WalletView(
           wire.getPriority(),
           Decode.optionalId(wire.getPayeeId()),
           Decode.optionalId(wire.getRemainderToId()),
-          List.copyOf(wire.getPayeesList()));
+          List.copyOf(wire.getPayeesList()),
+          wire.getStartsAt());
     }
   }
 

@@ -15,6 +15,7 @@ import farthing.v1.BooksOuterClass;
 import farthing.v1.StreamsOuterClass;
 import farthing.v1.WalletsOuterClass;
 import java.math.BigDecimal;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -63,19 +64,27 @@ class JsonTest {
   @Test
   void aTransactionKeepsItsLegsAndDecline() {
     var wire = BooksOuterClass.TransactionView.newBuilder().setId(ID).putMetadata("order", "17");
-    var leg = wire.addLegsBuilder().setTransactionId(ID).setPayoutId(ID);
+    var leg =
+        wire.addLegsBuilder()
+            .setTransactionId(ID)
+            .setPayoutId(ID)
+            .setUsedAt(1_000_000_007)
+            .putQuantities("tokens", 12);
     leg.getTransferBuilder().setId(ID);
     leg.getDrawBuilder().addGrantsBuilder().setGrantId(ID).setAmount("1");
     wire.getDeclineBuilder().setTransactionId(ID).getExceededLimitBuilder().setPeriod("day");
     var copy = roundTrip(TransactionView.from(wire.build()), TransactionView.class);
     assertEquals(
         List.of(new GrantPart(Ids.parse(ID), BigDecimal.ONE)), copy.legs().get(0).grants());
+    assertEquals(Optional.of(Instant.ofEpochSecond(1, 7)), copy.legs().get(0).usedAt());
   }
 
   @Test
   void aUsagePageKeepsAbsentAndZeroBalancesApart() {
     var wire = BooksOuterClass.UsagePage.newBuilder().setOpeningBalance("0.00");
-    wire.addRowsBuilder().setDebits("-12345678901234567890.10");
+    wire.addRowsBuilder()
+        .setDebits("-12345678901234567890.10")
+        .putQuantities("tokens", "-12345678901234567890");
     var copy = roundTrip(UsagePage.from(wire.build()), UsagePage.class);
     assertEquals(Optional.of(new BigDecimal("0.00")), copy.openingBalance());
     assertEquals(Optional.empty(), copy.rows().get(0).balance());

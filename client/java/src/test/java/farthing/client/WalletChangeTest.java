@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import farthing.v1.WalletsOuterClass.SpendingLimitChange;
 import java.math.BigDecimal;
 import java.time.ZonedDateTime;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class WalletChangeTest {
@@ -19,6 +20,16 @@ class WalletChangeTest {
 
   private static SpendingLimitChange sent(LimitWindow window) {
     return WalletChange.setLimit("key", "wallet", BigDecimal.ONE, window).wire.getLimit();
+  }
+
+  @Test
+  void onlyAChangeThatSetsALimitHasACounter() {
+    for (var change :
+        List.of(
+            WalletChange.removeLimit("key", "wallet", MONTH),
+            WalletChange.alert("key", "wallet", BigDecimal.ONE))) {
+      assertThrows(FarthingException.class, () -> change.withSpent(BigDecimal.ZERO));
+    }
   }
 
   @Test

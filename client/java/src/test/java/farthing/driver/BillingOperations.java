@@ -122,14 +122,29 @@ final class BillingOperations {
       if (limit.has("utc_offset_minutes")) {
         window = window.withUtcOffsetMinutes(limit.integer("utc_offset_minutes"));
       }
-      return limit.has("amount")
-          ? WalletChange.setLimit(key, account, limit.amount("amount"), window)
-          : WalletChange.removeLimit(key, account, window);
+      return limitChange(key, account, limit, window);
     }
     Input alert = in.object("alert");
     return alert.has("rearm_at")
         ? WalletChange.alert(key, account, alert.amount("below"), alert.amount("rearm_at"))
         : WalletChange.alert(key, account, alert.amount("below"));
+  }
+
+  private static WalletChange limitChange(
+      String key, String account, Input in, LimitWindow window) {
+    List<Integer> thresholds = in.texts("thresholds", Integer::valueOf);
+    WalletChange change;
+    if (in.has("amount")) {
+      change = WalletChange.setLimit(key, account, in.amount("amount"), window);
+      change = in.has("spent") ? change.withSpent(in.amount("spent")) : change;
+    } else if (in.has("spent")) {
+      change = WalletChange.setSpent(key, account, in.amount("spent"), window);
+    } else {
+      return in.has("thresholds")
+          ? WalletChange.setThresholds(key, account, thresholds, window)
+          : WalletChange.removeLimit(key, account, window);
+    }
+    return in.has("thresholds") ? change.withThresholds(thresholds) : change;
   }
 
   private static CreditGrant grant(Input in) {
@@ -139,6 +154,7 @@ final class BillingOperations {
     if (in.has("expires_in_s")) {
       grant = grant.withExpiresIn(Duration.ofSeconds(in.number("expires_in_s")));
     }
+    grant = in.has("starts_at") ? grant.withStartsAt(in.time("starts_at")) : grant;
     grant = in.has("priority") ? grant.withPriority(in.integer("priority")) : grant;
     grant = in.has("remainder_to") ? grant.withRemainderTo(in.text("remainder_to")) : grant;
     if (in.has("suspense_account")) {

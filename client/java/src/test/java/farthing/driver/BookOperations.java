@@ -77,7 +77,9 @@ final class BookOperations {
   private static Object usage(Books books, Input in) {
     var query =
         UsageQuery.of(accounts(in), range(in))
-            .withMetadataKeys(in.texts("metadata_keys", key -> key));
+            .withMetadataKeys(in.texts("metadata_keys", key -> key))
+            .withSpenderPrefix(in.text("spender_prefix"));
+    query = in.flag("by_booking_time") ? query.withBookingTime() : query;
     query = in.flag("by_transaction") ? query.withTransactions() : query;
     query = in.flag("by_spender") ? query.withSpenders() : query;
     int size = in.integer("size");

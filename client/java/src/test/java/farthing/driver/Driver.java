@@ -11,11 +11,13 @@ import farthing.client.Pager;
 import farthing.client.Payment;
 import farthing.client.Transfer;
 import farthing.client.Units;
+import farthing.client.UnsettledException;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -35,7 +37,9 @@ import java.util.stream.Stream;
 public final class Driver {
   private final Map<String, Edge> edges = new HashMap<>();
   private final Map<UUID, Payment> payments = new HashMap<>();
+  private final MeterOperations metering = new MeterOperations();
   private Client connected;
+  private Duration defaultDeadline;
 
   private Driver() {}
 
@@ -58,7 +62,9 @@ public final class Driver {
     Client client =
         connected == null
             ? null
-            : connected.withTimeout(in.deadline()).withTraceparent(in.text("traceparent"));
+            : connected
+                .withTimeout(in.has("deadline_ms") ? in.deadline() : defaultDeadline)
+                .withTraceparent(in.text("traceparent"));
     return switch (in.text("op")) {
       case "parse_id" -> CompletableFuture.completedFuture(Ids.parse(in.text("text")));
       case "parse_amount" -> parseAmount(in.text("text"), in.integer("scale"));
@@ -106,13 +112,18 @@ public final class Driver {
           BookOperations.run(client.books(), in);
       case "find_transaction", "find_by_key", "get_payment", "list_declines", "find_payout" ->
           LookupOperations.run(client.lookups(), in);
+      case "meter", "settle_call", "void_call", "flush" -> metering.run(client, in);
       default -> BillingOperations.run(client, in);
     };
   }
 
   private CompletableFuture<?> connect(Input in) {
     if (connected != null) {
-      connected.close();
+      try {
+        connected.close();
+      } catch (UnsettledException logged) {
+        // It belongs to the scenario that has ended.
+      }
     }
     edges.clear();
     payments.clear();
@@ -133,6 +144,12 @@ public final class Driver {
     if (in.has("queue_bytes")) {
       builder.queueBytes(in.number("queue_bytes"));
     }
+    if (in.flag("on_unsettled")) {
+      builder.onUnsettled(metering::keep);
+    }
+    defaultDeadline =
+        Duration.ofMillis(
+            in.has("default_deadline_ms") ? in.number("default_deadline_ms") : 10_000);
     connected = builder.build();
     return CompletableFuture.completedFuture(true);
   }

@@ -19,6 +19,8 @@ import farthing.client.Units;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -87,6 +89,19 @@ record Input(JsonObject json) {
     return pairs;
   }
 
+  Map<String, Long> quantities() {
+    Map<String, Long> counts = new HashMap<>();
+    object("quantities")
+        .json
+        .asMap()
+        .forEach((name, count) -> counts.put(name, count.getAsBigDecimal().longValueExact()));
+    return counts;
+  }
+
+  Instant time(String name) {
+    return OffsetDateTime.parse(text(name)).toInstant();
+  }
+
   Duration deadline() {
     return Duration.ofMillis(has("deadline_ms") ? number("deadline_ms") : 10_000);
   }
@@ -130,9 +145,13 @@ record Input(JsonObject json) {
   }
 
   Transaction transaction() {
-    return Transaction.of(text("key"), objects("legs", Input::leg))
-        .withDescription(text("description"))
-        .withMetadata(metadata());
+    var transaction =
+        Transaction.of(text("key"), objects("legs", Input::leg))
+            .withDescription(text("description"))
+            .withMetadata(metadata())
+            .withQuantities(quantities())
+            .withSpenders(texts("spenders", label -> label));
+    return has("used_at") ? transaction.withUsedAt(time("used_at")) : transaction;
   }
 
   private BigDecimal amount() {
@@ -170,7 +189,7 @@ record Input(JsonObject json) {
     };
   }
 
-  private Share share() {
+  Share share() {
     if (has("percent") == has("amount")) {
       throw new IllegalArgumentException("a share needs either percent or amount");
     }
@@ -199,7 +218,7 @@ record Input(JsonObject json) {
   }
 
   TransferQuery transferQuery() {
-    var query = TransferQuery.all().withMetadata(metadata());
+    var query = TransferQuery.all().withMetadata(metadata()).withSpender(text("spender"));
     return has("account") ? query.withAccount(text("account")) : query;
   }
 

@@ -22,9 +22,10 @@ final class LookupOperations {
               .findByKey(in.text("key"), in.text("client"))
               .thenApply(LookupOperations::transactions);
       case "get_payment" ->
-          in.has("id")
-              ? lookups.getPayment(in.id("id"))
-              : lookups.getPaymentByKey(in.text("key"), in.text("client"));
+          (in.has("id")
+                  ? lookups.getPayment(in.id("id"))
+                  : lookups.getPaymentByKey(in.text("key"), in.text("client")))
+              .thenApply(found -> found.map(Output::payment));
       case "list_declines" ->
           Driver.rows(
               in, lookups.declines(in.text("account"), BookOperations.range(in)), row -> row);
@@ -42,7 +43,7 @@ final class LookupOperations {
   }
 
   private static Object transaction(TransactionView transaction) {
-    var json = Output.GSON.toJsonTree(transaction).getAsJsonObject();
+    var json = WalletOutput.with(transaction, "used_at_s", Output.seconds(transaction.usedAt()));
     json.add(
         "legs",
         Output.GSON.toJsonTree(transaction.legs().stream().map(Output::transferView).toList()));

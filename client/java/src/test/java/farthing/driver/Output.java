@@ -8,6 +8,7 @@ import com.google.gson.JsonSerializer;
 import farthing.client.Account;
 import farthing.client.AccountResult;
 import farthing.client.AccountView;
+import farthing.client.AlreadyMeteredException;
 import farthing.client.Balances;
 import farthing.client.Event;
 import farthing.client.FarthingException;
@@ -15,15 +16,20 @@ import farthing.client.Ids;
 import farthing.client.KeyConflictException;
 import farthing.client.OptionalAdapters;
 import farthing.client.Outcome;
+import farthing.client.PaymentView;
 import farthing.client.Receipt;
+import farthing.client.Share;
 import farthing.client.Total;
 import farthing.client.TransactionResult;
 import farthing.client.Transfer;
 import farthing.client.TransferView;
+import farthing.client.UnsettledException;
 import java.math.BigDecimal;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 
@@ -44,6 +50,33 @@ final class Output {
 
   static Object error(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    if (cause instanceof AlreadyMeteredException error) {
+      return Map.of(
+          "error",
+          "already_metered",
+          "message",
+          error.getMessage(),
+          "payment",
+          error.payment().map(Output::payment));
+    }
+    if (cause instanceof UnsettledException error) {
+      var settlement = error.settlement();
+      return Map.of(
+          "error",
+          "unsettled",
+          "message",
+          error.getMessage(),
+          "cause",
+          error(error.getCause()),
+          "key",
+          settlement.key(),
+          "cost",
+          settlement.cost(),
+          "shares",
+          settlement.shares().stream().map(Output::share).toList(),
+          "quantities",
+          settlement.quantities());
+    }
     if (cause instanceof FarthingException error) {
       return Map.of(
           "error",
@@ -61,6 +94,20 @@ final class Output {
       return Map.of("error", "invalid", "message", cause.toString());
     }
     throw new CompletionException(cause);
+  }
+
+  private static Object share(Share it) {
+    return it.percent().isPresent()
+        ? Map.of("account", it.account(), "percent", it.percent())
+        : Map.of("account", it.account(), "amount", it.amount());
+  }
+
+  static Object payment(PaymentView it) {
+    return WalletOutput.with(it, "used_at_s", seconds(it.usedAt()));
+  }
+
+  static long seconds(Optional<Instant> time) {
+    return time.map(Instant::getEpochSecond).orElse(0L);
   }
 
   static Object outcome(Outcome it) {
@@ -143,7 +190,10 @@ final class Output {
         Map.entry("debit_account_label", it.debitAccountLabel()),
         Map.entry("credit_account_label", it.creditAccountLabel()),
         Map.entry("payout_id", it.payoutId()),
-        Map.entry("share_of", it.shareOf()));
+        Map.entry("share_of", it.shareOf()),
+        Map.entry("spenders", it.spenders()),
+        Map.entry("quantities", it.quantities()),
+        Map.entry("used_at_s", seconds(it.usedAt())));
   }
 
   static Object total(Total it) {

@@ -22,12 +22,15 @@ final class WalletOutput {
     return Map.of(
         "cash", wallet.cash(),
         "credit", wallet.credit(),
-        "grants", wallet.grants(),
+        "grants",
+            wallet.grants().stream()
+                .map(grant -> with(grant, "starts_at_s", grant.startsAt() / 1_000_000_000))
+                .toList(),
         "limits", wallet.limits().stream().map(WalletOutput::limit).toList(),
         "alert", wallet.alert());
   }
 
-  private static JsonObject with(Record components, String name, Object value) {
+  static JsonObject with(Record components, String name, Object value) {
     JsonObject json = Output.GSON.toJsonTree(components).getAsJsonObject();
     json.add(name, Output.GSON.toJsonTree(value));
     return json;

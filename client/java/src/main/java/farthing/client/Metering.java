@@ -1,0 +1,226 @@
+package farthing.client;
+
+import java.lang.System.Logger.Level;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Runs metered calls. All views of a client share one instance, and so its background queue. */
+final class Metering {
+  static final int MAX_BACKGROUND = 1024;
+  private static final System.Logger LOG = System.getLogger(Client.class.getName());
+  private static final SecureRandom NONCES = new SecureRandom();
+
+  private final Consumer<UnsettledException> onUnsettled;
+  private final Set<CompletableFuture<?>> pending = new HashSet<>();
+  private final List<UnsettledException> failures = new ArrayList<>();
+  private boolean closed;
+
+  /** {@code onUnsettled} is null if the application has no handler. */
+  Metering(Consumer<UnsettledException> onUnsettled) {
+    this.onUnsettled = onUnsettled;
+  }
+
+  <T, E extends Exception> Meter.Result<T> run(Client client, Meter meter, Meter.Work<T, E> work)
+      throws E {
+    checkInterrupt();
+    Meter.Call call = Futures.await(hold(client, meter));
+    T value;
+    try {
+      value = work.run(call);
+      if (call.end().isEmpty()) {
+        checkInterrupt();
+      }
+    } catch (Throwable failure) {
+      Futures.join(end(client, call, true));
+      throw failure;
+    }
+    return new Meter.Result<>(value, Futures.join(end(client, call, false)));
+  }
+
+  <T> CompletableFuture<Meter.Result<T>> runAsync(
+      Client client, Meter meter, Function<Meter.Call, ? extends CompletionStage<T>> work) {
+    var result = new CompletableFuture<Meter.Result<T>>();
+    hold(client, meter)
+        .thenCompose(
+            call ->
+                result.isDone()
+                    ? result
+                    : endAfter(
+                        client, call, CompletableFuture.completedFuture(call).thenCompose(work)))
+        .whenComplete(
+            (done, failure) -> {
+              if (failure == null) {
+                result.complete(done);
+              } else if (!result.completeExceptionally(failure)) {
+                report(failure);
+              }
+            });
+    return result;
+  }
+
+  private <T> CompletableFuture<Meter.Result<T>> endAfter(
+      Client client, Meter.Call call, CompletableFuture<T> work) {
+    return work.handle((value, failure) -> failure != null)
+        .thenCompose(failed -> end(client, call, failed))
+        .thenCompose(settlement -> work.thenApply(value -> new Meter.Result<>(value, settlement)));
+  }
+
+  private static void checkInterrupt() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new CancellationException("the thread was interrupted");
+    }
+  }
+
+  private static CompletableFuture<Meter.Call> hold(Client client, Meter meter) {
+    // Only this attempt's retries replay the hold, so a repeated request gets no free work.
+    return client
+        .transact(meter.hold.withNonce(NONCES.nextLong() | 1))
+        .thenApply(held -> new Meter.Call(meter))
+        .exceptionallyCompose(
+            failure ->
+                Futures.unwrap(failure) instanceof KeyConflictException
+                    ? alreadyMetered(client, meter.key())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static <T> CompletableFuture<T> alreadyMetered(Client client, String key) {
+    // A stale read could miss the other attempt.
+    return client
+        .with(Reads.LINEARIZABLE.toBuilder())
+        .lookups()
+        .getPaymentByKey(key)
+        .handle(
+            (payment, failure) -> {
+              throw failure == null
+                  ? new AlreadyMeteredException(key, payment.orElse(null), null)
+                  : new AlreadyMeteredException(key, null, Futures.unwrap(failure));
+            });
+  }
+
+  /**
+   * Completes when the caller may go on. It never fails after failed work, whose own error must
+   * reach the caller.
+   */
+  private CompletableFuture<Optional<TransactionResult>> end(
+      Client client, Meter.Call call, boolean failed) {
+    Optional<Settlement> settlement = call.end();
+    if (!failed && settlement.isEmpty()) {
+      return CompletableFuture.failedFuture(
+          Check.invalid(
+              "the work recorded no cost, so its hold stays open; charge 0 for a free call"));
+    }
+    CompletableFuture<Optional<TransactionResult>> finished =
+        settlement.isPresent()
+            ? settle(client, settlement.get()).thenApply(Optional::of)
+            : release(client, call.meter.key());
+    var reported = new CompletableFuture<Optional<TransactionResult>>();
+    boolean queued;
+    boolean full;
+    synchronized (this) {
+      full = pending.size() >= MAX_BACKGROUND;
+      queued = call.meter.background && !closed && pending.add(reported);
+    }
+    if (!queued && !failed) {
+      return finished;
+    }
+    finished
+        .exceptionally(
+            failure -> {
+              report(failure);
+              return null;
+            })
+        .whenComplete(
+            (result, failure) -> {
+              synchronized (this) {
+                pending.remove(reported);
+              }
+              reported.complete(Optional.empty());
+            });
+    return queued && !full ? CompletableFuture.completedFuture(Optional.empty()) : reported;
+  }
+
+  private static CompletableFuture<Optional<TransactionResult>> release(Client client, String key) {
+    return voidCall(client, key)
+        .handle(
+            (done, failure) -> {
+              if (failure != null) {
+                LOG.log(
+                    Level.WARNING,
+                    "the hold of call " + key + " was not voided, and stays until it expires",
+                    failure);
+              }
+              return Optional.empty();
+            });
+  }
+
+  static CompletableFuture<TransactionResult> settle(Client client, Settlement settlement) {
+    return client
+        .transact(settlement.transaction())
+        .exceptionally(
+            failure -> {
+              throw new UnsettledException(settlement, Futures.unwrap(failure));
+            });
+  }
+
+  static CompletableFuture<Void> voidCall(Client client, String key) {
+    return Futures.checked(
+            () ->
+                client.createTransactions(
+                    List.of(Transaction.of(Check.callKey(key) + ":void", Leg.voidByKey(key)))))
+        .thenAccept(
+            results -> {
+              if (!results.get(0).status().equals("pending_transfer_expired")) {
+                results.get(0).orThrow();
+              }
+            });
+  }
+
+  /** Takes a failure that no caller receives, and keeps it if it is that of a settlement. */
+  private void report(Throwable failure) {
+    if (!(Futures.unwrap(failure) instanceof UnsettledException unsettled)) {
+      return;
+    }
+    if (onUnsettled != null) {
+      try {
+        onUnsettled.accept(unsettled);
+        return;
+      } catch (RuntimeException | Error handlerFailure) {
+        LOG.log(Level.ERROR, "the onUnsettled handler failed", handlerFailure);
+      }
+    }
+    LOG.log(Level.ERROR, unsettled.getMessage(), unsettled);
+    synchronized (this) {
+      if (failures.size() < MAX_BACKGROUND) {
+        failures.add(unsettled);
+      }
+    }
+  }
+
+  synchronized CompletableFuture<Void> flush() {
+    return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
+        .thenRun(this::throwFailures);
+  }
+
+  synchronized CompletableFuture<Void> close() {
+    closed = true;
+    return flush();
+  }
+
+  private synchronized void throwFailures() {
+    if (!failures.isEmpty()) {
+      UnsettledException first = failures.remove(0);
+      failures.forEach(first::addSuppressed);
+      failures.clear();
+      throw first;
+    }
+  }
+}
