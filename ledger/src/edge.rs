@@ -44,7 +44,7 @@ pub fn details<'a>(
         key,
         refunds: vec![None],
         notes,
-        kinds: Vec::new(),
+        ..TransactionDetails::default()
     }
 }
 

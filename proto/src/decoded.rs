@@ -59,6 +59,7 @@ kinds! {
     LimitRemoved = "limit.removed",
     WalletAlertSet = "wallet.alert_set",
     WalletLowBalance = "wallet.low_balance",
+    LimitThresholdReached = "limit.threshold_reached",
 }
 
 impl Kind {

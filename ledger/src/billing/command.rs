@@ -2,7 +2,7 @@
 
 use super::encoding::{Field, layout};
 use super::legacy::{self, Options};
-use super::wallet::{UpdateWallet, WalletSetting, is_spender};
+use super::wallet::{SHORT_SPENDER_BYTES_MAX, UpdateWallet, WalletSetting, is_client, is_spender};
 use super::{Import, NAMESPACE, Notes, StreamChange, Transaction, is_name};
 use crate::account::Account;
 use crate::entry::{Records, Request};
@@ -162,6 +162,7 @@ impl<'a> Command<'a> {
         let is_named = |name: Option<Name<'_>>| name.is_none_or(|it| is_name(it.text));
         match self {
             _ if !options.spender.is_empty() && !is_spender(&options.spender) => false,
+            _ if options.spender.len() > SHORT_SPENDER_BYTES_MAX => false,
             Self::Setup(_) => true,
             Self::Open(it) => is_named(it.name) && it.notes.violation().is_none(),
             Self::Update(it) => is_named(it.name),
@@ -169,7 +170,9 @@ impl<'a> Command<'a> {
             Self::Transaction(it) => it.is_valid(),
             Self::Import(it) => it.is_valid(),
             Self::Wallet(it) => match it.setting {
-                WalletSetting::Limit(spender, _) => spender.is_empty() || is_spender(spender),
+                WalletSetting::Limit(spender, ..) => {
+                    spender.is_empty() || is_spender(spender) || is_client(spender)
+                }
                 WalletSetting::Alert(_) => true,
             },
             Self::Legacy(it) => it.is_valid(options),

@@ -158,19 +158,19 @@ impl<'a, A: Field<'a>, B: Field<'a>> Field<'a> for (A, B) {
 
 /// Encodes a struct as the listed fields. Their order is part of the disk format. `usually` is the size of the first allocation.
 /// `then` names what later feature levels append. That is left out at its default, so earlier rows keep their bytes.
-/// A last field after `;` is appended in the same way.
+/// Fields after `;` are appended in the same way. One may be set only if those before it are.
 macro_rules! layout {
-    (@fields $kind:ty: $($field:ident),+ $(; $last:ident)?) => {
+    (@fields $kind:ty: $($field:ident),+ $(; $($last:ident),+)?) => {
         impl<'a> $crate::billing::encoding::Field<'a> for $kind {
             fn put(&self, out: &mut Vec<u8>) {
                 $($crate::billing::encoding::Field::put(&self.$field, out);)+
-                $($crate::billing::encoding::put_last(&self.$last, out);)?
+                $($($crate::billing::encoding::put_last(&self.$last, out);)+)?
             }
 
             fn take(bytes: &mut &'a [u8]) -> Option<Self> {
                 Some(Self {
                     $($field: $crate::billing::encoding::Field::take(bytes)?,)+
-                    $($last: $crate::billing::encoding::take_last(bytes)?,)?
+                    $($($last: $crate::billing::encoding::take_last(bytes)?,)+)?
                 })
             }
         }
@@ -209,11 +209,11 @@ macro_rules! layout {
             }
         }
     };
-    ($kind:ty: $($field:ident),+ $(; $last:ident)?) => {
-        layout!($kind, usually 384: $($field),+ $(; $last)?);
+    ($kind:ty: $($field:ident),+ $(; $($last:ident),+)?) => {
+        layout!($kind, usually 384: $($field),+ $(; $($last),+)?);
     };
-    ($kind:ty, usually $bytes:literal: $($field:ident),+ $(; $last:ident)?) => {
-        layout!(@fields $kind: $($field),+ $(; $last)?);
+    ($kind:ty, usually $bytes:literal: $($field:ident),+ $(; $($last:ident),+)?) => {
+        layout!(@fields $kind: $($field),+ $(; $($last),+)?);
 
         #[allow(unreachable_pub)] // Some rows are private to this crate.
         impl<'a> $kind {

@@ -288,7 +288,7 @@ pub struct Grant {
     pub amount: u128,
     /// ns. See [`NewGrant::expiry`].
     pub expiry: u64,
-    /// Whether `expiry` counts from the time of the grant.
+    /// Whether `expiry` counts from its start.
     pub is_relative: bool,
     /// Lower numbers are spent first.
     pub priority: u8,
@@ -298,8 +298,10 @@ pub struct Grant {
     pub remainder: Option<AccountId>,
     /// It receives the amount, as cash, if the wallet cannot take the grant.
     pub suspense: Option<AccountId>,
+    /// ns. It cannot be spent before this time.
+    pub starts_at: u64,
 }
-layout!(@fields Grant: amount, expiry, is_relative, priority, payees, remainder, suspense);
+layout!(@fields Grant: amount, expiry, is_relative, priority, payees, remainder, suspense, starts_at);
 
 impl Grant {
     pub(crate) fn transfer(&self, route: &Route) -> Transfer {

@@ -14,6 +14,7 @@ mod rows;
 mod share;
 mod stream;
 mod transaction;
+mod usage;
 pub mod wallet;
 
 pub(crate) use command::outlines;
@@ -42,6 +43,10 @@ pub use stream::{
     RATE_DECIMALS, STREAM_CODE, Stream, StreamAction, StreamChange, StreamReceipt, StreamState,
 };
 pub use transaction::{ACCOUNT_UNUSABLE, Import, Transaction};
+pub use usage::{
+    QUANTIFIED_TRANSFERS_MAX, QUANTITIES_MAX, QUANTITY_MAX, QUANTITY_NAME_BYTES_MAX,
+    USAGE_AGE_MAX_NS, Usage,
+};
 
 pub use crate::status::billing::BillingStatus;
 

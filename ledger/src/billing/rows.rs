@@ -2,10 +2,10 @@
 
 use super::encoding::{Field, layout};
 use super::wallet::{
-    Counted, Decline, Draw, GrantState, Lapse, PostedCredit, SpenderLimits, StreamCredit, Sweep,
-    Wallet,
+    Counted, Decline, Draw, GrantState, Lapse, PostedCredit, SHORT_SPENDER_BYTES_MAX,
+    SpenderLimits, StreamCredit, Sweep, Wallet, spender_hash,
 };
-use super::{Freeze, LegKind, NAMESPACE, Name, Notes, Stream};
+use super::{Freeze, LegKind, NAMESPACE, Name, Notes, Stream, Usage};
 use crate::event::{Event, EventBody};
 use crate::ids::{AccountId, TransferId};
 use crate::record::RecordKey;
@@ -78,7 +78,17 @@ impl Row<'_> {
         let key = |parts: &[&[u8]]| RecordKey::joined(NAMESPACE, parts);
         match self {
             Self::Wallet(id) => key(&[b"w", &id.0.to_be_bytes()]),
-            Self::Spender(id, label) => key(&[b"p", &id.0.to_be_bytes(), label.as_bytes()]),
+            Self::Spender(id, label) if label.len() <= SHORT_SPENDER_BYTES_MAX => {
+                key(&[b"p", &id.0.to_be_bytes(), label.as_bytes()])
+            }
+            // No spender has a `#`, so this key is never that of a short one.
+            Self::Spender(id, label) => key(&[
+                b"p",
+                &id.0.to_be_bytes(),
+                &label.as_bytes()[..30],
+                b"#",
+                &spender_hash(label).to_be_bytes(),
+            ]),
             Self::Draw(id) => key(&[b"u", &id.0.to_be_bytes()]),
             Self::Lapse(sweep) => key(&[
                 b"x",
@@ -206,8 +216,10 @@ pub struct TransactionDetails<'a> {
     pub notes: Notes<'a>,
     /// For each leg, what it was booked as. Empty for an import, an edge payment, and below feature level 5.
     pub kinds: Vec<LegKind>,
+    /// Quantities and time of use. Only with `kinds`.
+    pub usage: Usage<'a>,
 }
-layout!(TransactionDetails<'a>, usually 192: fingerprint, principal, key, refunds, notes; kinds);
+layout!(TransactionDetails<'a>, usually 192: fingerprint, principal, key, refunds, notes; kinds, usage);
 
 impl TransactionDetails<'_> {
     /// What the transfer at this position was booked as. Without a stored kind, its flags tell.
@@ -220,6 +232,12 @@ impl TransactionDetails<'_> {
             _ if matches!(self.refunds.get(position), Some(Some(_))) => LegKind::Refund,
             _ => LegKind::Pay,
         }
+    }
+
+    /// Whether a list of transfers shows the quantities at this position: at the first that is no share, so that they add up.
+    pub fn shows_quantities(&self, position: usize) -> bool {
+        let is_share = |kind: &LegKind| matches!(kind, LegKind::Share | LegKind::ShareRefund);
+        self.kinds.iter().position(|kind| !is_share(kind)) == Some(position)
     }
 
     /// The positions of the shares of the transfer at this position.
@@ -272,7 +290,7 @@ pub struct DeclinedPayment<'a> {
     pub principal: &'a str,
     /// Its idempotency key.
     pub key: &'a str,
-    /// The label that it was sent with.
+    /// The first label that it was sent with.
     pub spender: &'a str,
     /// Its description.
     pub description: &'a str,

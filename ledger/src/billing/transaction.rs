@@ -1,8 +1,10 @@
 //! The commands that book transfers under a key or an id.
 
 use super::encoding::{Field, layout};
-use super::wallet::is_spender;
-use super::{Intent, KEY_BYTES_MAX, LEGS_MAX, Leg, Notes, Planned};
+use super::wallet::{SPENDERS_MAX, is_spender};
+use super::{
+    Intent, KEY_BYTES_MAX, LEGS_MAX, Leg, Notes, Planned, QUANTIFIED_TRANSFERS_MAX, Usage,
+};
 use crate::{Transfer, TransferFlags};
 
 /// The status of a transaction or stream change that names a missing or closed account. It leaves the key unused, and the
@@ -18,27 +20,29 @@ pub struct Transaction<'a> {
     pub fingerprint: u128,
     /// A leg that the leader could not resolve, and its status. It is logged so that a late duplicate gets the same result.
     pub declined: Option<(u8, u32)>,
-    /// The label whose spending limits apply, or empty.
-    pub spender: &'a str,
+    /// The labels whose spending limits apply.
+    pub spenders: Vec<&'a str>,
     /// In order. Together they book at most [`LEGS_MAX`] transfers.
     pub legs: Vec<Leg>,
     /// Its idempotency key.
     pub key: &'a str,
     /// Description and metadata.
     pub notes: Notes<'a>,
+    /// Quantities and time of use.
+    pub usage: Usage<'a>,
 }
-layout!(Transaction<'a>: id, fingerprint, declined, spender, legs, key, notes);
+layout!(Transaction<'a>: id, fingerprint, declined, spenders, legs, key, notes; usage);
 
 impl<'a> Transaction<'a> {
-    /// Decodes it without key and notes, which cost the most.
+    /// Decodes it without key, notes and usage, which cost the most.
     pub(super) fn take_outline(bytes: &mut &'a [u8]) -> Option<Self> {
-        let ((id, fingerprint), (declined, (spender, legs))) = Field::take(bytes)?;
+        let ((id, fingerprint), (declined, (spenders, legs))) = Field::take(bytes)?;
         *bytes = &[];
         Some(Self {
             id,
             fingerprint,
             declined,
-            spender,
+            spenders,
             legs,
             ..Self::default()
         })
@@ -56,9 +60,17 @@ impl<'a> Transaction<'a> {
         count
     }
 
+    /// The most transfers that it may book.
+    pub fn transfers_max(&self) -> usize {
+        match self.usage.quantities.is_empty() {
+            true => LEGS_MAX,
+            false => QUANTIFIED_TRANSFERS_MAX,
+        }
+    }
+
     /// Whether the wallet rules apply even to accounts without a wallet row.
     pub(crate) fn needs_wallets(&self) -> bool {
-        !self.spender.is_empty() || self.legs.iter().any(Leg::needs_wallets)
+        !self.spenders.is_empty() || self.legs.iter().any(Leg::needs_wallets)
     }
 
     pub(super) fn is_valid(&self) -> bool {
@@ -66,8 +78,10 @@ impl<'a> Transaction<'a> {
         self.id != 0
             && self.id.is_multiple_of(LEGS_MAX as u128)
             && self.key.len() <= KEY_BYTES_MAX
-            && (self.spender.is_empty() || is_spender(self.spender))
-            && (1..=LEGS_MAX).contains(&self.transfer_count())
+            && self.spenders.len() <= SPENDERS_MAX
+            && self.spenders.iter().all(|label| is_spender(label))
+            && (1..=self.transfers_max()).contains(&self.transfer_count())
+            && self.usage.violation().is_none()
             && self.legs.iter().all(Leg::is_valid)
             && (self.legs.len() == 1 || !self.legs.iter().any(expires))
             && self

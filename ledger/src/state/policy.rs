@@ -131,8 +131,11 @@ impl Funds {
 pub(super) struct WalletTerms<'a> {
     /// The wallet rules apply even if neither account has a wallet row.
     pub(super) always: bool,
-    /// The transaction's label.
+    /// The transaction's first label, or empty.
     pub(super) spender: &'a str,
+    pub(super) other_spenders: &'a [&'a str],
+    /// ns. The transaction's time of use, or 0.
+    pub(super) used_at: u64,
     pub(super) credit: Credit,
     /// The account that the money is for, if the leg only moves it to a stream's escrow.
     pub(super) beneficiary: Option<AccountId>,

@@ -82,6 +82,7 @@ fn billing_rows_keep_their_bytes() {
             key: "key",
             refunds: vec![None, Some(3)],
             kinds: Vec::new(),
+            usage: Default::default(),
             notes: notes()
         },
         "2/16 2/2 'me 3/2 'key 2/2 0/1 1/1 3/16 NOTES"

@@ -12,6 +12,10 @@ pub const MANAGE_WALLETS: &str = "manage_wallets";
 pub const RECORD_DEBT: &str = "record_debt";
 /// The permission to see an account's declines and payouts, and other clients' keys. It changes nothing.
 pub const SUPPORT: &str = "support";
+/// The permission to refund what an account has received, without `transfer`.
+pub const REFUND: &str = "refund";
+/// The permission to state a charge's time of use, which can take it past the spending limits of the current window.
+pub const BACKDATE_USAGE: &str = "backdate_usage";
 
 /// Things that may be done together with what they may be done to. What is left out is not limited.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -28,6 +32,10 @@ pub struct Grant {
     pub record_debt: bool,
     /// Whether it gives [`SUPPORT`].
     pub support: bool,
+    /// Whether it gives [`REFUND`].
+    pub refund: bool,
+    /// Whether it gives [`BACKDATE_USAGE`].
+    pub backdate_usage: bool,
     /// On which ledgers.
     pub ledgers: Option<Vec<u32>>,
     /// With which accounts: those seen, opened, or debited.
@@ -59,14 +67,22 @@ impl Grant {
     }
 
     /// The permissions that are no [`Verb`], each with its name and whether the grant gives it.
-    pub fn flags_mut(&mut self) -> [(&'static str, &mut bool); 5] {
+    pub fn flags_mut(&mut self) -> [(&'static str, &mut bool); 7] {
         [
             (OPEN_PREPAID, &mut self.open_prepaid),
             (REQUEST_PAYOUTS, &mut self.request_payouts),
             (MANAGE_WALLETS, &mut self.manage_wallets),
             (RECORD_DEBT, &mut self.record_debt),
             (SUPPORT, &mut self.support),
+            (REFUND, &mut self.refund),
+            (BACKDATE_USAGE, &mut self.backdate_usage),
         ]
+    }
+
+    /// Whether it gives a permission that nodes from below feature level 5 cannot read.
+    #[must_use]
+    pub fn needs_level_5(&self) -> bool {
+        self.refund || self.backdate_usage
     }
 
     /// Whether `ledgers` allows this ledger.

@@ -23,7 +23,7 @@ struct Limits {
     has_amount: bool,
     /// It has `amount-max`, and no permission that moves money.
     has_unused_amount: bool,
-    /// It has `payees`, and no `transfer`.
+    /// It has `payees`, and neither `transfer` nor `refund`.
     has_unused_payees: bool,
 }
 
@@ -42,7 +42,8 @@ impl Limits {
             has_amount: grant.amount_max.is_some(),
             has_unused_amount: grant.amount_max.is_some() && !moving.iter().any(has_same_limits),
             has_unused_payees: grant.payees.iter().any(|payees| !payees.is_empty())
-                && !grant.gives(Verb::Transfer),
+                && !grant.gives(Verb::Transfer)
+                && !grant.refund,
         }
     }
 
@@ -86,6 +87,7 @@ impl Grant {
             || self.request_payouts
             || self.manage_wallets
             || self.record_debt
+            || self.refund
     }
 }
 
@@ -109,7 +111,11 @@ impl Role {
         }
         // A grant without permissions would still make its prefixes valid payees.
         self.grants.retain(|grant| {
-            !grant.verbs.is_empty() || grant.moves_money() || grant.open_prepaid || grant.support
+            !grant.verbs.is_empty()
+                || grant.moves_money()
+                || grant.open_prepaid
+                || grant.support
+                || grant.backdate_usage
         });
         removed
     }

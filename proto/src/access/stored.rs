@@ -53,6 +53,10 @@ struct Extended {
     record_debt: bool,
     #[serde(default, skip_serializing_if = "Not::not")]
     support: bool,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    refund: bool,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    backdate_usage: bool,
 }
 
 impl From<Plain> for Grant {
@@ -83,6 +87,8 @@ impl From<StoredRole> for Role {
             manage_wallets: extended.manage_wallets,
             record_debt: extended.record_debt,
             support: extended.support,
+            refund: extended.refund,
+            backdate_usage: extended.backdate_usage,
             ..extended.grant.into()
         });
         Self {
@@ -111,6 +117,8 @@ impl From<Role> for StoredRole {
                 manage_wallets: grant.manage_wallets,
                 record_debt: grant.record_debt,
                 support: grant.support,
+                refund: grant.refund,
+                backdate_usage: grant.backdate_usage,
             };
             if depends_on_names {
                 narrow.push(extended);
@@ -123,7 +131,13 @@ impl From<Role> for StoredRole {
             if std::mem::take(&mut extended.request_payouts) {
                 request_payouts.push(extended.grant.clone());
             }
-            if grant.open_prepaid || grant.manage_wallets || grant.record_debt || grant.support {
+            if grant.open_prepaid
+                || grant.manage_wallets
+                || grant.record_debt
+                || grant.support
+                || grant.refund
+                || grant.backdate_usage
+            {
                 narrow.push(extended);
             }
         }

@@ -123,7 +123,7 @@ fn transaction(transfer: &Transfer) -> wire::Transaction {
             user_data_32: transfer.user_data_32,
             ..wire::Leg::default()
         }],
-        description: String::new(),
+        ..wire::Transaction::default()
     }
 }
 

@@ -152,7 +152,7 @@ fn transaction() -> Transaction<'static> {
     Transaction {
         id: 128,
         key: "order-8",
-        spender: "agent",
+        spenders: vec!["agent"],
         legs: vec![
             leg(2, 3, Intent::Grant(grant.into())),
             leg(3, 1, Intent::Hold(hold)),

@@ -1,17 +1,26 @@
 //! The typed commands of feature level 5.
 
-use farthing_ledger::billing::wallet::{Payee, UpdateWallet, WalletSetting, remainder_account};
+use farthing_ledger::billing::wallet::{
+    LimitEdit, Payee, Percents, UpdateWallet, WalletSetting, remainder_account,
+};
 use farthing_ledger::billing::{
     BillingEvent, CLOSE_CODE, Capture, Close, Command, Credit, FREEZE_CODE, Grant, Hold, Import,
     Intent, Leg, PERCENT_WHOLE, PaidShare, Pay, Refund, Route, Settle, Share, ShareSize, Shortfall,
-    Transaction, legacy,
+    Transaction, Usage, legacy,
 };
 use farthing_ledger::{AMOUNT_MAX, AccountId, Seen, Transfer, TransferId, View as _};
 
 use super::History;
-use super::billing::SPENDERS;
 use super::choices::Feature;
 use super::plain::{BANK, CLOSURE};
+
+/// Two of them are too long for the key of a row, and start alike.
+const LABELS: [&str; 4] = [
+    "a",
+    "b",
+    "key:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
+    "key:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a09",
+];
 
 impl History<'_> {
     pub(super) fn typed_transaction(&mut self, is_credit: bool) -> Command<'static> {
@@ -28,7 +37,13 @@ impl History<'_> {
         let transaction = Transaction {
             id: self.id(),
             declined: self.choices.mostly(None, &[Some((0, 21)), Some((1, 54))]),
-            spender: self.choices.pick(&SPENDERS),
+            spenders: (0..self.choices.pick(&[0, 0, 1, 1, 3]))
+                .map(|_| self.choices.pick(&LABELS))
+                .collect(),
+            usage: Usage {
+                used_at: self.choices.mostly(0, &[1, u64::MAX]),
+                quantities: Vec::from_iter(self.choices.one_in(4).then_some(("tokens", 7))),
+            },
             legs,
             ..Transaction::default()
         };
@@ -212,6 +227,7 @@ impl History<'_> {
                     payees,
                     remainder: Some(AccountId(transfer.user_data_128)).filter(|id| id.0 != 0),
                     suspense: self.choices.one_in(4).then(|| self.payee()),
+                    starts_at: self.choices.mostly(0, &[1, u64::MAX / 2, u64::MAX]),
                 }))
             }
             (_, Some(grant)) => Intent::Revoke(*grant),
@@ -252,8 +268,16 @@ impl History<'_> {
     ) -> Command<'static> {
         let setting = match (&options.limit, &options.alert) {
             (Some(change), _) => Some(WalletSetting::Limit(
-                self.choices.pick(&SPENDERS[2..]),
+                match self.choices.below(4) {
+                    0 => "",
+                    1 => "client/a",
+                    _ => self.choices.pick(&LABELS),
+                },
                 **change,
+                LimitEdit {
+                    spent: self.choices.one_in(4).then(|| self.choices.amount()),
+                    thresholds: Percents::new(&[1, 50, 100]).filter(|_| self.choices.one_in(2)),
+                },
             )),
             (_, alert) => alert.as_deref().copied().map(WalletSetting::Alert),
         };

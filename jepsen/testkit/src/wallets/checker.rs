@@ -150,8 +150,15 @@ impl Checker {
                 Ok(())
             }
             Command::Wallet(update) if status == 0 => {
-                if let WalletSetting::Limit(spender, change) = &update.setting {
+                if let WalletSetting::Limit(spender, change, edit) = &update.setting {
+                    let key = (update.account.0, (*spender).to_owned(), change.period);
+                    if edit.spent.is_some() {
+                        self.model.limits.remove(&key);
+                    }
                     self.limit(update.account.0, spender, change, now);
+                    if let Some(spent) = edit.spent {
+                        self.model.counters.insert(key, (now, spent as usize));
+                    }
                 }
                 Ok(())
             }

@@ -16,9 +16,11 @@ pub(super) fn replay(
     transaction: &Transaction<'_>,
     ticks: &[ItemResult],
 ) -> Step {
+    let spenders = transaction.spenders.join(" ");
     let mut legs = Legs {
         replay,
         transaction,
+        spenders: &spenders,
         ticks,
         count: 0,
     };
@@ -28,6 +30,7 @@ pub(super) fn replay(
 struct Legs<'a, 'b> {
     replay: &'a mut Replay<'b>,
     transaction: &'a Transaction<'a>,
+    spenders: &'a str,
     ticks: &'a [ItemResult],
     /// Transfers so far.
     count: usize,
@@ -70,7 +73,7 @@ impl Legs<'_, '_> {
                 transfer.flags = TransferFlags::PENDING;
                 let terms = Terms {
                     up_to: hold.collects,
-                    ..terms(self.transaction.spender, hold.credit, Shortfall::Decline)
+                    ..terms(self.spenders, hold.credit, Shortfall::Decline)
                 };
                 self.replay.debit(&transfer, terms, now).map(drop)
             }
@@ -141,7 +144,7 @@ impl Legs<'_, '_> {
             };
             let terms = Terms {
                 suspense: pay.suspense.map(|account| account.0),
-                ..terms(self.transaction.spender, pay.credit, shortfall)
+                ..terms(self.spenders, pay.credit, shortfall)
             };
             let rest = pay.amount - collected as u128;
             let (transfer, now) = self.next(route.between(*payer, route.payee), rest);
@@ -255,11 +258,7 @@ impl Legs<'_, '_> {
         let payment = &self.replay.model.payments[&refund.original.0];
         let (whole, before) = (payment.amount, payment.coins.len());
         let after = before - asked.min(before as u128) as usize;
-        let terms = terms(
-            self.transaction.spender,
-            billing::Credit::None,
-            refund.shortfall,
-        );
+        let terms = terms(self.spenders, billing::Credit::None, refund.shortfall);
         for share in &refund.shares {
             let paid = self.replay.model.payments[&share.transfer.0].amount;
             let worth = |unrefunded: usize| paid * unrefunded / whole.max(1);

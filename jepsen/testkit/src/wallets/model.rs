@@ -48,6 +48,7 @@ pub(super) enum Uses {
 pub(super) struct Payment {
     pub(super) payer: u128,
     pub(super) payee: u128,
+    /// Spaces separate its labels.
     pub(super) spender: String,
     pub(super) time: u64,
     pub(super) uses: Uses,
@@ -70,6 +71,8 @@ pub(super) struct Model {
     pub(super) credits: Vec<Credit>,
     /// When each was first set, and its amount.
     pub(super) limits: BTreeMap<(u128, String, Period), (u64, usize)>,
+    /// When each limit's counter was last set, and to what.
+    pub(super) counters: BTreeMap<(u128, String, Period), (u64, usize)>,
     pub(super) payments: BTreeMap<u128, Payment>,
     /// The start and end of each account's freezes, ns. The current one ends at `u64::MAX`.
     pub(super) freezes: BTreeMap<u128, Vec<(u64, u64)>>,
@@ -178,7 +181,8 @@ impl Model {
                 .filter_map(|((account, spender, period), (since, amount))| {
                     let binds = |payment: &&Payment| {
                         payment.payer == *account
-                            && (spender.is_empty() || payment.spender == *spender)
+                            && (spender.is_empty()
+                                || payment.spender.split(' ').any(|label| label == spender))
                             && payment.time >= *since
                             && window(*period, payment.time) == window(*period, new.time)
                     };
@@ -187,6 +191,11 @@ impl Model {
                         .values()
                         .filter(binds)
                         .map(|payment| payment.counted);
+                    let set = self.counters.get(&(*account, spender.clone(), *period));
+                    let set = set.filter(|(time, _)| {
+                        time == since && window(*period, *time) == window(*period, new.time)
+                    });
+                    let counted = counted.chain(set.map(|(_, spent)| *spent));
                     binds(&new).then(|| amount.saturating_sub(counted.sum()))
                 });
         rooms.min().unwrap_or(PLENTY)

@@ -130,9 +130,9 @@ impl Order {
         .with(|options| options.grant = Some(terms.into()))
     }
 
-    /// A transaction of typed legs, each along the route of its transfer.
+    /// A transaction of typed legs, each along the route of its transfer. Spaces separate the labels.
     pub(super) fn typed(
-        spender: &'static str,
+        spenders: &'static str,
         legs: impl IntoIterator<Item = (Transfer, Intent)>,
     ) -> Self {
         let leg = |(transfer, intent)| billing::Leg {
@@ -140,7 +140,7 @@ impl Order {
             intent,
         };
         Command::Transaction(billing::Transaction {
-            spender,
+            spenders: spenders.split_whitespace().collect(),
             legs: legs.into_iter().map(leg).collect(),
             ..billing::Transaction::default()
         })

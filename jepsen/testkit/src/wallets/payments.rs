@@ -1,7 +1,8 @@
 //! Seeded typed commands, as a node builds them at feature level 5. They share the accounts of the other wallet workload.
 
 use farthing_ledger::billing::wallet::{
-    Alert, LimitChange, Payee, Period, RETURN_CODE, UpdateWallet, WalletSetting,
+    Alert, LimitChange, LimitEdit, Payee, Percents, Period, RETURN_CODE, UpdateWallet,
+    WalletSetting,
 };
 use farthing_ledger::billing::{
     Capture, Command, Credit, FREEZE_CODE, Grant, Hold, Intent, LEGS_MAX, PaidShare, Pay, Refund,
@@ -63,7 +64,7 @@ impl Payments {
         let id = (u128::from(random.number()) << 40) + LEGS_MAX as u128;
         let (wallet, other) = random.pick(&[(WALLET, TEAM), (WALLET, TEAM), (TEAM, WALLET)]);
         let amount = u128::from(1 + random.below(60));
-        let spender = random.pick(&["", "", "agent"]);
+        let spender = random.pick(&["", "", "agent", "model agent", "model"]);
         let credit = random.pick(&[Credit::Any, Credit::Any, Credit::Any, Credit::None]);
         let age = random.index(if is_any_age { usize::MAX } else { 4 });
         let recent = |list: &[Original]| {
@@ -137,6 +138,7 @@ impl Payments {
                     ]),
                     remainder,
                     suspense: None,
+                    starts_at: 0,
                 };
                 Order::typed("", [(transfer, Intent::Grant(grant.into()))])
             }
@@ -150,12 +152,19 @@ impl Payments {
                     amount: random.one_in(2).then_some(amount),
                     schedule: None,
                 };
+                let edit = LimitEdit {
+                    spent: change
+                        .amount
+                        .filter(|_| random.one_in(3))
+                        .map(|amount| amount / 2),
+                    thresholds: change.amount.and(Percents::new(&[50, 100])),
+                };
                 let alert = Alert {
                     threshold: amount,
                     rearm_at: amount,
                     is_low: false,
                 };
-                let limit = WalletSetting::Limit("agent", change);
+                let limit = WalletSetting::Limit(random.pick(&["agent", "model"]), change, edit);
                 Order::from(Command::Wallet(UpdateWallet {
                     id,
                     fingerprint: 0,

@@ -1,11 +1,11 @@
 //! Writes typed commands for a cluster that is still at feature level 4, so that it can roll back.
 
 use super::{Leg, Options, Transaction};
-use crate::billing::wallet::{LISTED_PAYEES, WalletSetting};
-use crate::billing::{self, Command, Credit, Intent, Route, Shortfall, UpdateAccount};
+use crate::billing::wallet::{LISTED_PAYEES, LimitEdit, SHORT_SPENDER_BYTES_MAX, WalletSetting};
+use crate::billing::{self, Command, Credit, Intent, Route, Shortfall, UpdateAccount, Usage};
 use crate::{AMOUNT_MAX, Transfer, TransferFlags, TransferId};
 
-/// The command of level 4 that comes closest. `None` if it has shares or a list of payees. `held` gives the amount of a hold.
+/// The command of level 4 that comes closest. `None` if level 4 cannot express it. `held` gives the amount of a hold.
 pub fn lower<'a>(
     command: &Command<'a>,
     held: impl Fn(TransferId) -> u128,
@@ -20,7 +20,10 @@ pub fn lower<'a>(
                 notes: transaction.notes.clone(),
                 ..Transaction::default()
             };
-            options.spender = transaction.spender.to_owned();
+            if transaction.spenders.len() > 1 || transaction.usage != Usage::default() {
+                return None;
+            }
+            options.spender = transaction.spenders.concat();
             for (number, leg) in (0..).zip(&transaction.legs) {
                 let first = u8::try_from(lowered.legs.len()).ok()?;
                 if let Some((_, status)) = transaction.declined.filter(|(at, _)| *at == number) {
@@ -39,8 +42,9 @@ pub fn lower<'a>(
         }
         Command::Wallet(update) => {
             match update.setting {
-                WalletSetting::Limit(spender, change) => {
-                    options.spender = spender.to_owned();
+                WalletSetting::Limit(.., edit) if edit != LimitEdit::default() => return None,
+                WalletSetting::Limit(spender, change, _) => {
+                    options.spender = spender.trim_start_matches("client/").to_owned();
                     options.limit = Some(change.into());
                 }
                 WalletSetting::Alert(alert) => {
@@ -57,7 +61,7 @@ pub fn lower<'a>(
         }
         other => other.clone(),
     };
-    Some((lowered, options))
+    (options.spender.len() <= SHORT_SPENDER_BYTES_MAX).then_some((lowered, options))
 }
 
 fn add(
@@ -128,7 +132,7 @@ fn add(
         Intent::Grant(grant) => {
             let terms = grant.terms();
             options.grant = Some(
-                (terms.payee != Some(LISTED_PAYEES))
+                (terms.payee != Some(LISTED_PAYEES) && grant.starts_at == 0)
                     .then_some(terms)?
                     .into(),
             );

@@ -1,6 +1,6 @@
 //! The commands that change a wallet, and the events that they cause.
 
-use super::{Alert, Grant, Limit, Part, Period, Schedule};
+use super::{Alert, Grant, Limit, Part, Percents, Period, Schedule};
 use crate::billing::NAMESPACE;
 use crate::billing::encoding::{Field, layout, variants};
 use crate::{AccountId, Event, EventBody};
@@ -67,6 +67,16 @@ pub struct LimitChange {
 }
 layout!(LimitChange: period, amount, schedule);
 
+/// What feature level 5 adds to a [`LimitChange`]. If it sets anything, a change without an amount keeps the limit.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct LimitEdit {
+    /// The counter of the current window; `None` keeps it.
+    pub spent: Option<u128>,
+    /// `None` keeps them.
+    pub thresholds: Option<Percents>,
+}
+layout!(@fields LimitEdit: spent, thresholds);
+
 /// Changes a limit or the alert of an account. One item.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct UpdateWallet<'a> {
@@ -85,11 +95,11 @@ layout!(UpdateWallet<'a>, usually 128: id, fingerprint, account, setting);
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum WalletSetting<'a> {
     /// A limit of this spender, or of the account if that is empty.
-    Limit(&'a str, LimitChange),
+    Limit(&'a str, LimitChange, LimitEdit),
     /// The low-balance alert.
     Alert(Alert),
 }
-variants!(WalletSetting<'a>: 1 => Limit(spender, change), 2 => Alert(alert));
+variants!(WalletSetting<'a>: 1 => Limit(spender, change, edit), 2 => Alert(alert));
 
 /// A wallet's event. It follows the transfers that caused it, and is stored only as an event.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -111,6 +121,8 @@ pub enum Notice {
     LowBalance(Alert, u128),
     /// An alert that ignores holds was set.
     PostedAlertSet(Alert),
+    /// The posted spending under a limit reached this percentage of it.
+    ThresholdReached(String, Limit, u8),
 }
 
 impl Notice {
@@ -133,6 +145,8 @@ impl Notice {
             6 => Field::whole(body).map(Self::AlertSet),
             7 => Field::whole(body).map(|(alert, funds)| Self::LowBalance(alert, funds)),
             8 => Field::whole(body).map(Self::PostedAlertSet),
+            9 => Field::whole(body)
+                .map(|(spender, (limit, percent))| Self::ThresholdReached(spender, limit, percent)),
             _ => None,
         };
         Some((AccountId(u128::from_be_bytes(id.try_into().ok()?)), notice?))
@@ -149,6 +163,9 @@ impl Notice {
             Self::AlertSet(alert) => (6_u8, alert).put(&mut out),
             Self::LowBalance(alert, funds) => (7_u8, (alert, funds)).put(&mut out),
             Self::PostedAlertSet(alert) => (8_u8, alert).put(&mut out),
+            Self::ThresholdReached(spender, limit, percent) => {
+                (9_u8, (spender, (limit, percent))).put(&mut out)
+            }
         }
         out
     }

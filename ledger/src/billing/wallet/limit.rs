@@ -1,8 +1,8 @@
 //! Spending limits. Their windows are computed from the time of the log, so nothing has to reset them.
 
-use super::NEVER;
+use super::{NEVER, Thresholds};
 use crate::NS_PER_S;
-use crate::billing::encoding::{layout, numbered};
+use crate::billing::encoding::{Field, layout, numbered};
 
 const HOUR_NS: i128 = 3_600 * NS_PER_S as i128;
 const DAY_NS: i128 = 24 * HOUR_NS;
@@ -123,8 +123,42 @@ pub struct Limit {
     pub counted_from: u64,
     /// ns. The end of the window.
     pub resets_at: u64,
+    /// Where it emits events.
+    pub thresholds: Option<Thresholds>,
 }
-layout!(Limit: period, schedule, amount, spent, tolerated, counted_from, resets_at);
+
+/// Added to the period of a stored limit that ends with its thresholds.
+const HAS_THRESHOLDS: u8 = 0x80;
+
+impl Field<'_> for Limit {
+    fn put(&self, out: &mut Vec<u8>) {
+        out.push(self.period as u8 | self.thresholds.map_or(0, |_| HAS_THRESHOLDS));
+        ((self.schedule, self.amount), (self.spent, self.tolerated)).put(out);
+        (self.counted_from, self.resets_at).put(out);
+        if let Some(thresholds) = self.thresholds {
+            thresholds.put(out);
+        }
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        let tag = u8::take(bytes)?;
+        let ((schedule, amount), (spent, tolerated)) = Field::take(bytes)?;
+        let (counted_from, resets_at) = Field::take(bytes)?;
+        Some(Self {
+            period: Period::whole(&[tag & !HAS_THRESHOLDS])?,
+            schedule,
+            amount,
+            spent,
+            tolerated,
+            counted_from,
+            resets_at,
+            thresholds: match tag & HAS_THRESHOLDS {
+                0 => None,
+                _ => Some(Field::take(bytes)?),
+            },
+        })
+    }
+}
 
 impl Limit {
     /// The limit in the window that contains `now` (ns).
@@ -138,6 +172,10 @@ impl Limit {
             tolerated: None,
             counted_from: now,
             resets_at: self.schedule.next_reset(self.period, now),
+            thresholds: self.thresholds.map(|former| Thresholds {
+                percents: former.percents,
+                ..Thresholds::default()
+            }),
             ..self
         }
     }
@@ -146,15 +184,31 @@ impl Limit {
     pub fn remaining(&self) -> u128 {
         self.amount.saturating_sub(self.spent)
     }
-}
 
-/// The limits of one spender on one account.
-#[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub struct SpenderLimits {
-    /// At most one for each period.
-    pub limits: Vec<Limit>,
+    /// Whether usage at `used_at` (ns, or 0 for now) belongs to an earlier window, whose counter is gone.
+    pub(crate) fn is_later_than(&self, used_at: u64) -> bool {
+        used_at != 0 && self.schedule.next_reset(self.period, used_at) < self.resets_at
+    }
+
+    /// Changes how much of `spent` is posted, after `spent` has changed.
+    pub(crate) fn update_posted(&mut self, update: impl FnOnce(u128) -> u128) {
+        if let Some(thresholds) = &mut self.thresholds {
+            // Holds that were open when the thresholds were set count as posted already.
+            thresholds.posted = update(thresholds.posted).min(self.spent);
+        }
+    }
+
+    /// The thresholds that are reached and not yet reported.
+    pub(crate) fn due(&self) -> impl Iterator<Item = u8> + use<> {
+        self.thresholds.unwrap_or_default().due(self.amount)
+    }
+
+    pub(crate) fn mark_reported(&mut self) {
+        if let (Some(highest), Some(thresholds)) = (self.due().last(), &mut self.thresholds) {
+            thresholds.reported = highest;
+        }
+    }
 }
-layout!(SpenderLimits: limits);
 
 /// The limit that declined a debit.
 #[derive(Clone, PartialEq, Eq, Debug)]

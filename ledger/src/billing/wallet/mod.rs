@@ -8,21 +8,26 @@ mod limit;
 mod payees;
 mod posted;
 mod rows;
+mod spender;
+mod thresholds;
 
-pub use changes::{LimitChange, NewGrant, Notice, Sweep, UpdateWallet, WalletSetting};
-pub use limit::{Exceeded, Limit, Period, Schedule, SpenderLimits};
+pub use changes::{LimitChange, LimitEdit, NewGrant, Notice, Sweep, UpdateWallet, WalletSetting};
+pub use limit::{Exceeded, Limit, Period, Schedule};
 pub use payees::{LISTED_PAYEES, PAYEES_MAX, Payee};
 pub use posted::PostedCredit;
 pub use rows::{Cause, Decline, Draw, DrawKind, Lapse, Part};
 pub(crate) use rows::{Counted, CountedDebit, GrantState, Sale, StreamCredit};
+pub(crate) use spender::{SHORT_SPENDER_BYTES_MAX, spender_hash};
+pub use spender::{
+    SPENDER_BYTES_MAX, SPENDERS_MAX, SpenderLimits, is_client, is_spender, spender_of,
+};
+pub use thresholds::{Percents, THRESHOLDS_MAX, Thresholds};
 
-use super::encoding::layout;
+use super::encoding::{Field, layout};
 use crate::{Account, AccountId, Transfer};
 
 /// Unexpired grants of a wallet that are not fully spent.
 pub const GRANTS_MAX: usize = 16;
-/// Bytes of a spender label.
-pub const SPENDER_BYTES_MAX: usize = 47;
 /// The code of a transfer that grants credit.
 pub const GRANT_CODE: u16 = 60_031;
 /// The code of a transfer that returns expired or revoked credit.
@@ -42,21 +47,6 @@ const SPENDERS_MARK: u32 = 4;
 const LISTED_PAYEES_MARK: u32 = 8;
 /// The only mark that an account without a wallet row can have.
 pub(crate) const FROZEN_MARK: u32 = 16;
-
-/// Whether `text` is a valid spender label.
-pub fn is_spender(text: &str) -> bool {
-    (1..=SPENDER_BYTES_MAX).contains(&text.len())
-        && text
-            .bytes()
-            .all(|byte| byte.is_ascii_alphanumeric() || b":_-.@+".contains(&byte))
-}
-
-/// The label that a principal always spends under: `client/agent` is the spender `agent`.
-pub fn spender_of(principal: &str) -> Option<&str> {
-    principal
-        .strip_prefix("client/")
-        .filter(|name| is_spender(name))
-}
 
 /// Where the remainder of sold credit goes, from the transfer that granted it. `None` for credit that was given.
 pub fn remainder_account(grant: &Transfer) -> Option<AccountId> {
@@ -101,10 +91,53 @@ pub struct Grant {
     pub priority: u8,
     /// The only account that it may pay, or [`LISTED_PAYEES`]. Below feature level 5, `None` allows any.
     pub payee: Option<u128>,
+    /// ns. It is unusable before this instant; 0 if it started when it was granted. Only a grant with a payee has one.
+    pub starts_at: u64,
 }
-layout!(Grant: id, amount, remaining, held, expires_at, priority, payee);
+
+/// In place of the tag of a grant's `payee`: the payee follows, and then `starts_at`.
+const STARTS_LATER: u8 = 2;
+
+impl Field<'_> for Grant {
+    fn put(&self, out: &mut Vec<u8>) {
+        ((self.id, self.amount), (self.remaining, self.held)).put(out);
+        (self.expires_at, self.priority).put(out);
+        match self.payee {
+            Some(payee) if self.starts_at != 0 => (STARTS_LATER, (payee, self.starts_at)).put(out),
+            payee => payee.put(out),
+        }
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        let ((id, amount), (remaining, held)) = Field::take(bytes)?;
+        let (expires_at, priority) = Field::take(bytes)?;
+        let (payee, starts_at) = match bytes.strip_prefix(&[STARTS_LATER]) {
+            Some(rest) => {
+                *bytes = rest;
+                let (payee, starts_at) = Field::take(bytes).filter(|(_, start)| *start != 0)?;
+                (Some(payee), starts_at)
+            }
+            None => (Field::take(bytes)?, 0),
+        };
+        Some(Self {
+            id,
+            amount,
+            remaining,
+            held,
+            expires_at,
+            priority,
+            payee,
+            starts_at,
+        })
+    }
+}
 
 impl Grant {
+    /// Whether it has started and not expired at `now` (ns).
+    pub fn is_usable_at(&self, now: u64) -> bool {
+        (self.starts_at..self.expires_at).contains(&now)
+    }
+
     /// Whether its payees are in its own row.
     pub fn has_listed_payees(&self) -> bool {
         self.payee == Some(LISTED_PAYEES)
@@ -195,7 +228,7 @@ impl Wallet {
     pub fn credit(&self, now: u64) -> u128 {
         self.grants
             .iter()
-            .filter(|grant| now < grant.expires_at)
+            .filter(|grant| grant.is_usable_at(now))
             .fold(0, |sum, grant| sum.saturating_add(grant.remaining))
     }
 

@@ -39,7 +39,7 @@ pub(in crate::state) fn apply<V: View>(
         key: edge_key,
         refunds: vec![None],
         notes,
-        kinds: Vec::new(),
+        ..TransactionDetails::default()
     };
 
     overlay.begin_chain();

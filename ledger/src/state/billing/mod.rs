@@ -58,7 +58,7 @@ pub(super) fn apply<V: View>(
             )?,
             Some(Command::Wallet(it)) => {
                 accounts::update(overlay, (it.id, it.fingerprint), now, |overlay| {
-                    wallet::settings::change(overlay, it.account, it.setting, true, now)
+                    wallet::settings::change(overlay, it.account, it.setting, None, now)
                 })?
             }
             Some(Command::Stream(it)) => stream::apply(overlay, &it, principal, now, legs)?,

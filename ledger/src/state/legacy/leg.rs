@@ -160,7 +160,7 @@ impl<'a> Legs<'a> {
         {
             create_transfer(overlay, &diverted, &policy, now)?
         } else if let Some(terms) = &options.grant {
-            grants::grant(overlay, &transfer, &policy, **terms, now)?
+            grants::grant(overlay, &transfer, &policy, **terms, 0, now)?
         } else if let Some(id) = &options.revoke {
             grants::revoke(overlay, &transfer, &policy, **id, now)?
         } else if policy.settles.is_some() {

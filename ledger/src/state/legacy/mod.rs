@@ -10,7 +10,7 @@ use super::wallet::{self, settings};
 use super::{Broken, Overlay, View};
 use crate::billing::BillingStatus;
 use crate::billing::legacy::{Options, Transaction};
-use crate::billing::wallet::WalletSetting;
+use crate::billing::wallet::{LimitEdit, WalletSetting};
 use crate::{AccountId, ItemResult};
 
 pub(super) fn apply<V: View>(
@@ -45,12 +45,12 @@ pub(super) fn change_wallet<V: View>(
     now: u64,
 ) -> Result<BillingStatus, Broken> {
     let setting = match (&options.limit, &options.alert) {
-        (Some(change), _) => WalletSetting::Limit(&options.spender, **change),
+        (Some(change), _) => WalletSetting::Limit(&options.spender, **change, LimitEdit::default()),
         (None, Some(alert)) => WalletSetting::Alert(**alert),
         (None, None) if wallet::find(overlay, account).is_none() => {
             return Ok(BillingStatus::AccountNotFound);
         }
         (None, None) => return Ok(BillingStatus::Malformed),
     };
-    settings::change(overlay, account, setting, options.alert_ignores_holds, now)
+    settings::change(overlay, account, setting, Some(options), now)
 }

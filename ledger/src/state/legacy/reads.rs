@@ -61,7 +61,6 @@ pub(in crate::state) fn wallets(
     view: &impl View,
     transaction: &Transaction<'_>,
     options: &Options,
-    client: &str,
 ) {
     for (number, leg) in (0_u8..).zip(&transaction.legs) {
         let moved = movement(view, &leg.transfer).unwrap_or(leg.transfer);
@@ -84,7 +83,7 @@ pub(in crate::state) fn wallets(
             };
             reads.add(view, &diverted, &[], false);
         }
-        let spenders = [client, &options.spender];
+        let spenders = [options.spender.as_str()];
         if reads.add(view, &leg.transfer, &spenders, options.needs_wallets())
             && let Some(original) = leg.refund_of
         {

@@ -121,7 +121,7 @@ fn attempt<V: View>(
         key,
         refunds,
         notes: std::mem::take(notes),
-        kinds: Vec::new(),
+        ..TransactionDetails::default()
     };
     overlay.add_event(
         now,

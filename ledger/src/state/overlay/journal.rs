@@ -58,6 +58,7 @@ impl<V: View> Overlay<'_, V> {
     pub(in crate::state) fn undo_chain(&mut self) {
         self.touched.clear();
         self.irregular.clear();
+        self.over_thresholds.clear();
         let Some(mark) = self.chain.take() else {
             return;
         };

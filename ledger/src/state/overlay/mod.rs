@@ -84,6 +84,8 @@ pub(in crate::state) struct Overlay<'a, V> {
     touched: Vec<usize>,
     /// Slots of the wallets that need a row of posted credit when the current transfer, chain or command ends.
     pub(in crate::state) irregular: Vec<usize>,
+    /// The accounts and spenders whose limits may have reached a threshold since then.
+    pub(in crate::state) over_thresholds: Vec<(AccountId, String)>,
     /// The last sequence before that transfer, chain or command.
     pub(in crate::state) finished_sequence: u64,
     /// The accounts that the current request must not take below zero.
@@ -118,6 +120,7 @@ impl<'a, V: View> Overlay<'a, V> {
             chain: None,
             touched: Vec::new(),
             irregular: Vec::new(),
+            over_thresholds: Vec::new(),
             finished_sequence: view.clock().sequence,
             funded_only: BTreeSet::new(),
         }

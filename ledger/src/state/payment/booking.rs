@@ -36,7 +36,9 @@ pub(super) fn decline(transfer: &Transfer, result: impl Into<LegResult>) -> Stop
 pub(super) struct Booking<'b, 'a, V> {
     pub(super) overlay: &'b mut Overlay<'a, V>,
     pub(super) principal: &'b str,
-    spender: &'b str,
+    spenders: &'b [&'b str],
+    /// ns, or 0.
+    used_at: u64,
     needs_wallets: bool,
     next_id: u128,
     /// The transfers that are still to be booked.
@@ -50,7 +52,7 @@ pub(super) struct Booking<'b, 'a, V> {
 impl<'b, 'a, V: View> Booking<'b, 'a, V> {
     pub(super) fn new(
         overlay: &'b mut Overlay<'a, V>,
-        transaction: &Transaction<'b>,
+        transaction: &'b Transaction<'b>,
         transfer_count: usize,
         principal: &'b str,
         now: u64,
@@ -62,7 +64,8 @@ impl<'b, 'a, V: View> Booking<'b, 'a, V> {
         Self {
             overlay,
             principal,
-            spender: transaction.spender,
+            spenders: &transaction.spenders,
+            used_at: transaction.usage.used_at,
             needs_wallets,
             next_id: transaction.id,
             left: transfer_count,
@@ -92,7 +95,9 @@ impl<'b, 'a, V: View> Booking<'b, 'a, V> {
             keeps_id: true,
             wallet: WalletTerms {
                 always: self.needs_wallets,
-                spender: self.spender,
+                spender: self.spenders.first().copied().unwrap_or_default(),
+                other_spenders: self.spenders.get(1..).unwrap_or_default(),
+                used_at: self.used_at,
                 credit,
                 up_to: matches!(shortfall, Shortfall::Collect | Shortfall::Debt),
                 limits,

@@ -22,7 +22,7 @@ pub(super) fn grant<V: View>(booking: &mut Booking<'_, '_, V>, route: &Route, le
     }
     let transfer = booking.number(transfer);
     booking.book_with(&transfer, policy, |overlay, policy, now| {
-        grants::grant(overlay, &transfer, policy, terms, now)
+        grants::grant(overlay, &transfer, policy, terms, leg.starts_at, now)
     })?;
     payees::store(booking.overlay, transfer.id.0, &leg.payees, booking.now);
     Ok(())

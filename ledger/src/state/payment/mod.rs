@@ -93,7 +93,7 @@ fn decide<V: View>(
         let listed = DeclinedPayment {
             principal,
             key: transaction.key,
-            spender: transaction.spender,
+            spender: transaction.spenders.first().copied().unwrap_or_default(),
             description,
             ..declines::entry(id.0, status, &transfer)
         };
@@ -121,7 +121,9 @@ fn book<V: View>(
         let transfer = first.unwrap_or_default();
         return Ok(Some((number, Box::new(Declined { transfer, result }))));
     }
+    transaction.usage.bound(now);
     let mut details = TransactionDetails {
+        usage: transaction.usage.clone(),
         fingerprint: transaction.fingerprint,
         principal,
         key: transaction.key,

@@ -3,12 +3,19 @@
 use super::grants::give_back;
 use super::{WalletRow, edit_grant_state, grant_state};
 use crate::AccountId;
-use crate::billing::BillingStatus;
 use crate::billing::wallet::{GRANTS_MAX, Grant, Part, RULES_FEATURE_LEVEL, Wallet};
+use crate::billing::{BillingStatus, PAYMENTS_FEATURE_LEVEL};
 use crate::state::{Overlay, View};
 
-/// With the grants that refunds have put back. The row then still fits one record.
-const LISTED_MAX: usize = 2 * GRANTS_MAX;
+/// With the grants that refunds have put back. The row then still fits one record, with start times and thresholds.
+pub(super) const LISTED_MAX: usize = 30;
+
+fn listed_max<V: View>(overlay: &mut Overlay<'_, V>) -> usize {
+    match overlay.has_level(PAYMENTS_FEATURE_LEVEL) {
+        true => LISTED_MAX,
+        false => 2 * GRANTS_MAX,
+    }
+}
 
 /// Whether the wallet can take a new grant.
 pub(super) fn has_room(wallet: &Wallet, now: u64) -> bool {
@@ -54,10 +61,19 @@ pub(super) fn revive<V: View>(
     if now < part.expires_at
         && let Some(grant) = take_parked(overlay, part.grant, now)
     {
-        list(overlay, wallet, grant, now);
-    }
-    if wallet.grants.len() > LISTED_MAX {
-        return Err(BillingStatus::TooManyGrants);
+        // It has been spent, so it has started.
+        list(
+            overlay,
+            wallet,
+            Grant {
+                starts_at: 0,
+                ..grant
+            },
+            now,
+        );
+        if wallet.grants.len() > listed_max(overlay) {
+            return Err(BillingStatus::TooManyGrants);
+        }
     }
     Ok(())
 }
@@ -69,7 +85,7 @@ pub(super) fn revive_if_room<V: View>(
     part: Part,
     now: u64,
 ) {
-    if wallet.grants.len() < LISTED_MAX {
+    if wallet.grants.len() < listed_max(overlay) {
         let revived = revive(overlay, wallet, part, now);
         debug_assert!(revived.is_ok());
     }

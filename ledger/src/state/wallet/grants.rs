@@ -75,10 +75,11 @@ pub(in crate::state) fn grant<V: View>(
     transfer: &Transfer,
     policy: &Policy<'_>,
     terms: NewGrant,
+    starts_at: u64,
     now: u64,
 ) -> Result<LegResult, Broken> {
-    let expires_at = terms.expires_at(now);
-    if expires_at <= now {
+    let expires_at = terms.expires_at(now.max(starts_at));
+    if expires_at <= now.max(starts_at) {
         return Ok(Status::ExpiryInPast.into());
     }
     let account = transfer.credit_account_id;
@@ -106,6 +107,7 @@ pub(in crate::state) fn grant<V: View>(
         expires_at,
         priority: terms.priority,
         payee: terms.payee,
+        starts_at: if starts_at > now { starts_at } else { 0 },
     };
     capacity::add(overlay, account, &mut wallet, grant, now);
     sales::open(overlay, transfer, now);

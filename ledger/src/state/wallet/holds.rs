@@ -178,7 +178,9 @@ fn release_wallet<V: View>(
         amount: hold.amount - posted,
         spenders: held.spenders.clone(),
     };
-    limits::restore(overlay, account, &mut wallet, &unspent, now);
+    let used_at = policy.wallet.used_at;
+    let kind = limits::Unspent::Held { posted, used_at };
+    limits::restore(overlay, account, &mut wallet, (&unspent, kind), now);
     if let Some(payout) = policy.payout.filter(|_| posted > 0) {
         let paid = CountedDebit {
             amount: posted,

@@ -1,9 +1,11 @@
 //! The spending limits that bind one debit: the account's, and those of each label that the debit counts under.
 
 use super::holds::Carry;
-use super::{find, load, put, read};
+use super::{find, load, put, read, thresholds};
 use crate::billing::Row;
-use crate::billing::wallet::{CountedDebit, Exceeded, Limit, SpenderLimits, Wallet, spender_of};
+use crate::billing::wallet::{
+    CountedDebit, Exceeded, Limit, SpenderLimits, Wallet, is_client, spender_of,
+};
 use crate::state::policy::{Limiting, Policy};
 use crate::state::{Overlay, View};
 use crate::{AccountId, planted};
@@ -11,7 +13,7 @@ use crate::{AccountId, planted};
 /// The limits of the account, if `spender` is empty, or of one spender.
 struct Group {
     spender: String,
-    limits: Vec<Limit>,
+    row: SpenderLimits,
     /// How much of the debit replaces a voided hold that counted under this group.
     carried: u128,
 }
@@ -26,6 +28,9 @@ pub(super) struct Limits {
     cap: Option<u128>,
     /// The limits only count the debit.
     admits_all: bool,
+    is_hold: bool,
+    /// ns. The debit's time of use, or 0.
+    used_at: u64,
 }
 
 /// A spender's limits as they are stored.
@@ -33,12 +38,11 @@ pub(super) fn of_spender<V: View>(
     overlay: &mut Overlay<'_, V>,
     account: AccountId,
     spender: &str,
-) -> Vec<Limit> {
+) -> SpenderLimits {
     read(overlay, Row::Spender(account, spender), |bytes| {
         SpenderLimits::from_bytes(bytes)
     })
     .unwrap_or_default()
-    .limits
 }
 
 impl Limits {
@@ -57,25 +61,33 @@ impl Limits {
         // An edge pays for any caller, so a spender could pass its limit there. It may only use up what it has reserved.
         let cap = (wallet.spender_count > 0 && policy.principal.starts_with("edge/"))
             .then_some(carry.amount);
-        let client = spender_of(policy.principal).filter(|_| wallet.spender_count > 0);
+        // A label stays with the debit, whose hold may meet a later limit. A client counts only where a limit binds it.
         let labels = ["", policy.wallet.spender]
             .into_iter()
+            .chain(policy.wallet.other_spenders.iter().copied())
             .chain(carry.spenders.iter().map(String::as_str))
             .map(|label| (label, true));
-        let labels: Vec<_> = labels
-            .chain(client.map(|label| (label, false)))
-            .map(|(label, is_kept)| (label.to_owned(), is_kept))
-            .collect();
+        let client = Some(policy.principal).filter(|_| wallet.spender_count > 0);
+        let clients = client
+            .and_then(spender_of)
+            .into_iter()
+            .chain(client.filter(|client| is_client(client)));
         let mut groups: Vec<Group> = Vec::new();
-        for (spender, is_kept) in labels {
-            let mut limits = match spender.as_str() {
-                label if groups.iter().any(|group| group.spender == label) => continue,
-                "" => wallet.limits.clone(),
-                _ if wallet.spender_count == 0 => Vec::new(),
-                label => of_spender(overlay, account, label),
+        for (spender, is_label) in labels.chain(clients.map(|client| (client, false))) {
+            let mut row = match spender {
+                _ if groups.iter().any(|group| group.spender == spender) => continue,
+                "" => SpenderLimits {
+                    limits: wallet.limits.clone(),
+                    ..SpenderLimits::default()
+                },
+                _ if wallet.spender_count == 0 => SpenderLimits::default(),
+                _ => of_spender(overlay, account, spender),
             };
-            if is_kept || !limits.is_empty() {
-                limits.iter_mut().for_each(|limit| *limit = limit.at(now));
+            if is_label || row.binds_client() || (is_client(spender) && !row.limits.is_empty()) {
+                row.limits
+                    .iter_mut()
+                    .for_each(|limit| *limit = limit.at(now));
+                let spender = spender.to_owned();
                 let carried = if spender.is_empty() || carry.spenders.contains(&spender) {
                     carry.amount
                 } else {
@@ -83,7 +95,7 @@ impl Limits {
                 };
                 groups.push(Group {
                     spender,
-                    limits,
+                    row,
                     carried,
                 });
             }
@@ -94,6 +106,8 @@ impl Limits {
             admitted_at: (!is_hold && !policy.wallet.counts_now).then_some(carry.admitted_at),
             cap,
             admits_all: policy.wallet.limits == Limiting::Count,
+            is_hold,
+            used_at: policy.wallet.used_at,
         }
     }
 
@@ -112,7 +126,8 @@ impl Limits {
     /// Each limit with the most that it admits. What replaces a hold is always admitted.
     fn rooms(&self) -> impl Iterator<Item = (&Group, &Limit, u128)> {
         self.groups.iter().flat_map(move |group| {
-            group.limits.iter().map(move |limit| {
+            let current = |limit: &&Limit| !limit.is_later_than(self.used_at);
+            group.row.limits.iter().filter(current).map(move |limit| {
                 (
                     group,
                     limit,
@@ -161,26 +176,30 @@ impl Limits {
     ) -> Vec<String> {
         let mut spenders = Vec::new();
         for mut group in std::mem::take(&mut self.groups) {
-            let mut limits = std::mem::take(&mut group.limits);
-            for limit in &mut limits {
-                limit.spent = limit
-                    .spent
-                    .saturating_add(amount.saturating_sub(self.uncounted(&group, limit)));
+            let mut row = std::mem::take(&mut group.row);
+            let current = |limit: &&mut Limit| !limit.is_later_than(self.used_at);
+            for limit in row.limits.iter_mut().filter(current) {
+                let counted = amount.saturating_sub(self.uncounted(&group, limit));
+                limit.spent = limit.spent.saturating_add(counted);
+                if !self.is_hold {
+                    limit.update_posted(|posted| posted.saturating_add(counted));
+                }
                 if (self.admits_all || (1..=group.carried).contains(&amount))
                     && limit.spent > limit.amount
                 {
                     limit.tolerated = Some(limit.spent);
                 }
             }
+            thresholds::note(overlay, self.account, &group.spender, &row.limits);
             if group.spender.is_empty() {
-                wallet.limits = limits;
+                wallet.limits = row.limits;
                 continue;
             }
-            if !limits.is_empty() {
+            if !row.limits.is_empty() {
                 put(
                     overlay,
                     Row::Spender(self.account, &group.spender),
-                    SpenderLimits { limits }.to_bytes(),
+                    row.to_bytes(),
                     now,
                 );
             }
@@ -190,12 +209,21 @@ impl Limits {
     }
 }
 
+/// Why an amount comes back.
+#[derive(Clone, Copy)]
+pub(super) enum Unspent {
+    /// A hold has ended, and this much of it was posted for usage at `used_at` (ns, or 0).
+    Held { posted: u128, used_at: u64 },
+    /// A stream or payout has returned it.
+    Posted,
+}
+
 /// Gives an unspent amount back to the windows that admitted it. The caller stores the wallet.
 pub(super) fn restore<V: View>(
     overlay: &mut Overlay<'_, V>,
     account: AccountId,
     wallet: &mut Wallet,
-    unspent: &CountedDebit,
+    (unspent, kind): (&CountedDebit, Unspent),
     now: u64,
 ) {
     let lower = |limits: &mut [Limit]| {
@@ -204,19 +232,28 @@ pub(super) fn restore<V: View>(
             .filter(|limit| unspent.admitted_at >= limit.counted_from)
         {
             limit.spent = limit.spent.saturating_sub(unspent.amount);
+            match kind {
+                Unspent::Held { posted, used_at } if limit.is_later_than(used_at) => {
+                    limit.spent = limit.spent.saturating_sub(posted);
+                    limit.update_posted(|before| before);
+                }
+                Unspent::Held { posted, .. } => {
+                    limit.update_posted(|before| before.saturating_add(posted));
+                }
+                Unspent::Posted => {
+                    limit.update_posted(|before| before.saturating_sub(unspent.amount));
+                }
+            }
         }
     };
     lower(&mut wallet.limits);
+    thresholds::note(overlay, account, "", &wallet.limits);
     for spender in unspent.spenders.iter().filter(|_| wallet.spender_count > 0) {
-        let mut limits = of_spender(overlay, account, spender);
-        if !limits.is_empty() {
-            lower(&mut limits);
-            put(
-                overlay,
-                Row::Spender(account, spender),
-                SpenderLimits { limits }.to_bytes(),
-                now,
-            );
+        let mut row = of_spender(overlay, account, spender);
+        if !row.limits.is_empty() {
+            lower(&mut row.limits);
+            thresholds::note(overlay, account, spender, &row.limits);
+            put(overlay, Row::Spender(account, spender), row.to_bytes(), now);
         }
     }
 }
@@ -230,7 +267,7 @@ pub(in crate::state) fn after_decline<V: View>(
     let slot = find(overlay, account)?;
     let limits = match exceeded.spender.as_str() {
         "" => load(overlay, slot).wallet.limits,
-        spender => of_spender(overlay, account, spender),
+        spender => of_spender(overlay, account, spender).limits,
     };
     let limit = limits
         .iter()

@@ -17,6 +17,7 @@ pub(super) mod sales;
 pub(super) mod settings;
 pub(super) mod streams;
 pub(super) mod suspense;
+mod thresholds;
 
 pub use reads::WalletReads;
 pub(super) use reads::movement;
@@ -163,6 +164,9 @@ fn notify<V: View>(
 /// Ends a transfer, chain, command or pulse. Alerts are evaluated only here, so that a dip within one causes no event.
 #[inline]
 pub(super) fn finish<V: View>(overlay: &mut Overlay<'_, V>) -> Result<(), Broken> {
+    if !overlay.over_thresholds.is_empty() {
+        thresholds::report(overlay)?;
+    }
     if let Some(touched) = overlay.take_touched() {
         for slot in touched {
             if overlay.account(slot).has_alert() {

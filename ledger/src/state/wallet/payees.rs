@@ -76,7 +76,7 @@ impl Payable {
     }
 
     pub(super) fn includes(&self, grant: &Grant) -> bool {
-        let is_valid = self.now < grant.expires_at || crate::planted("expired-credit-spent");
+        let is_valid = grant.is_usable_at(self.now) || crate::planted("expired-credit-spent");
         is_valid
             && match grant.payee {
                 _ if self.credit == Credit::None => false,

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::billing::wallet::{Counted, Draw, StreamCredit, Wallet, WalletSetting, spender_of};
+use crate::billing::wallet::{
+    Counted, Draw, StreamCredit, Wallet, WalletSetting, is_client, spender_of,
+};
 use crate::billing::{Command, Decoded, LegKind, Route, Row, Shortfall, Transaction, outlines};
 use crate::custody::{self, INCURRED_ADJUSTMENT_CODE, RAIL_CODE, TRANSIT_CODE};
 use crate::state::billing::reads::first_transfer;
@@ -49,6 +51,8 @@ pub struct WalletReads {
     routes: Vec<(AccountId, AccountId)>,
     /// Wallets with a grant that lists its payees.
     listing: BTreeSet<AccountId>,
+    /// The spenders that stand for the sender of the current request.
+    clients: Vec<String>,
 }
 
 impl WalletReads {
@@ -61,15 +65,15 @@ impl WalletReads {
     pub fn new(entry: &EntryReader<'_>, view: &impl View) -> Self {
         let mut reads = Self::default();
         for request in entry.requests() {
-            let client = str::from_utf8(request.principal())
-                .ok()
-                .and_then(spender_of)
-                .unwrap_or_default();
+            let principal = str::from_utf8(request.principal()).unwrap_or_default();
+            let client = is_client(principal).then_some(principal);
+            let clients = spender_of(principal).into_iter().chain(client);
+            reads.clients = clients.map(str::to_owned).collect();
             for transfer in request.sections().flat_map(|section| section.transfers()) {
                 if transfer.code == INCURRED_ADJUSTMENT_CODE {
                     reads.changed.insert(transfer.debit_account_id);
                 }
-                reads.add(view, &transfer, &[client], false);
+                reads.add(view, &transfer, &[], false);
             }
             let (mut rest, mut ahead) = (outlines(&request).peekable(), Vec::new());
             while rest.peek().is_some() {
@@ -77,7 +81,7 @@ impl WalletReads {
                 warm(view, &ahead);
                 ahead
                     .drain(..)
-                    .for_each(|decoded| reads.add_command(view, decoded, client));
+                    .for_each(|decoded| reads.add_command(view, decoded));
             }
         }
         if entry.requests().any(|request| request.pulse_count() != 0)
@@ -112,7 +116,7 @@ impl WalletReads {
         reads
     }
 
-    fn add_command(&mut self, view: &impl View, decoded: Decoded<'_>, client: &str) {
+    fn add_command(&mut self, view: &impl View, decoded: Decoded<'_>) {
         let options = decoded.options;
         match decoded.command {
             Some(Command::Update(update)) if options.needs_wallets() => {
@@ -124,7 +128,7 @@ impl WalletReads {
             Some(Command::Wallet(update)) => {
                 self.changed.insert(update.account);
                 self.wallets.push(update.account);
-                if let WalletSetting::Limit(spender, _) = update.setting {
+                if let WalletSetting::Limit(spender, ..) = update.setting {
                     self.spenders.push((update.account, spender.to_owned()));
                 }
             }
@@ -140,7 +144,7 @@ impl WalletReads {
                         credit_account_id,
                         ..Transfer::default()
                     },
-                    &[client],
+                    &[],
                     false,
                 );
                 self.add(
@@ -150,25 +154,25 @@ impl WalletReads {
                         credit_account_id,
                         ..Transfer::default()
                     },
-                    &[client],
+                    &[],
                     false,
                 );
             }
             Some(Command::Import(import)) => {
-                self.add(view, &import.transfer, &[client], false);
+                self.add(view, &import.transfer, &[], false);
             }
             Some(Command::Transaction(transaction)) => {
-                self.add_transaction(view, &transaction, client);
+                self.add_transaction(view, &transaction);
             }
             Some(Command::Legacy(transaction)) => {
-                legacy::reads::wallets(self, view, &transaction, &options, client);
+                legacy::reads::wallets(self, view, &transaction, &options);
             }
             _ => {}
         }
     }
 
-    fn add_transaction(&mut self, view: &impl View, transaction: &Transaction<'_>, client: &str) {
-        let (spenders, always) = ([client, transaction.spender], transaction.needs_wallets());
+    fn add_transaction(&mut self, view: &impl View, transaction: &Transaction<'_>) {
+        let (spenders, always) = (&transaction.spenders, transaction.needs_wallets());
         let mut next_id = transaction.id;
         for leg in &transaction.legs {
             leg.plan(|planned| {
@@ -193,11 +197,11 @@ impl WalletReads {
                             credit_account_id,
                             ..transfer
                         },
-                        &spenders,
+                        spenders,
                         always,
                     );
                 }
-                if self.add(view, &transfer, &spenders, always)
+                if self.add(view, &transfer, spenders, always)
                     && let Some(original) = planned.refund_of
                 {
                     self.add_refund(transfer.credit_account_id, original, id);
@@ -265,6 +269,10 @@ impl WalletReads {
         if is_drawn_on {
             self.wallets.push(debit);
             self.draws.extend(ends_hold.then_some((debit, moved.id)));
+        }
+        if payer_changes || payer.has_spenders() {
+            self.spenders
+                .extend(self.clients.iter().map(|client| (debit, client.clone())));
         }
         // The entry may set the first spender limit, and then end this hold.
         let is_hold = transfer.flags.contains(TransferFlags::PENDING);

@@ -67,7 +67,13 @@ pub(super) fn free<V: View>(
     {
         debit.amount = debit.amount.min(amount);
         amount -= debit.amount;
-        limits::restore(overlay, account.id, &mut wallet, &debit, now);
+        limits::restore(
+            overlay,
+            account.id,
+            &mut wallet,
+            (&debit, limits::Unspent::Posted),
+            now,
+        );
     }
     store(overlay, slot, &wallet, now);
     // A stream or payout gives money back only once.

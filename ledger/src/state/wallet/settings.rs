@@ -1,19 +1,21 @@
 //! Sets limits and alerts, and raises low-balance events.
 
-use super::{WalletRow, find, limits, load, mark_used, notify, put, store};
+use super::{WalletRow, capacity, find, limits, load, mark_used, notify, put, store};
+use crate::billing::legacy::Options;
 use crate::billing::wallet::{
-    Alert, Limit, LimitChange, Notice, RULES_FEATURE_LEVEL, SpenderLimits, WalletSetting,
+    Alert, Limit, LimitChange, LimitEdit, Notice, Percents, RULES_FEATURE_LEVEL, Thresholds,
+    WalletSetting,
 };
 use crate::billing::{BillingStatus as Status, PAYMENTS_FEATURE_LEVEL, Row};
 use crate::state::{Broken, Overlay, View};
 use crate::{Account, AccountId};
 
-/// Changes a limit or the alert. Only below feature level 5 can an alert count held funds as spent.
+/// Changes a limit or the alert. Only a command from below feature level 5 has `legacy` options.
 pub(in crate::state) fn change<V: View>(
     overlay: &mut Overlay<'_, V>,
     account: AccountId,
     setting: WalletSetting<'_>,
-    ignores_holds: bool,
+    legacy: Option<&Options>,
     now: u64,
 ) -> Result<Status, Broken> {
     let Some(slot) = find(overlay, account) else {
@@ -21,28 +23,39 @@ pub(in crate::state) fn change<V: View>(
     };
     let mut wallet = load(overlay, slot);
     let notice = match setting {
-        WalletSetting::Limit("", change) => edit(&mut wallet.limits, "", change, now),
-        WalletSetting::Limit(spender, change) => {
+        // Only a row from below feature level 5 can be too full for thresholds.
+        WalletSetting::Limit(
+            "",
+            _,
+            LimitEdit {
+                thresholds: Some(_),
+                ..
+            },
+        ) if wallet.grants.len() > capacity::LISTED_MAX => {
+            return Ok(Status::TooManyGrants);
+        }
+        WalletSetting::Limit("", change, more) => edit(&mut wallet.limits, "", (change, more), now),
+        WalletSetting::Limit(spender, change, more) => {
             // A limited client spends under its own label without any option.
             if overlay.has_level(RULES_FEATURE_LEVEL) {
                 mark_used(overlay, now);
             }
-            let mut limits = limits::of_spender(overlay, account, spender);
-            wallet.spender_count -= u32::from(!limits.is_empty());
-            let notice = edit(&mut limits, spender, change, now);
+            let mut row = limits::of_spender(overlay, account, spender);
+            if row.limits.is_empty() {
+                spender.clone_into(&mut row.spender);
+                if legacy.is_some() {
+                    row.spender.clear();
+                }
+            }
+            wallet.spender_count -= u32::from(!row.limits.is_empty());
+            let notice = edit(&mut row.limits, spender, (change, more), now);
             wallet.spender_count = wallet
                 .spender_count
-                .saturating_add(u32::from(!limits.is_empty()));
-            notice.inspect(|_| {
-                put(
-                    overlay,
-                    Row::Spender(account, spender),
-                    SpenderLimits { limits }.to_bytes(),
-                    now,
-                )
-            })
+                .saturating_add(u32::from(!row.limits.is_empty()));
+            notice.inspect(|_| put(overlay, Row::Spender(account, spender), row.to_bytes(), now))
         }
         WalletSetting::Alert(alert) => {
+            let ignores_holds = legacy.is_none_or(|options| options.alert_ignores_holds);
             wallet.extension.alert_ignores_holds = ignores_holds && alert.threshold > 0;
             // Funds that are already low have not crossed the threshold.
             let alert = Alert {
@@ -67,21 +80,37 @@ pub(in crate::state) fn change<V: View>(
     Ok(Status::Ok)
 }
 
-/// An edit keeps the counter. `None` if there is nothing to remove.
-fn edit(limits: &mut Vec<Limit>, spender: &str, change: LimitChange, now: u64) -> Option<Notice> {
+/// An edit keeps what it does not set. `None` if it needs a limit that does not exist.
+fn edit(
+    limits: &mut Vec<Limit>,
+    spender: &str,
+    (change, more): (LimitChange, LimitEdit),
+    now: u64,
+) -> Option<Notice> {
     let former = limits
         .extract_if(.., |limit| limit.period == change.period)
         .next()
         .map(|limit| limit.at(now));
-    let Some(amount) = change.amount else {
-        return Some(Notice::LimitRemoved(spender.to_owned(), former?));
+    let amount = match change.amount {
+        Some(amount) => amount,
+        None if more != LimitEdit::default() => former?.amount,
+        None => return Some(Notice::LimitRemoved(spender.to_owned(), former?)),
     };
     let schedule = change
         .schedule
         .or(former.map(|limit| limit.schedule))
         .unwrap_or_default();
-    let (spent, counted_from) = former.map_or((0, now), |limit| (limit.spent, limit.counted_from));
-    let limit = Limit {
+    // A counter that is set starts anew, without the holds that are open.
+    let kept = former.filter(|_| more.spent.is_none());
+    let (spent, counted_from) = kept.map_or((more.spent.unwrap_or(0), now), |limit| {
+        (limit.spent, limit.counted_from)
+    });
+    let watched = kept.and_then(|limit| limit.thresholds);
+    let percents = more
+        .thresholds
+        .or(former.and_then(|limit| Some(limit.thresholds?.percents)))
+        .filter(|percents| *percents != Percents::default());
+    let mut limit = Limit {
         period: change.period,
         schedule,
         amount,
@@ -89,7 +118,14 @@ fn edit(limits: &mut Vec<Limit>, spender: &str, change: LimitChange, now: u64) -
         tolerated: (spent > amount).then_some(spent),
         counted_from,
         resets_at: schedule.next_reset(change.period, now),
+        thresholds: percents.map(|percents| Thresholds {
+            percents,
+            posted: watched.map_or(spent, |thresholds| thresholds.posted),
+            reported: 0,
+        }),
     };
+    // Spending that is above a threshold already has not crossed it.
+    limit.mark_reported();
     limits.push(limit);
     limits.sort_unstable_by_key(|limit| limit.period);
     Some(Notice::LimitSet(spender.to_owned(), limit))

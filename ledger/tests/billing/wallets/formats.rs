@@ -51,6 +51,7 @@ fn rows_are_frozen() {
         tolerated: Some(5),
         counted_from: 6,
         resets_at: 7,
+        thresholds: None,
     };
     let stored = "4 1:8 -2:2 3:16 4:16 1 5:16 6:8 7:8";
     let grant = Grant {
@@ -61,6 +62,7 @@ fn rows_are_frozen() {
         expires_at: 5,
         priority: 6,
         payee: Some(7),
+        starts_at: 0,
     };
     let wallet = Wallet {
         grants: vec![grant],
@@ -78,6 +80,7 @@ fn rows_are_frozen() {
     );
     let spender = SpenderLimits {
         limits: vec![limit],
+        spender: String::new(),
     };
     assert_eq!(spender.to_bytes(), bytes(&format!("1:2 {stored}")));
     let decline = Decline {

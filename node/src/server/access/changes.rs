@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use farthing_ledger::{RecordFlags, RecordItem, RequestResults, SectionKind};
-use farthing_proto::access::{KEY_SPACE_BYTES_MAX, Member, NAMESPACE, Role};
+use farthing_proto::access::{Grant, KEY_SPACE_BYTES_MAX, Member, NAMESPACE, Role};
 use farthing_proto::api_key::{RECORD_PREFIX, StoredKey};
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{Reason, Refused};
@@ -33,6 +33,7 @@ pub(in crate::server) fn check_roles(
 }
 
 /// Refuses an assignment that changes a client's key space. Its retries would otherwise pay again.
+/// Also refuses what a node of the previous release could not read.
 pub(in crate::server) async fn check_key_spaces(
     context: &Context,
     sections: &[(SectionKind, usize, &[u8])],
@@ -41,6 +42,13 @@ pub(in crate::server) async fn check_key_spaces(
     let key_space = |value: &[u8]| Member::read(value).ok().and_then(|member| member.key_space);
     let failed = |error| storage_failed(context.storage(), &error);
     for item in written(sections).filter(|item| item.namespace == NAMESPACE) {
+        if Role::read(item.value).is_ok_and(|role| role.grants.iter().any(Grant::needs_level_5)) {
+            let reader = context.reader(Consistency::Linearizable, until).await?;
+            if !level::has_payments(context, &reader).map_err(failed)? {
+                let why = "`refund` and `backdate_usage` need feature level 5; run `farthing cluster raise-level`";
+                return Err(Refused::new(Reason::InvalidField, why));
+            }
+        }
         let Some(key) = item.record_key().filter(|_| is_assignment(&item)) else {
             continue;
         };

@@ -138,8 +138,17 @@ impl Rights {
                     && prefixes
                         .is_none_or(|prefixes| prefixes.iter().any(|prefix| *prefix == *name))
             };
+            // Without `transfer`, only a refund can have been allowed.
+            let refunds_it = !self.may_with(Verb::Transfer, ledger, id.0)
+                && self
+                    .grants
+                    .iter()
+                    .any(|grant| grant.refund && names_it(grant));
             // `open_accounts` could give it any overdraft anyway.
-            if !self.transfers_on(ledger).any(names_it) && !self.may_close(ledger, id) {
+            if !self.transfers_on(ledger).any(names_it)
+                && !refunds_it
+                && !self.may_close(ledger, id)
+            {
                 accounts.push(id);
             }
         }

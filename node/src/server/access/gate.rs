@@ -47,6 +47,8 @@ pub(super) fn denied(needs: Needs, rights: &Rights) -> Option<String> {
     let lacks = |verb: Verb, how: &str| Some(format!("it needs `{verb}`{how}"));
     match needs {
         Needs::Nothing | Needs::WhatItHolds => None,
+        Needs::Payments if rights.may_refund() => None,
+        Needs::Payments => lacks(Verb::Transfer, ", or `refund` for a refund"),
         Needs::One(verb) if rights.may(verb) => None,
         Needs::One(verb) => lacks(verb, ""),
         Needs::Anywhere(verb) if rights.may_anywhere(verb) => None,

@@ -12,6 +12,7 @@ mod cursors;
 mod gate;
 mod holds;
 mod known;
+mod refunds;
 mod reservations;
 mod rights;
 mod rules;

@@ -57,6 +57,13 @@ impl Rights {
         }
     }
 
+    /// The same permissions with further grants.
+    pub(super) fn with(&self, grants: impl Iterator<Item = Grant>) -> Self {
+        let mut rights = self.assuming(BTreeMap::new());
+        rights.grants.extend(grants);
+        rights
+    }
+
     pub(super) fn is_known_wallet(&self, name: &str) -> bool {
         self.names
             .as_ref()
@@ -206,6 +213,10 @@ impl Rights {
             )
     }
 
+    pub(in crate::server) fn may_backdate_usage(&self, ledger: u32, payer: AccountId) -> bool {
+        self.everything || self.allows(|grant| grant.backdate_usage, ledger, payer.0, 0)
+    }
+
     pub(in crate::server) fn supports(&self) -> bool {
         self.everything || self.grants.iter().any(|grant| grant.support)
     }
@@ -245,6 +256,7 @@ impl Rights {
                 || grant.request_payouts
                 || grant.manage_wallets
                 || grant.record_debt
+                || grant.refund
         };
         !self.grants.iter().any(Grant::depends_on_names)
             || self.grants.iter().any(|grant| {

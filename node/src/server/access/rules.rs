@@ -11,6 +11,8 @@ pub(super) enum Needs {
     One(Verb),
     /// The right to do this to everything.
     Anywhere(Verb),
+    /// `transfer` or `refund`, for something.
+    Payments,
     /// What its messages ask for, each by itself.
     WhatItHolds,
 }
@@ -53,14 +55,8 @@ const RULES: &[(&str, Needs)] = &[
         "/farthing.v1.Billing/UpdateAccounts",
         Needs::One(Verb::OpenAccounts),
     ),
-    (
-        "/farthing.v1.Billing/CreateTransactions",
-        Needs::One(Verb::Transfer),
-    ),
-    (
-        "/farthing.v1.Billing/GetTransactions",
-        Needs::One(Verb::Transfer),
-    ),
+    ("/farthing.v1.Billing/CreateTransactions", Needs::Payments),
+    ("/farthing.v1.Billing/GetTransactions", Needs::Payments),
     ("/farthing.v1.Billing/PollEvents", Needs::One(Verb::Follow)),
     ("/farthing.v1.Billing/GetAccounts", Needs::One(Verb::Read)),
     ("/farthing.v1.Billing/GetTransfers", Needs::One(Verb::Read)),
@@ -78,10 +74,7 @@ const RULES: &[(&str, Needs)] = &[
         "/farthing.v1.Lifecycle/ChangeAccountState",
         Needs::One(Verb::OpenAccounts),
     ),
-    (
-        "/farthing.v1.Lifecycle/RefundTransaction",
-        Needs::One(Verb::Transfer),
-    ),
+    ("/farthing.v1.Lifecycle/RefundTransaction", Needs::Payments),
     (
         "/farthing.v1.Lifecycle/ListStatement",
         Needs::One(Verb::Read),
@@ -200,6 +193,7 @@ pub(crate) fn needed(path: &str) -> String {
         None => "nobody may".into(),
         Some(Needs::Nothing) => "a certificate".into(),
         Some(Needs::WhatItHolds) => "permission for each item".into(),
+        Some(Needs::Payments) => "`transfer` or `refund`".into(),
         Some(Needs::One(verb)) => format!("`{verb}`"),
         Some(Needs::Anywhere(verb)) => format!("`{verb}` without limits"),
     }

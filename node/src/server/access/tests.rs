@@ -104,6 +104,7 @@ fn a_call_is_let_through_by_its_own_right_alone() {
             for (limited, limit) in limits.iter().enumerate() {
                 let expected = match needs {
                     Needs::Nothing | Needs::WhatItHolds => true,
+                    Needs::Payments => verb == Verb::Transfer,
                     Needs::One(needed) => needed == verb,
                     Needs::Anywhere(needed) => needed == verb && limited == 0,
                 };

@@ -1,8 +1,8 @@
 //! Authorises each resolved item of a billing write.
 
-use farthing_ledger::billing::Command;
+use farthing_ledger::billing::{Command, Intent, Leg};
 use farthing_ledger::{Account, SectionKind};
-use farthing_proto::access::{MANAGE_WALLETS, RECORD_DEBT, Verb};
+use farthing_proto::access::{BACKDATE_USAGE, MANAGE_WALLETS, RECORD_DEBT, Verb};
 use farthing_proto::error::Refused;
 use farthing_proto::v1;
 
@@ -74,10 +74,14 @@ impl Call {
             true => Default::default(),
             false => self.access.check_holds(&[section], self.until).await?,
         };
+        let is_refund = |leg: &Leg| matches!(leg.intent, Intent::Refund(_));
+        let only_refunds =
+            matches!(command, Some(Command::Transaction(sent)) if sent.legs.iter().all(is_refund));
         let refusal = |rights: &Rights| {
             let plain = match section {
                 // A limit or alert leaves the account's details alone.
                 _ if matches!(command, Some(Command::Wallet(_))) => None,
+                (_, _, transfers) if only_refunds => rights.refusal_of_refunds(transfers),
                 (SectionKind::Accounts, _, accounts) => {
                     refusal_of_edits(rights, accounts, command, secret)
                 }
@@ -112,6 +116,8 @@ fn lacking(rights: &Rights, permission: &Permission) -> Option<String> {
         Permission::ManageWallet(ledger, wallet, amount) => {
             (!rights.may_manage_wallet(*ledger, *wallet, *amount)).then(|| needs(MANAGE_WALLETS))
         }
+        Permission::BackdateUsage(ledger, payer) => (!rights.may_backdate_usage(*ledger, *payer))
+            .then(|| format!("a time of use needs `{BACKDATE_USAGE}` for the payer")),
         Permission::Control(..) => None,
     }
 }

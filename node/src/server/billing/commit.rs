@@ -42,6 +42,8 @@ pub(super) enum Permission {
     RecordDebt(Transfer),
     /// By ledger, wallet and amount.
     ManageWallet(u32, AccountId, u128),
+    /// By ledger and payer.
+    BackdateUsage(u32, AccountId),
     /// Of the stream that this principal opened on this ledger.
     Control(String, u32),
 }
@@ -103,7 +105,7 @@ impl<'a> Prepared<'a> {
                     .map_or(u128::MAX, |hold| hold.transfer.amount)
             };
             let (lowered, options) = legacy::lower(&command, held).ok_or_else(|| {
-                let why = "shares, and grants for a prefix or several payees, need feature level 5; run `farthing cluster raise-level`";
+                let why = "this request uses shares, quantities, a time of use, or an option of grants, labels or limits that needs feature level 5; run `farthing cluster raise-level`";
                 Refused::new(Reason::InvalidField, why)
             })?;
             lowered.write_with(&options, &mut items);

@@ -1,6 +1,9 @@
 //! Lookups and paged lists.
 
-use farthing_ledger::{Account, Transfer, TransferFilter};
+use std::time::Instant;
+
+use farthing_ledger::billing::TransactionDetails;
+use farthing_ledger::{Account, AccountId, Transfer, TransferFilter, TransferRow};
 use farthing_proto::access::{Verb, has_prefix};
 use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::convert::query;
@@ -12,8 +15,9 @@ use super::super::access::{visible_account, visible_transfer};
 use super::super::queries::Asked;
 use super::super::queries::token::{Kind, Question};
 use super::input::{self, invalid};
+use super::wallets::details::WalletDetails;
 use super::{Call, Failure, Views};
-use crate::storage::query::{Page, Scope};
+use crate::storage::query::{Page, Paging, Scope};
 
 /// Binds a page to its query, which has neither page nor consistency.
 pub(super) fn page_of(
@@ -165,18 +169,37 @@ pub(super) fn transfers(
         .map_err(|error| invalid("refund_of", error))?;
     let sees = |it: &Transfer| visible_transfer(&call.rights, it);
     let scopes = call.rights.scopes(Verb::Read, filter.ledger.unwrap_or(0));
-    let found = match request.metadata.is_empty() && refund_of.is_none() {
-        true => views
-            .reader
-            .transfers_within(&filter, &scopes, &asked.paging, sees)?,
-        false => views.reader.search_transfers(
-            &filter,
-            &request.metadata,
-            refund_of,
-            &scopes,
-            &asked.paging,
-            sees,
-        )?,
+    let reader = views.reader;
+    let fetch = |paging: &Paging| match request.metadata.is_empty() && refund_of.is_none() {
+        true => reader.transfers_within(&filter, &scopes, paging, sees),
+        false => {
+            reader.search_transfers(&filter, &request.metadata, refund_of, &scopes, paging, sees)
+        }
+    };
+    let found = match (request.spender.as_str(), filter.account_id) {
+        ("", _) => fetch(&asked.paging)?,
+        (_, None) => {
+            return Err(invalid(
+                "spender",
+                "labels belong to a wallet, so name its account",
+            ));
+        }
+        (spender, Some(wallet)) => {
+            let (mut rows, mut paging) = (Vec::new(), asked.paging);
+            loop {
+                let page = fetch(&paging)?;
+                for row in page.rows {
+                    rows.extend(is_spent_by(views, &row, wallet, spender)?.then_some(row));
+                }
+                (paging.after, paging.limit) = (page.next, asked.paging.limit - rows.len());
+                if page.next.is_none() || paging.limit == 0 || Instant::now() >= paging.until {
+                    break Page {
+                        rows,
+                        next: page.next,
+                    };
+                }
+            }
+        }
     };
     call.access.charge(found.rows.len());
     Ok(v1::TransferPage {
@@ -188,6 +211,26 @@ pub(super) fn transfers(
         next_page_token: asked.token(found.next),
         applied_index: views.reader.applied_index(),
     })
+}
+
+/// Whether a transfer is a debit of the wallet under this label, or refunds one.
+fn is_spent_by(
+    views: &mut Views<'_>,
+    row: &TransferRow,
+    wallet: AccountId,
+    spender: &str,
+) -> Result<bool, Failure> {
+    let mut refund_of = None;
+    if row.transfer.debit_account_id != wallet {
+        let found = views.reader.transaction_of(row.transfer.id, row.sequence)?;
+        refund_of = found
+            .and_then(|(record, leg)| TransactionDetails::from_bytes(&record.value)?.refunds[leg]);
+        if refund_of.is_none() {
+            return Ok(false);
+        }
+    }
+    let details = WalletDetails::of(views, &row.transfer, refund_of)?;
+    Ok(details.spenders.iter().any(|label| label == spender))
 }
 
 pub(super) fn holds(

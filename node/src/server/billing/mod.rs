@@ -28,6 +28,7 @@ mod shares;
 mod streams;
 mod totals;
 mod transactions;
+mod usage;
 mod views;
 mod wallets;
 

@@ -320,7 +320,7 @@ fn applied(
                 transfer_id: format_id(transfer.id.0),
                 amount: view::fixed(transfer.amount, scale),
                 draw: wallet.to_wire(scale),
-                spender: wallet.spender.unwrap_or_default(),
+                spender: wallet.spender(""),
                 suspended: transfer.code == SUSPENSE_CODE && refund_of.is_none(),
                 is_share: details.kinds.get(position).is_some_and(is_share),
             });

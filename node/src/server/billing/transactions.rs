@@ -12,7 +12,7 @@ use super::hashes::{Fingerprint, Secret};
 use super::input::{self, invalid};
 use super::results::{Parts, finish};
 use super::wallets::terms;
-use super::{Call, Failure, Views, inherit};
+use super::{Call, Failure, Views, inherit, usage};
 
 pub(super) async fn create(
     call: &Call,
@@ -51,14 +51,17 @@ fn prepare<'a>(
         return Err(invalid("legs", "a transaction must have 1 to 64 legs"));
     }
     let mut content = Fingerprint::new(&notes);
-    let spender = terms::spender("spender", message.spender())?;
+    let (spenders, usage) = (usage::spenders(message)?, usage::read(message)?);
     let (mut draft, mut archived) = (Draft::new(), None);
     for (number, leg) in message.legs.iter().enumerate() {
         let (leg, risk) = super::risk::split(leg)?;
         let leg = leg.as_ref();
-        let added = match leg.spender.is_empty() || leg.spender == spender {
+        let added = match leg.spender.is_empty() || leg.spender == message.spender() {
             true => draft.add(views, secret, leg, risk),
-            false => Err(invalid("spender", "a transaction has one spender")),
+            false => Err(invalid(
+                "spender",
+                "the legs must agree; give the transaction spenders to count it under several labels",
+            )),
         };
         match added {
             Err(failure) if failure.archived_sequence().is_some() => archived = Some(failure),
@@ -91,14 +94,22 @@ fn prepare<'a>(
         }
     }
     terms::fingerprint(message, &mut content);
+    usage::fingerprint(message, &mut content);
     let transaction = Transaction {
         id: secret.transaction_id(&views.call.key_space, key),
         fingerprint: content.finish(),
-        spender,
+        spenders,
         key,
         notes,
+        usage,
         ..Transaction::default()
     };
+    // A repeat gets its first result, however old its time of use has become.
+    if message.used_at != 0
+        && let Err(failure) = usage::backdate(&mut draft, message.used_at, views.now())
+    {
+        return repeat_or(views, transaction, failure);
+    }
     match archived {
         // A repeat must get its first result. Otherwise the caller would book that refund again as a transfer.
         Some(failure) => {
@@ -118,6 +129,7 @@ pub(super) fn complete<'a>(
     let Transaction {
         id, fingerprint, ..
     } = transaction;
+    let transfers_max = transaction.transfers_max();
     let command = Command::Transaction(Transaction {
         declined: draft.declined,
         legs: draft.legs,
@@ -126,6 +138,10 @@ pub(super) fn complete<'a>(
     });
     if command.item_count() > 1 + LEGS_MAX {
         let why = "these refunds book several transfers each, and a transaction has at most 64";
+        return Err(invalid("legs", why));
+    }
+    if command.item_count() > 1 + transfers_max {
+        let why = format!("a transaction with quantities has at most {transfers_max} legs");
         return Err(invalid("legs", why));
     }
     // The result needs no text, which the draft owns.

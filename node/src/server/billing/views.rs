@@ -351,7 +351,13 @@ impl<'a> Views<'a> {
             self.side(transfer.ledger, transfer.credit_account_id)?;
         Ok(v1::TransferView {
             draw: wallet.to_wire(scale),
-            spender: wallet.spender.unwrap_or_default(),
+            spender: wallet.spender(""),
+            spenders: wallet.spenders,
+            quantities: match details.shows_quantities(leg) {
+                true => super::usage::quantities(&details.usage),
+                false => BTreeMap::new(),
+            },
+            used_at: details.usage.used_at,
             transfer: Some(convert::transfer::to_wire(transfer, scale)),
             kind: kind.into(),
             has_key: Some(!details.key.is_empty()),

@@ -23,7 +23,9 @@ mod events;
 mod fetch;
 mod filter;
 mod holds;
+mod late_usage;
 mod list;
+mod owed;
 mod payments;
 mod posted;
 mod scan;
@@ -42,6 +44,7 @@ use std::time::Instant;
 
 use farthing_ledger::Order;
 
+pub(crate) use super::rows::billing::{DAY_NS, LATE_AFTER_NS};
 pub use balances::{BalanceRow, Cause};
 pub(crate) use details::name;
 pub(crate) use events::Selection;

@@ -107,6 +107,12 @@ impl Reader {
             .map(|row| row.transfer))
     }
 
+    pub(crate) fn spender(&self, account: AccountId, label: &str) -> Result<SpenderLimits, Error> {
+        let row = Row::Spender(account, label);
+        let found = self.billing_row(row, |row| SpenderLimits::from_bytes(&row.value))?;
+        Ok(found.unwrap_or_default())
+    }
+
     /// Up to `count` spenders of an account, from a label on. One whose limits were removed has none.
     pub(crate) fn spenders(
         &self,
@@ -116,14 +122,18 @@ impl Reader {
     ) -> Result<Vec<(String, SpenderLimits)>, Error> {
         let key = |label| record_key(&Row::Spender(account, label).key());
         let read = |key: &[u8], value: &[u8]| {
-            let label = split_record_key(key)?
-                .key()
-                .get(1 + size_of::<u128>()..)?
-                .to_vec();
-            Some((
-                String::from_utf8(label).ok()?,
-                SpenderLimits::from_bytes(&Record::from_bytes(value)?.value)?,
-            ))
+            let row = SpenderLimits::from_bytes(&Record::from_bytes(value)?.value)?;
+            let label = match row.spender.as_str() {
+                "" => String::from_utf8(
+                    split_record_key(key)?
+                        .key()
+                        .get(1 + size_of::<u128>()..)?
+                        .to_vec(),
+                )
+                .ok()?,
+                label => label.to_owned(),
+            };
+            Some((label, row))
         };
         self.current_rows_from(&key(""), &key(from), read)?
             .take(count)

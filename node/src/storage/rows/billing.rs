@@ -1,7 +1,7 @@
 //! The indexes behind billing queries. All are derived from other rows, and none is part of the digest.
 
 use farthing_ledger::billing::{BillingEvent, Setup, TransactionDetails};
-use farthing_ledger::{AccountId, Event, Pending, Record, TransferId, edge, packed};
+use farthing_ledger::{AccountId, Event, NS_PER_S, Pending, Record, TransferId, edge, packed};
 use farthing_proto::services::second_id;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -17,6 +17,18 @@ pub(crate) enum Term<'a> {
     RefundOf(u128),
     /// The principal and key of an edge payment. Its id also depends on the payer, which a lookup does not know.
     EdgeKey(&'a str, &'a str),
+    /// See [`late_day`].
+    UsedOn(u64),
+}
+
+pub(crate) const DAY_NS: u64 = 86_400 * NS_PER_S;
+/// Usage that is booked sooner needs no index, because a report scans this far beyond its period.
+pub(crate) const LATE_AFTER_NS: u64 = 60 * NS_PER_S;
+
+/// The day of use, since 1970 in UTC, of a transaction that was booked late at `timestamp` (ns).
+pub(crate) fn late_day(details: &TransactionDetails<'_>, timestamp: u64) -> Option<u64> {
+    let used_at = details.usage.used_at;
+    (used_at != 0 && timestamp.saturating_sub(used_at) >= LATE_AFTER_NS).then_some(used_at / DAY_NS)
 }
 
 impl Term<'_> {
@@ -30,6 +42,7 @@ impl Term<'_> {
             Self::TransactionPair(key, value) => pair(2, key, value),
             Self::EdgeKey(principal, key) => pair(4, principal, key),
             Self::RefundOf(id) => xxh3_64_with_seed(&id.to_le_bytes(), 3),
+            Self::UsedOn(day) => xxh3_64_with_seed(&day.to_le_bytes(), 5),
         };
         hash.max(1).into()
     }
@@ -45,7 +58,9 @@ pub(crate) fn terms(event: &Event) -> Vec<u128> {
                 .iter()
                 .map(|(key, value)| Term::AccountPair(key, value)),
         ),
-        Some(BillingEvent::Transaction(id, details)) => transaction_terms(id, &details),
+        Some(BillingEvent::Transaction(id, details)) => {
+            transaction_terms(id, &details, event.timestamp)
+        }
         _ => Vec::new(),
     }
 }
@@ -55,14 +70,20 @@ pub(crate) fn pruned_terms(event: &Event) -> Vec<u128> {
     let Some(BillingEvent::Transaction(id, details)) = BillingEvent::of(event) else {
         return Vec::new();
     };
-    transaction_terms(id, &TransactionDetails { key: "", ..details })
+    transaction_terms(
+        id,
+        &TransactionDetails { key: "", ..details },
+        event.timestamp,
+    )
 }
 
 /// [`terms`] for an event in a block.
 pub(crate) fn terms_in_block(details: Details<'_>) -> Vec<u128> {
     let id = TransferId(super::transfers::packed_id(details.leg));
-    TransactionDetails::from_bytes(details.value)
-        .map_or_else(Vec::new, |details| transaction_terms(id, &details))
+    let timestamp = super::transfers::packed_time(details.leg).wrapping_sub(1);
+    TransactionDetails::from_bytes(details.value).map_or_else(Vec::new, |details| {
+        transaction_terms(id, &details, timestamp)
+    })
 }
 
 /// Whether these are the details of a keyed edge payment with this id, and not of a transaction or a suspense hold.
@@ -73,7 +94,11 @@ pub(crate) fn is_edge_payment(id: TransferId, details: &TransactionDetails<'_>) 
         && (id == receipt || id == second_id(receipt))
 }
 
-fn transaction_terms(id: TransferId, details: &TransactionDetails<'_>) -> Vec<u128> {
+fn transaction_terms(
+    id: TransferId,
+    details: &TransactionDetails<'_>,
+    timestamp: u64,
+) -> Vec<u128> {
     let key = is_edge_payment(id, details).then_some(Term::EdgeKey(details.principal, details.key));
     let pairs = details
         .notes
@@ -81,13 +106,16 @@ fn transaction_terms(id: TransferId, details: &TransactionDetails<'_>) -> Vec<u1
         .iter()
         .map(|(key, value)| Term::TransactionPair(key, value));
     distinct(
-        pairs.chain(key).chain(
-            details
-                .refunds
-                .iter()
-                .flatten()
-                .map(|id| Term::RefundOf(*id)),
-        ),
+        pairs
+            .chain(key)
+            .chain(late_day(details, timestamp).map(Term::UsedOn))
+            .chain(
+                details
+                    .refunds
+                    .iter()
+                    .flatten()
+                    .map(|id| Term::RefundOf(*id)),
+            ),
     )
 }
 

@@ -80,6 +80,7 @@ mod tenant;
 mod transactions;
 #[cfg(feature = "failpoints")]
 mod upgrade;
+mod usage;
 
 use std::collections::BTreeMap;
 

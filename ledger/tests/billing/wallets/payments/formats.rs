@@ -1,7 +1,7 @@
 //! The bytes of the commands and rows of feature level 5, which must never change.
 
 use farthing_ledger::billing::wallet::{
-    Alert, Decline, DrawKind, LimitChange, Sweep, UpdateWallet, WalletSetting,
+    Alert, Decline, DrawKind, LimitChange, LimitEdit, Percents, Sweep, UpdateWallet, WalletSetting,
 };
 use farthing_ledger::billing::{
     Capture, Close, Freeze, Import, Stream, TransactionDetails, UserData, commands,
@@ -82,6 +82,7 @@ fn legs_are_frozen() {
         payees: vec![Payee::Account(account), Payee::Prefix("a".into())],
         remainder: Some(AccountId(4)),
         suspense: None,
+        starts_at: 5,
     };
     let sweep = Sweep {
         due_at: 1,
@@ -115,7 +116,7 @@ fn legs_are_frozen() {
         ),
         (
             Intent::Grant(grant.into()),
-            "7 1:16 2:8 1 3 2:2 1 7:16 2 1:2 97 1 4:16 0",
+            "7 1:16 2:8 1 3 2:2 1 7:16 2 1:2 97 1 4:16 0 5:8",
         ),
         (Intent::Revoke(1), "8 1:16"),
         (Intent::Expire(sweep), "9 1:8 2:8 3:16"),
@@ -127,12 +128,12 @@ fn legs_are_frozen() {
             id: 64,
             fingerprint: 2,
             declined: Some((0, 21)),
-            spender: "a",
+            spenders: vec!["a"],
             legs: vec![Leg { route, intent }],
             key: "b",
             ..Transaction::default()
         });
-        let head = "64:16 2:16 1 0 21:4 1:2 97 1:2  1:16 2:16 3:4 4:2 1 5:16 6:8 7:4";
+        let head = "64:16 2:16 1 0 21:4 1:2 1:2 97 1:2  1:16 2:16 3:4 4:2 1 5:16 6:8 7:4";
         check(command, 6, &format!("{head} {layout} 1:2 98 0:2 0:2"));
     }
 }
@@ -147,13 +148,20 @@ fn imports_and_wallet_updates_are_frozen() {
         amount: Some(4),
         schedule: None,
     };
+    let edit = LimitEdit {
+        spent: Some(6),
+        thresholds: Percents::new(&[80, 50]),
+    };
     let alert = Alert {
         threshold: 4,
         rearm_at: 5,
         is_low: false,
     };
     for (setting, layout) in [
-        (WalletSetting::Limit("a", limit), "1 1:2 97 2 1 4:16 0"),
+        (
+            WalletSetting::Limit("a", limit, edit),
+            "1 1:2 97 2 1 4:16 0 1 6:16 1 50 80 0:6",
+        ),
         (WalletSetting::Alert(alert), "2 4:16 5:16 0"),
     ] {
         let update = UpdateWallet {

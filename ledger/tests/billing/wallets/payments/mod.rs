@@ -1,6 +1,7 @@
 //! The typed legs of feature level 5.
 
 mod audit;
+mod budgets;
 mod formats;
 mod properties;
 mod rules;

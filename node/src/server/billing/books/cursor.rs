@@ -12,6 +12,8 @@ use super::amount::Sum;
 const GROUPS_MAX: usize = 10_000;
 /// Of all groups' texts. With their sums, the token and a page of rows then each fit a message.
 const TEXT_BYTES_MAX: usize = 768 << 10;
+/// Of the names of all groups' quantities, and about 8 for each sum.
+const QUANTITY_BYTES_MAX: usize = 512 << 10;
 const DECODED_BYTES_MAX: usize = 16 << 20;
 
 /// A group of accounts.
@@ -48,13 +50,19 @@ pub(super) struct Tally {
     pub(super) count: u64,
     /// The timestamp of the last transaction that was counted.
     pub(super) counted: u64,
-    pub(super) sums: [Sum; 4],
+    pub(super) sums: [Sum; 6],
+    /// In a usage report: what credit paid.
+    pub(super) credit: Sum,
+    pub(super) quantities: BTreeMap<String, Sum>,
+    /// The timestamp of the last transaction whose quantities were added.
+    pub(super) quantified: u64,
 }
 
 #[derive(Default, bincode::Encode, bincode::Decode)]
 pub(super) struct Tallies {
     rows: BTreeMap<Key, Tally>,
     text_bytes: usize,
+    quantity_bytes: usize,
 }
 
 impl Tallies {
@@ -78,6 +86,16 @@ impl Tallies {
         Ok(self.rows.entry(key).or_default())
     }
 
+    /// Counts the bytes of quantities that a tally has gained.
+    pub(super) fn note_quantities(&mut self, bytes: usize) -> Result<(), Failure> {
+        self.quantity_bytes = self.quantity_bytes.saturating_add(bytes);
+        if self.quantity_bytes > QUANTITY_BYTES_MAX {
+            let why = "the groups of a period have too many quantities: narrow the report, or group it differently";
+            return Err(invalid("accounts", why));
+        }
+        Ok(())
+    }
+
     pub(super) fn take(&mut self) -> BTreeMap<Key, Tally> {
         std::mem::take(self).rows
     }
@@ -96,10 +114,14 @@ pub(super) struct Began {
 pub(super) struct Scan {
     /// The creation time of the account; 0 for a period.
     pub(super) account: u64,
+    /// Which of a usage report's sources it reads.
+    pub(super) part: usize,
     /// The last sequence that it has passed.
     pub(super) sequence: Option<u64>,
     /// Replayed credit: each grant's id, expiry and amount.
     pub(super) credit: Vec<(u128, u64, u128)>,
+    /// For the journal: the account's opening debt, once it is known.
+    pub(super) opening_debt: Option<Sum>,
     /// The open transaction of a report by transaction: its id, timestamp and description.
     pub(super) transaction: (u128, u64, String),
 }
@@ -117,6 +139,8 @@ pub(super) struct Cursor {
     pub(super) tallies: Tallies,
     /// The net amount of all rows so far.
     pub(super) net: Sum,
+    /// A time of use has moved a transaction to another period, so `net` is not a change of the balance.
+    pub(super) is_shifted: bool,
     pub(super) rows_read: u64,
 }
 

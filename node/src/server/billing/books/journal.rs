@@ -2,22 +2,32 @@
 //!
 //! A line is the difference of two rounded balances, and not a rounded difference. However many entries the general ledger has, each
 //! of its accounts is therefore within half a cent of the exact balance.
+//!
+//! What a group's wallets owe is an asset, so it has its own line and does not reduce their deposits.
 
 use ethnum::I256;
+use farthing_ledger::Account;
 use farthing_proto::services::currency_digits;
 use farthing_proto::v1::{self, Grouping};
 
 use super::super::input::invalid;
 use super::super::{Failure, Views};
-use super::amount::{round, text};
+use super::amount::{Sum, round, text};
 use super::calendar::Calendar;
 use super::journal_text::Format;
+use super::liabilities::{self, is_wallet};
 use super::report::{Period, Report, balance};
 use super::selection::Selection;
 use crate::server::queries::token::Kind;
+use crate::storage::Error;
 
-/// An account of the general ledger, with its exact balances before and after an entry.
-type Change<'a> = (&'a str, [I256; 2]);
+/// An account of the general ledger.
+struct Change {
+    kind: &'static str,
+    account: String,
+    /// Its exact balances before and after an entry.
+    ends: [I256; 2],
+}
 
 pub(super) fn list(
     views: &mut Views<'_>,
@@ -47,12 +57,25 @@ pub(super) fn list(
     let mut lines = Vec::new();
     report.each_period(|report, period| {
         let is_complete = report.each_account(|report, account, group| {
-            if let Some(ends) = report.ends(account, period)? {
-                let sums = &mut report.cursor.tallies.of(group.into())?.sums;
-                sums.iter_mut()
-                    .zip(&ends)
-                    .for_each(|(sum, end)| sum.add(balance(end)));
-            }
+            let Some([opening, closing]) = report.ends(account, period)? else {
+                return Ok(true);
+            };
+            let [opening, closing] = [balance(&opening), balance(&closing)];
+            let Some([opening_debt, closing_debt]) =
+                debts(report, account, period, [opening, closing])?
+            else {
+                return Ok(false);
+            };
+            let parts = [
+                opening + opening_debt,
+                closing + closing_debt,
+                -opening_debt,
+                -closing_debt,
+            ];
+            let sums = &mut report.cursor.tallies.of(group.into())?.sums;
+            sums.iter_mut()
+                .zip(parts)
+                .for_each(|(sum, part)| sum.add(part));
             Ok(true)
         })?;
         if is_complete {
@@ -68,6 +91,49 @@ pub(super) fn list(
         progress,
         text: text.unwrap_or_default(),
     })
+}
+
+/// What a wallet owed at both ends of a period, as in the liabilities report. `None` if a replay continues on the next page.
+fn debts(
+    report: &mut Report<'_, '_>,
+    account: &Account,
+    period: Period,
+    balances: [I256; 2],
+) -> Result<Option<[I256; 2]>, Error> {
+    if !is_wallet(account) {
+        return Ok(Some([I256::ZERO; 2]));
+    }
+    if !account.has_wallet() {
+        return Ok(Some(balances.map(|balance| (-balance).max(I256::ZERO))));
+    }
+    let opening = match report.cursor.scan.opening_debt {
+        Some(known) => known.get(),
+        None => {
+            let Some(opening) = debt(report, account, period.opening)? else {
+                return Ok(None);
+            };
+            let scan = &mut report.cursor.scan;
+            scan.opening_debt.insert(Sum::default()).add(opening);
+            scan.sequence = None;
+            opening
+        }
+    };
+    Ok(debt(report, account, period.closing)?.map(|closing| [opening, closing]))
+}
+
+/// Granted credit does not repay a debt, so a wallet with a positive balance can have one.
+fn debt(
+    report: &mut Report<'_, '_>,
+    account: &Account,
+    sequence: u64,
+) -> Result<Option<I256>, Error> {
+    let Some(last) = report.views.reader.last_change(account.id, sequence)? else {
+        return Ok(Some(I256::ZERO));
+    };
+    Ok(liabilities::credit(report, account, &last)?.map(|credit| {
+        let (valid, ended) = credit.valid_and_ended(last.timestamp);
+        (I256::from(valid) + I256::from(ended) - balance(&last.balances)).max(I256::ZERO)
+    }))
 }
 
 fn flush(
@@ -95,16 +161,22 @@ fn flush(
             let (currency, scale) = report.unit(ledger)?;
             let usual = currency_digits(currency.as_bytes());
             let decimals = request.decimals.unwrap_or(usual.into()).min(scale.into()) as u8;
-            let changes = groups.iter().map(|(key, tally)| {
-                let [opening, closing, ..] = tally.sums.map(|sum| sum.get());
-                (
-                    key.group.name.as_str(),
-                    if is_opening {
-                        [I256::ZERO, opening]
-                    } else {
-                        [opening, closing]
+            let changes = groups.iter().flat_map(|(key, tally)| {
+                let [opening, closing, opening_debt, closing_debt, ..] =
+                    tally.sums.map(|sum| sum.get());
+                let change = |kind, account, [opening, closing]: [I256; 2]| Change {
+                    kind,
+                    account,
+                    ends: match is_opening {
+                        true => [I256::ZERO, opening],
+                        false => [opening, closing],
                     },
-                )
+                };
+                let name = &key.group.name;
+                [
+                    change("account", name.clone(), [opening, closing]),
+                    change("debt", format!("debt:{name}"), [opening_debt, closing_debt]),
+                ]
             });
             for (kind, account, credit) in entry(changes.collect(), scale - decimals) {
                 lines.push(v1::JournalLine {
@@ -113,7 +185,7 @@ fn flush(
                     ledger,
                     currency: currency.clone(),
                     kind: kind.to_owned(),
-                    account: account.to_owned(),
+                    account,
                     debit: text((-credit).max(I256::ZERO), decimals),
                     credit: text(credit.max(I256::ZERO), decimals),
                 });
@@ -125,17 +197,17 @@ fn flush(
 }
 
 /// The kind, account and net credit of each line, without its last `dropped` decimals. They add up to zero.
-fn entry(changes: Vec<Change<'_>>, dropped: u8) -> Vec<(&'static str, &str, I256)> {
-    let change = |[before, after]: [I256; 2]| round(after, dropped) - round(before, dropped);
+fn entry(changes: Vec<Change>, dropped: u8) -> Vec<(&'static str, String, I256)> {
+    let net = |[before, after]: [I256; 2]| round(after, dropped) - round(before, dropped);
     // The balances of a whole ledger add up to zero.
-    let others = [0, 1].map(|end| -changes.iter().map(|(_, ends)| ends[end]).sum::<I256>());
+    let others = [0, 1].map(|end| -changes.iter().map(|change| change.ends[end]).sum::<I256>());
     let mut lines: Vec<_> = changes
         .into_iter()
-        .map(|(name, ends)| ("account", name, change(ends)))
+        .map(|change| (change.kind, change.account, net(change.ends)))
         .collect();
-    lines.push(("other", "Other accounts", change(others)));
+    lines.push(("other", "Other accounts".to_owned(), net(others)));
     let rest: I256 = lines.iter().map(|(.., credit)| *credit).sum();
-    lines.push(("rounding", "Rounding differences", -rest));
+    lines.push(("rounding", "Rounding differences".to_owned(), -rest));
     lines.retain(|(.., credit)| *credit != 0);
     lines
 }

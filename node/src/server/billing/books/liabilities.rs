@@ -1,15 +1,18 @@
-//! Divides each account's posted balance into cash, credit and debt before it is summed.
+//! Divides each account's posted balance into what is owed, and to whom, before it is summed.
 
 use ethnum::I256;
-use farthing_ledger::billing::wallet::{Part, PostedCredit};
-use farthing_ledger::{Account, TIMESTAMP_MAX};
+use farthing_ledger::billing::STREAM_CODE;
+use farthing_ledger::billing::wallet::{Part, PostedCredit, SUSPENSE_CODE};
+use farthing_ledger::custody::TRANSIT_CODE;
+use farthing_ledger::{Account, AccountFlags, TIMESTAMP_MAX};
 use farthing_proto::convert::id::format_optional_id;
+use farthing_proto::services::DEPOSIT_CODE;
 use farthing_proto::v1;
 
 use super::super::{Failure, Views};
 use super::amount::text;
 use super::calendar::Calendar;
-use super::report::{Report, balance};
+use super::report::{Period, Report, balance};
 use super::selection::Selection;
 use crate::server::queries::token::Kind;
 use crate::storage::Error;
@@ -17,6 +20,15 @@ use crate::storage::query::{BalanceRow, Mark, Paging};
 
 /// Transfers of one step of a replay.
 const BATCH: usize = 1_024;
+
+/// An account at the end of the report's period.
+#[derive(Default)]
+struct Position {
+    balance: I256,
+    credit: PostedCredit,
+    /// ns. Its last change, if the balance came from its history.
+    changed_at: u64,
+}
 
 pub(super) fn list(
     views: &mut Views<'_>,
@@ -29,10 +41,9 @@ pub(super) fn list(
     let calendar = Calendar::new("time_zone", &request.time_zone)?;
     let as_of = calendar.parse("as_of", &request.as_of)?;
     let end = as_of.map_or(TIMESTAMP_MAX, |time| time.end);
-    let only_wallets =
+    let is_default =
         accounts.account.is_empty() && accounts.name_prefix.is_empty() && accounts.code == 0;
-    let mut selection = Selection::new(views, accounts)?;
-    selection.only_wallets = only_wallets;
+    let selection = Selection::new(views, accounts)?;
     let question = (Kind::ListLiabilities, &request, page);
     let mut report = Report::open(views, &selection, question, (calendar, Some(0), end))?;
     let mut rows = Vec::new();
@@ -40,27 +51,42 @@ pub(super) fn list(
         let (reader, began) = (report.views.reader, report.cursor.began);
         let is_now = period.end > began.time && reader.applied().clock.timestamp == began.time;
         let is_complete = report.each_account(|report, account, group| {
+            let is_suspense = is_suspense(report, account)?;
+            if is_default && !is_wallet(account) && !is_suspense {
+                return Ok(true);
+            }
             let current = is_now.then(|| reader.current_credit(account));
-            let (total, credit) = match current.transpose()?.flatten() {
-                Some(credit) => (balance(&account.balances()), credit),
+            let position = match current.transpose()?.flatten() {
+                Some(credit) => Position {
+                    balance: balance(&account.balances()),
+                    credit,
+                    changed_at: 0,
+                },
                 None => match reader.last_change(account.id, period.closing)? {
                     None if account.timestamp >= period.end => return Ok(true),
-                    None => Default::default(),
+                    None => Position::default(),
                     Some(last) => match credit(report, account, &last)? {
-                        Some(credit) => (balance(&last.balances), credit),
+                        Some(credit) => Position {
+                            balance: balance(&last.balances),
+                            credit,
+                            changed_at: last.timestamp,
+                        },
                         None => return Ok(false),
                     },
                 },
             };
-            let (valid, ended) = credit.valid_and_ended(period.end - 1);
-            let cash = total - I256::from(valid) - I256::from(ended);
+            // A later transfer can reveal a suspense account, which must not change the count of a closed month.
+            if is_default && !is_wallet(account) && position.balance == 0 {
+                return Ok(true);
+            }
+            let (valid, ended) = position.credit.valid_and_ended(period.end - 1);
+            let rest = position.balance - I256::from(valid) - I256::from(ended);
+            let (owed, debt) = (rest.max(I256::ZERO), (-rest).max(I256::ZERO));
+            let suspense = if is_suspense { owed } else { I256::ZERO };
+            let earned = earned_by_stream(report, account, period, &position)?;
+            let cash = owed - suspense - earned;
             let tally = report.cursor.tallies.of(group.into())?;
-            let parts = [
-                cash.max(I256::ZERO),
-                valid.into(),
-                ended.into(),
-                (-cash).max(I256::ZERO),
-            ];
+            let parts = [cash, valid.into(), ended.into(), debt, suspense, earned];
             tally
                 .sums
                 .iter_mut()
@@ -85,8 +111,50 @@ pub(super) fn list(
     })
 }
 
+/// Whether its debits are limited, as are those of wallets, escrow accounts and money in transit.
+pub(super) fn is_wallet(account: &Account) -> bool {
+    account
+        .flags
+        .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS)
+}
+
+/// No account is marked as one, so its name or its first transfer must tell. A wallet never counts, whatever a customer names it.
+fn is_suspense(report: &Report<'_, '_>, account: &Account) -> Result<bool, Error> {
+    let reader = report.views.reader;
+    let code = match account.code {
+        TRANSIT_CODE => DEPOSIT_CODE,
+        _ if is_wallet(account) || account.credits_posted == 0 => return Ok(false),
+        _ => SUSPENSE_CODE,
+    };
+    let name = reader.name_at(account.id, report.cursor.began.time)?;
+    Ok(name.split(':').any(|part| part == "suspense")
+        || reader
+            .first_transfer_of(account.id)?
+            .is_some_and(|first| first.code == code && first.credit_account_id == account.id))
+}
+
+/// The part of an escrow account's balance that was due to the stream's payee.
+fn earned_by_stream(
+    report: &Report<'_, '_>,
+    account: &Account,
+    period: Period,
+    position: &Position,
+) -> Result<I256, Error> {
+    if account.code != STREAM_CODE || position.balance <= 0 {
+        return Ok(I256::ZERO);
+    }
+    let time = period.end - 1;
+    // A change writes its stream up to two ticks after its transfers.
+    let written_by = time
+        .min(report.cursor.began.time)
+        .max(position.changed_at + 2);
+    let reader = report.views.reader;
+    let stream = reader.stream_at(account.id, written_by, time)?;
+    Ok(I256::from(stream.map_or(0, |stream| stream.due())).min(position.balance))
+}
+
 /// The account's credit after its change `last`; `None` if a replay continues on the next page.
-fn credit(
+pub(super) fn credit(
     report: &mut Report<'_, '_>,
     account: &Account,
     last: &BalanceRow,
@@ -135,7 +203,7 @@ fn credit(
 fn flush(report: &mut Report<'_, '_>, rows: &mut Vec<v1::LiabilityRow>) -> Result<(), Failure> {
     for (key, tally) in report.cursor.tallies.take() {
         let (currency, scale) = report.unit(key.group.ledger)?;
-        let [cash, credit, expired, debt] = tally.sums.map(|sum| sum.get());
+        let [cash, credit, expired, debt, suspense, earned] = tally.sums.map(|sum| sum.get());
         rows.push(v1::LiabilityRow {
             ledger: key.group.ledger,
             currency,
@@ -146,7 +214,9 @@ fn flush(report: &mut Report<'_, '_>, rows: &mut Vec<v1::LiabilityRow>) -> Resul
             credit: text(credit, scale),
             expired_credit: text(expired, scale),
             debt: text(debt, scale),
-            balance: text(cash + credit + expired - debt, scale),
+            balance: text(cash + credit + expired + suspense + earned - debt, scale),
+            suspense: text(suspense, scale),
+            earned_by_streams: text(earned, scale),
         });
     }
     report.row_count = rows.len();

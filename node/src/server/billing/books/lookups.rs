@@ -234,6 +234,8 @@ fn applied(
         client: shown(details.principal),
         description: details.notes.description.to_owned(),
         metadata: metadata.collect(),
+        quantities: super::super::usage::quantities(&details.usage),
+        used_at: details.usage.used_at,
         legs: legs
             .iter()
             .map(|leg| views.transfer(&leg.transfer, Some(leg.sequence)))

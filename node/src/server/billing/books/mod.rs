@@ -17,6 +17,7 @@ mod periods;
 mod report;
 mod selection;
 mod usage;
+mod usage_sources;
 
 use std::time::Instant;
 

@@ -7,8 +7,9 @@ use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::v1;
 
 use super::super::originals::{Original, is_streamed};
+use super::super::wallets::details::WalletDetails;
 use super::super::wallets::view::fixed;
-use super::super::{Failure, Views, payments};
+use super::super::{Failure, Views, payments, usage};
 use super::lookups;
 use crate::server::access::visible_transfer;
 use crate::storage::Error;
@@ -156,6 +157,8 @@ fn view(views: &mut Views<'_>, root: Original) -> Result<v1::PaymentView, Error>
     views.call.access.charge(timeline.len());
 
     let notes = farthing_ledger::billing::Notes::from_bytes(&described).unwrap_or_default();
+    let charged = charges.first().map(Original::details).unwrap_or_default();
+    let labelled = charges.first().map_or(first, |charge| charge.row.transfer);
     let opening = timeline.first().cloned().unwrap_or_default();
     Ok(v1::PaymentView {
         id: format_id(first.id.0),
@@ -179,6 +182,9 @@ fn view(views: &mut Views<'_>, root: Original) -> Result<v1::PaymentView, Error>
         shares,
         timeline,
         decline: None,
+        quantities: usage::quantities(&charged.usage),
+        used_at: charged.usage.used_at,
+        spenders: WalletDetails::of(views, &labelled, None)?.spenders,
     })
 }
 
@@ -279,6 +285,9 @@ fn declined(decline: v1::DeclineView) -> v1::PaymentView {
             client: decline.client.clone(),
             description: decline.description.clone(),
         }],
+        quantities: Default::default(),
+        used_at: 0,
+        spenders: Vec::from_iter((!decline.spender.is_empty()).then(|| decline.spender.clone())),
         decline: Some(decline),
     }
 }

@@ -29,7 +29,7 @@ pub(super) fn list(
         let is_complete = report.each_account(|report, account, group| {
             if let Some([opening, closing]) = report.ends(account, period)? {
                 let tally = report.cursor.tallies.of(group.into())?;
-                let [before, debits, credits, _] = &mut tally.sums;
+                let [before, debits, credits, ..] = &mut tally.sums;
                 before.add(balance(&opening));
                 debits.add(I256::from(closing.debits_posted) - I256::from(opening.debits_posted));
                 credits
@@ -61,7 +61,7 @@ fn flush(
 ) -> Result<(), Failure> {
     for (key, tally) in report.cursor.tallies.take() {
         let (currency, scale) = report.unit(key.group.ledger)?;
-        let [opening, debits, credits, _] = tally.sums.map(|sum| sum.get());
+        let [opening, debits, credits, ..] = tally.sums.map(|sum| sum.get());
         rows.push(v1::PeriodRow {
             period: report.calendar.name(period.start),
             start: period.start,

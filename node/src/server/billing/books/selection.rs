@@ -1,7 +1,7 @@
 //! Which accounts a report covers, and their groups.
 
+use farthing_ledger::Account;
 use farthing_ledger::billing::{METADATA_KEY_BYTES_MAX, STREAM_CODE};
-use farthing_ledger::{Account, AccountFlags};
 use farthing_proto::access::{Verb, has_prefix};
 use farthing_proto::convert::id::format_id;
 use farthing_proto::v1::{self, Grouping};
@@ -16,8 +16,6 @@ use crate::storage::query::Scope;
 pub(super) struct Selection {
     request: v1::ReportAccounts,
     pub(super) account: Option<Account>,
-    /// It covers only accounts whose debits are limited.
-    pub(super) only_wallets: bool,
     /// The accounts to visit, in order.
     pub(super) order: Scope,
     /// Binds a page token to that order.
@@ -49,7 +47,6 @@ impl Selection {
         Ok(Self {
             request,
             account,
-            only_wallets: false,
             order,
             order_mark,
         })
@@ -74,10 +71,6 @@ impl Selection {
         [0, account.ledger].contains(&self.request.ledger)
             && [0, account.code.into()].contains(&self.request.code)
             && self.account.is_none_or(|only| only.id == account.id)
-            && (!self.only_wallets
-                || account
-                    .flags
-                    .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS))
             && account.timestamp <= began.account_time
             && call
                 .rights

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use ethnum::I256;
+use farthing_ledger::billing::wallet::DrawKind;
 use farthing_ledger::billing::{METADATA_KEY_BYTES_MAX, TransactionDetails};
 use farthing_ledger::{AccountId, Record, Transfer, TransferId, TransferRow};
 use farthing_proto::convert::id::format_optional_id;
@@ -16,6 +17,7 @@ use super::calendar::Calendar;
 use super::cursor::{Group, Key};
 use super::report::{Period, Report, balance};
 use super::selection::Selection;
+use super::usage_sources::{Sources, before_first_transfer};
 use crate::server::queries::token::Kind;
 use crate::storage::Error;
 use crate::storage::query::{Mark, Paging};
@@ -54,7 +56,12 @@ pub(super) fn list(
         );
         return Err(invalid("metadata_keys", why));
     }
-    let range = Calendar::of(&request.range.clone().unwrap_or_default())?;
+    let mut range = Calendar::of(&request.range.clone().unwrap_or_default())?;
+    if let (calendar, start @ None, _) = &mut range
+        && !request.by_booking_time
+    {
+        *start = before_first_transfer(views)?.map(|time| calendar.around(time).start);
+    }
     let selection = Selection::new(views, request.accounts.clone().unwrap_or_default())?;
     let mut report = Report::open(views, &selection, (Kind::ListUsage, &request, page), range)?;
     let [start, end] = report.cursor.range;
@@ -80,9 +87,10 @@ pub(super) fn list(
     if selection.is_by_account() && !request.by_transaction {
         report.each_period(|report, period| {
             passed = period.opening;
+            let sources = Sources::of(report, period, request.by_booking_time)?;
             report.each_account(|report, account, group| {
                 usage.groups.insert(account.id, Some(group));
-                usage.scan(report, period, Some(&[account.id]), Some(account.id))
+                usage.scan(report, &sources, Some(&[account.id]), Some(account.id))
             })
         })?;
     } else {
@@ -91,7 +99,8 @@ pub(super) fn list(
             .reader
             .listable_accounts(&selection.scopes(report.views.call))?;
         report.each_period(|report, period| {
-            let is_complete = usage.scan(report, period, listed.as_deref(), None)?;
+            let sources = Sources::of(report, period, request.by_booking_time)?;
+            let is_complete = usage.scan(report, &sources, listed.as_deref(), None)?;
             passed = report
                 .cursor
                 .scan
@@ -114,11 +123,11 @@ impl Usage<'_> {
     fn scan(
         &mut self,
         report: &mut Report<'_, '_>,
-        period: Period,
+        sources: &Sources,
         listed: Option<&[AccountId]>,
         only: Option<AccountId>,
     ) -> Result<bool, Failure> {
-        let reader = report.views.reader;
+        let (reader, period) = (report.views.reader, sources.period);
         loop {
             let after = report.cursor.scan.sequence.map(|sequence| Mark {
                 sequence,
@@ -129,8 +138,9 @@ impl Usage<'_> {
                 limit: BATCH,
                 ..report.paging
             };
-            let page =
-                reader.posted_transfers(listed, period.opening + 1..=period.closing, &paging)?;
+            let Some(page) = sources.page(reader, report.cursor.scan.part, listed, &paging)? else {
+                return self.flush(report, period).map(|()| true);
+            };
             let (mut rows, mut sides) = (Vec::new(), Vec::new());
             for row in page.rows {
                 let [debit, credit] = [
@@ -159,10 +169,11 @@ impl Usage<'_> {
                     return Ok(false);
                 }
             }
-            let Some(next) = page.next else {
-                return self.flush(report, period).map(|()| true);
-            };
-            report.cursor.scan.sequence = Some(next.sequence);
+            report.cursor.scan.sequence = page.next.map(|next| next.sequence);
+            if page.next.is_none() {
+                report.cursor.scan.part += 1;
+                continue;
+            }
             if report.is_full() {
                 return Ok(false);
             }
@@ -195,7 +206,9 @@ impl Usage<'_> {
         &mut self,
         report: &mut Report<'_, '_>,
         period: Period,
-        TransferRow { transfer, .. }: &TransferRow,
+        TransferRow {
+            transfer, sequence, ..
+        }: &TransferRow,
         [debit, credit]: [Option<Group>; 2],
         transaction: Option<(Record, usize)>,
     ) -> Result<(), Failure> {
@@ -204,6 +217,15 @@ impl Usage<'_> {
             .map_or(transfer.timestamp, |(record, _)| record.timestamp);
         let (record, leg) = transaction.unwrap_or_default();
         let details = TransactionDetails::from_bytes(&record.value).unwrap_or_default();
+        let is_booked_within = *sequence <= period.closing;
+        let is_within = match details.usage.used_at {
+            used_at if used_at == 0 || self.request.by_booking_time => is_booked_within,
+            used_at => (period.start..period.end).contains(&used_at),
+        };
+        report.cursor.is_shifted |= is_within != is_booked_within;
+        if !is_within {
+            return Ok(());
+        }
         let id = transfer.id.0 - leg as u128;
         if self.request.by_transaction && report.cursor.scan.transaction.0 != id {
             self.flush(report, period)?;
@@ -215,6 +237,13 @@ impl Usage<'_> {
             None => [DEBITS, CREDITS],
             Some(_) => [REFUNDED_CREDITS, REFUNDED_DEBITS],
         };
+        let draw = report.views.draw(transfer)?;
+        let paid_by_credit = match draw.kind {
+            DrawKind::Spent => I256::from(draw.credit()),
+            DrawKind::Restored | DrawKind::Unspent => -I256::from(draw.credit()),
+            _ => I256::ZERO,
+        };
+        let is_one_row = debit == credit;
         for (group, sum) in [debit, credit].into_iter().zip(sums) {
             let Some(group) = group else { continue };
             let tally = report.cursor.tallies.of(Key {
@@ -222,10 +251,28 @@ impl Usage<'_> {
                 ..key.clone()
             })?;
             tally.sums[sum].add(transfer.amount);
+            if !is_one_row || sum == sums[0] {
+                tally.credit.add(paid_by_credit);
+            }
             if refund_of.is_none() && std::mem::replace(&mut tally.counted, timestamp) != timestamp
             {
                 tally.count = tally.count.saturating_add(1);
             }
+            if std::mem::replace(&mut tally.quantified, timestamp) == timestamp {
+                continue;
+            }
+            let (sign, mut bytes) = (if refund_of.is_some() { -1 } else { 1 }, 0);
+            for (name, value) in &details.usage.quantities {
+                let sum = tally
+                    .quantities
+                    .entry((*name).to_owned())
+                    .or_insert_with(|| {
+                        bytes += name.len() + 8;
+                        Default::default()
+                    });
+                sum.add(sign * i128::from(*value));
+            }
+            report.cursor.tallies.note_quantities(bytes)?;
         }
         Ok(())
     }
@@ -257,9 +304,10 @@ impl Usage<'_> {
                 .find(|(key, _)| key == wanted)
                 .map(|(_, value)| (*value).to_owned())
         };
-        let spender = match self.request.by_spender {
-            true => WalletDetails::of(views, transfer, refund_of)?.spender,
-            false => None,
+        let prefix = &self.request.spender_prefix;
+        let spender = match self.request.by_spender || !prefix.is_empty() {
+            true => WalletDetails::of(views, transfer, refund_of)?.spender(prefix),
+            false => String::new(),
         };
         let labelled = original.as_ref().map_or(transfer, |row| &row.transfer);
         let label = match views.labels.transfer(labelled)? {
@@ -269,7 +317,7 @@ impl Usage<'_> {
         Ok(Key {
             group: Group::default(),
             label: label.to_owned(),
-            spender: spender.unwrap_or_default(),
+            spender,
             metadata: self.request.metadata_keys.iter().map(value).collect(),
         })
     }
@@ -292,6 +340,7 @@ impl Usage<'_> {
             report.cursor.net.add(credits - debits);
             let balance = self
                 .opening
+                .filter(|_| !report.cursor.is_shifted)
                 .map(|opening| text(opening + report.cursor.net.get(), scale));
             let pairs = self.request.metadata_keys.iter().zip(key.metadata);
             self.rows.push(v1::UsageRow {
@@ -317,6 +366,12 @@ impl Usage<'_> {
                 refunded_credits: text(sums[REFUNDED_CREDITS], scale),
                 net: text(credits - debits, scale),
                 balance: balance.unwrap_or_default(),
+                quantities: tally
+                    .quantities
+                    .into_iter()
+                    .map(|(name, sum)| (name, text(sum.get(), 0)))
+                    .collect(),
+                paid_by_credit: text(tally.credit.get(), scale),
             });
         }
         report.row_count = self.rows.len();

@@ -134,9 +134,9 @@ pub(super) async fn change(
         fingerprint,
         key,
         declined: plan.declined.map(|status| (0, status)),
-        spender: "",
         legs: plan.legs,
         notes,
+        ..Transaction::default()
     })];
     let committed = call.commit(
         &command,

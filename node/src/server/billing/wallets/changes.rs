@@ -4,7 +4,8 @@ mod grants;
 
 use farthing_ledger::Account;
 use farthing_ledger::billing::wallet::{
-    Alert, LimitChange, Period, SERVICE_CODES_FROM, Schedule, UpdateWallet, WalletSetting,
+    Alert, LimitChange, LimitEdit, Percents, Period, SERVICE_CODES_FROM, Schedule, UpdateWallet,
+    WalletSetting,
 };
 use farthing_ledger::billing::{BillingStatus, Command, Leg, Notes, Row, Transaction};
 use farthing_proto::v1::{self, wallet_change::Action};
@@ -18,7 +19,7 @@ use super::super::lifecycle::response;
 use super::super::results::{self, KEY_CONFLICT, Parts, status, status_name};
 use super::super::transactions::repeat_or;
 use super::super::{Call, Failure, Views};
-use super::terms::{is_limited_spender, spender};
+use super::terms::{bound_spender, is_limited_spender};
 
 const UTC_OFFSET_MINUTES_MAX: u32 = 14 * 60;
 
@@ -176,7 +177,7 @@ impl Draft {
             .as_deref()
             .map(|amount| input::amount("amount", amount, self.scale))
             .transpose()?;
-        let spender = spender("spender", &sent.spender)?;
+        let spender = bound_spender("spender", &sent.spender)?;
         let change = LimitChange {
             period,
             amount,
@@ -191,13 +192,33 @@ impl Draft {
             .number(schedule.is_some())
             .number(sent.anchor)
             .number(offset.cast_unsigned());
+        let edit = self.limit_edit(sent)?;
         let call = views.call;
         if let Some(wallet) = self.wallet
             && is_limited_spender(views, wallet.id)?
         {
             return Err(call.access.deny("a client with a spending limit on an account cannot change that account's limits").into());
         }
-        Ok(WalletSetting::Limit(spender, change))
+        Ok(WalletSetting::Limit(spender, change, edit))
+    }
+
+    fn limit_edit(&mut self, sent: &v1::SpendingLimitChange) -> Result<LimitEdit, Failure> {
+        let mut edit = LimitEdit::default();
+        if let Some(spent) = &sent.spent {
+            edit.spent = Some(input::amount("spent", spent, self.scale)?);
+            self.content.text(Some("spent")).amount(Some(spent));
+        }
+        if let Some(thresholds) = &sent.thresholds {
+            let percents = Percents::new(&thresholds.percents).ok_or_else(|| {
+                invalid("thresholds", "expected up to 8 percentages from 1 to 100")
+            })?;
+            edit.thresholds = Some(percents);
+            self.content.text(Some("thresholds"));
+            for percent in percents.each() {
+                self.content.number(percent);
+            }
+        }
+        Ok(edit)
     }
 
     fn alert(

@@ -12,7 +12,7 @@ use crate::storage::{Error, unless_archived};
 #[derive(Default)]
 pub(in crate::server::billing) struct WalletDetails {
     pub(in crate::server::billing) draw: Draw,
-    pub(in crate::server::billing) spender: Option<String>,
+    pub(in crate::server::billing) spenders: Vec<String>,
     shows_grants: bool,
 }
 
@@ -26,12 +26,15 @@ impl WalletDetails {
             return Ok(Self::default());
         }
         let draw = views.draw(transfer)?;
-        let mut spender = None;
+        let mut spenders = Vec::new();
         if let Some(original) = refund_of
             && let Some(charge) =
                 unless_archived(views.reader.applied_transfer(original))?.flatten()
         {
-            spender = Self::of(views, &charge, None)?.spender;
+            spenders = Self::of(views, &charge, None)?.spenders;
+        }
+        if spenders.is_empty() {
+            spenders = own_spenders(views, transfer, &draw)?;
         }
         let wallet = match draw.kind {
             DrawKind::Granted | DrawKind::Restored | DrawKind::Unspent => {
@@ -40,10 +43,16 @@ impl WalletDetails {
             _ => transfer.debit_account_id,
         };
         Ok(Self {
-            spender: spender.or(own_spender(views, transfer, &draw)?),
+            spenders,
             shows_grants: !draw.parts.is_empty() && views.sees(transfer.ledger, wallet),
             draw,
         })
+    }
+
+    /// The first of its labels that starts with `prefix`, or empty.
+    pub(in crate::server::billing) fn spender(&self, prefix: &str) -> String {
+        let found = self.spenders.iter().find(|label| label.starts_with(prefix));
+        found.cloned().unwrap_or_default()
     }
 
     pub(in crate::server::billing) fn grants(&self) -> &[Part] {
@@ -78,18 +87,16 @@ impl WalletDetails {
     }
 }
 
-fn own_spender(
-    views: &Views<'_>,
-    transfer: &Transfer,
-    draw: &Draw,
-) -> Result<Option<String>, Error> {
-    let mut label = draw.spenders.first().cloned();
+fn own_spenders(views: &Views<'_>, transfer: &Transfer, draw: &Draw) -> Result<Vec<String>, Error> {
+    let mut labels = draw.spenders.clone();
     // A void has no row, and neither has a capture from an account that is no wallet.
     if *draw == Draw::default() && transfer.pending_id != TransferId::ZERO {
-        label = views
+        labels = views
             .reader
             .draw(transfer.pending_id)?
-            .and_then(|hold| hold.spenders.into_iter().next());
+            .unwrap_or_default()
+            .spenders;
     }
-    Ok(label.filter(|_| views.sees(transfer.ledger, transfer.debit_account_id)))
+    labels.retain(|_| views.sees(transfer.ledger, transfer.debit_account_id));
+    Ok(labels)
 }

@@ -1,7 +1,7 @@
 //! Checks the wallet fields of a request.
 
 use farthing_ledger::AccountId;
-use farthing_ledger::billing::wallet::{SERVICE_CODES_FROM, is_spender, spender_of};
+use farthing_ledger::billing::wallet::{SERVICE_CODES_FROM, is_client, is_spender, spender_of};
 use farthing_proto::v1::{self, share::Size};
 
 use super::super::hashes::Fingerprint;
@@ -16,8 +16,16 @@ pub(in crate::server::billing) fn spender<'a>(
         true => Ok(label),
         false => Err(invalid(
             field,
-            "a spender has up to 47 ASCII letters, digits and characters of \":_-.@+\"",
+            "a label has up to 100 ASCII letters, digits and characters of \":_-.@+\"",
         )),
+    }
+}
+
+/// What a limit binds: a label, a client, or the account if it is empty.
+pub(super) fn bound_spender<'a>(field: &str, text: &'a str) -> Result<&'a str, Failure> {
+    match is_client(text) {
+        true => Ok(text),
+        false => spender(field, text),
     }
 }
 
@@ -77,15 +85,13 @@ pub(in crate::server::billing) fn is_limited_spender(
     views: &Views<'_>,
     account: AccountId,
 ) -> Result<bool, Failure> {
-    let Some(own) = spender_of(&views.call.principal).filter(|_| !views.call.rights.everything)
-    else {
+    let (call, reader) = (views.call, views.reader);
+    if call.rights.everything || !is_client(&call.principal) {
         return Ok(false);
-    };
-    Ok(views
-        .reader
-        .spenders(account, own, 1)?
-        .iter()
-        .any(|(label, row)| label == own && !row.limits.is_empty()))
+    }
+    let by_name = spender_of(&call.principal).map(|name| reader.spender(account, name));
+    Ok(by_name.transpose()?.is_some_and(|row| row.binds_client())
+        || !reader.spender(account, &call.principal)?.limits.is_empty())
 }
 
 /// An optional suspense or remainder account. A wrong one is refused now, long before money depends on it.

@@ -7,7 +7,7 @@ use farthing_proto::convert::id::format_id;
 use farthing_proto::v1;
 
 use super::super::{Failure, Views};
-use super::terms::spender;
+use super::terms::bound_spender;
 use crate::storage::Error;
 
 const PAGE_SPENDERS: usize = 200;
@@ -37,6 +37,13 @@ fn limit(spender: &str, limit: &Limit, scale: u8) -> v1::SpendingLimit {
         spent: fixed(limit.spent, scale),
         remaining: fixed(limit.remaining(), scale),
         resets_at: or_zero(limit.resets_at),
+        thresholds: limit
+            .thresholds
+            .unwrap_or_default()
+            .percents
+            .each()
+            .map(u32::from)
+            .collect(),
     }
 }
 
@@ -49,7 +56,10 @@ pub(in crate::server::billing) fn exceeded(
 ) -> Result<Option<v1::SpendingLimit>, Error> {
     let scale = views.scale(ledger)?;
     let is_visible = |exceeded: &&Exceeded| {
-        views.sees(ledger, account) || spender_of(&views.call.principal) == Some(&exceeded.spender)
+        let principal = &views.call.principal;
+        views.sees(ledger, account)
+            || (!principal.is_empty() && *principal == exceeded.spender)
+            || spender_of(principal) == Some(&exceeded.spender)
     };
     Ok(exceeded
         .filter(is_visible)
@@ -63,6 +73,7 @@ fn grant(views: &Views<'_>, grant: &Grant, scale: u8) -> Result<v1::CreditGrant,
         remaining: fixed(grant.remaining, scale),
         held: fixed(grant.held, scale),
         expires_at: or_zero(grant.expires_at),
+        starts_at: grant.starts_at,
         priority: grant.priority.into(),
         payee_id: grant
             .payee
@@ -94,7 +105,7 @@ pub(super) fn get(
     views.call.access.pay(1)?;
     let (reader, from) = (
         views.reader,
-        spender("from_spender", &request.from_spender)?,
+        bound_spender("from_spender", &request.from_spender)?,
     );
     let applied_index = reader.applied_index();
     let Some(account) = views.find_visible("account", &request.account)? else {

@@ -118,6 +118,8 @@ impl Decoder<'_, '_> {
             principal: shown(details.principal),
             description: details.notes.description,
             metadata: Metadata(details.notes.metadata),
+            quantities: details.usage.quantities.into_iter().collect(),
+            used_at: (details.usage.used_at != 0).then_some(Time(details.usage.used_at)),
             linked,
         };
         (kind, Object::Transaction(transaction))
@@ -232,7 +234,8 @@ impl Decoder<'_, '_> {
             credit_account_label: label_of(credit_account_id)?,
             label: non_empty(label.to_owned()),
             grants: grants.collect(),
-            spender: wallet.spender,
+            spender: wallet.spenders.first().cloned(),
+            spenders: wallet.spenders,
             credit_amount: unless_zero(draw.credit()),
             shortfall: draw.shortfall.and_then(unless_zero),
             debt: draw.debt.and_then(unless_zero),

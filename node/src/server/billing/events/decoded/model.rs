@@ -1,5 +1,7 @@
 //! The JSON form of decoded events. `proto/decoded-event.schema.json` describes each field.
 
+use std::collections::BTreeMap;
+
 use farthing_proto::convert::id::format_id;
 use farthing_proto::decoded::Kind;
 use serde::Serialize;
@@ -78,6 +80,10 @@ pub(super) struct Transaction<'a> {
     pub(super) principal: Option<&'a str>,
     pub(super) description: &'a str,
     pub(super) metadata: Metadata<'a>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) quantities: BTreeMap<&'a str, u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) used_at: Option<Time>,
     pub(super) linked: bool,
 }
 
@@ -124,6 +130,8 @@ pub(super) struct Leg {
     pub(super) grants: Vec<GrantPart>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) spender: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) spenders: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) label: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -29,6 +29,8 @@ enum Detail {
         expires_at: Option<Time>,
         #[serde(skip_serializing_if = "Option::is_none")]
         remainder_to_id: Option<Id>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        starts_at: Option<Time>,
     },
     Limit {
         spender: Option<String>,
@@ -36,6 +38,10 @@ enum Detail {
         amount: Decimal,
         remaining: Decimal,
         resets_at: Option<Time>,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        thresholds: Vec<u8>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        percent: Option<u8>,
     },
     Alert {
         below: Decimal,
@@ -62,7 +68,7 @@ impl Decoder<'_, '_> {
         let scale = self.views.scale(ledger)?;
         let amount = |units| Decimal::new(units, scale);
         let time = |time| (time != NEVER).then_some(Time(time));
-        let grant = |part: Part| {
+        let grant = |part: Part, starts_at: u64| {
             self.views
                 .reader
                 .remainder_account(part.grant)
@@ -71,14 +77,22 @@ impl Decoder<'_, '_> {
                     amount: amount(part.amount),
                     expires_at: time(part.expires_at),
                     remainder_to_id: remainder.map(|id| Id(id.0)),
+                    starts_at: (starts_at != 0).then_some(Time(starts_at)),
                 })
         };
-        let limit = |spender, limit: Limit| Detail::Limit {
+        let limit = |spender, limit: Limit, percent| Detail::Limit {
             spender: non_empty(spender),
             period: limit.period.name(),
             amount: amount(limit.amount),
             remaining: amount(limit.remaining()),
             resets_at: time(limit.resets_at),
+            thresholds: limit
+                .thresholds
+                .unwrap_or_default()
+                .percents
+                .each()
+                .collect(),
+            percent,
         };
         let ignore_holds = matches!(notice, Notice::PostedAlertSet(_));
         let alert = |alert: Alert, funds| Detail::Alert {
@@ -88,11 +102,20 @@ impl Decoder<'_, '_> {
             ignore_holds,
         };
         let (kind, detail) = match notice {
-            Notice::Granted(new) => (Kind::CreditGranted, grant(new.part(new.amount))?),
-            Notice::Expired(part) => (Kind::CreditExpired, grant(part)?),
-            Notice::Revoked(part) => (Kind::CreditRevoked, grant(part)?),
-            Notice::LimitSet(spender, set) => (Kind::LimitSet, limit(spender, set)),
-            Notice::LimitRemoved(spender, removed) => (Kind::LimitRemoved, limit(spender, removed)),
+            Notice::Granted(new) => (
+                Kind::CreditGranted,
+                grant(new.part(new.amount), new.starts_at)?,
+            ),
+            Notice::Expired(part) => (Kind::CreditExpired, grant(part, 0)?),
+            Notice::Revoked(part) => (Kind::CreditRevoked, grant(part, 0)?),
+            Notice::LimitSet(spender, set) => (Kind::LimitSet, limit(spender, set, None)),
+            Notice::LimitRemoved(spender, removed) => {
+                (Kind::LimitRemoved, limit(spender, removed, None))
+            }
+            Notice::ThresholdReached(spender, reached, percent) => (
+                Kind::LimitThresholdReached,
+                limit(spender, reached, Some(percent)),
+            ),
             Notice::AlertSet(set) | Notice::PostedAlertSet(set) => {
                 (Kind::WalletAlertSet, alert(set, None))
             }

@@ -104,6 +104,10 @@ impl Draft {
             (Some(time), None) => (input::timestamp("expires_at", time)?, false),
             (None, None) => (u64::MAX, false),
         };
+        let starts_at = input::timestamp("starts_at", sent.starts_at)?;
+        if starts_at != 0 && !is_relative && expiry <= starts_at {
+            return Err(invalid("starts_at", "must be before expires_at"));
+        }
         self.content
             .text(Some("grant"))
             .reference(from_account)
@@ -120,6 +124,9 @@ impl Draft {
         }
         for payee in &sent.payees {
             self.content.text(Some("payee")).reference(payee);
+        }
+        if starts_at != 0 {
+            self.content.text(Some("starts at")).number(starts_at);
         }
         let mut diverts_to = None;
         if let Some(source) = source
@@ -195,6 +202,7 @@ impl Draft {
             payees,
             remainder,
             suspense: diverts_to,
+            starts_at,
         };
         Ok(Ok(Leg {
             route,
