@@ -14,8 +14,6 @@ INSTALLED = [it for it in LANGUAGES if it != "rust" or os.environ.get("FARTHING_
 
 
 def example(language: str) -> str:
-    if language == "rust":
-        return (ROOT / "client/examples/billing.rs").read_text(encoding="utf-8")
     guide = (ROOT / f"docs/coding/{language}.md").read_text(encoding="utf-8")
     return re.findall(rf"^```(?:{language}|ts)\n(.*?)^```", guide, re.MULTILINE | re.DOTALL)[0]
 
