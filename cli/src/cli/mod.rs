@@ -42,6 +42,7 @@ mod leg;
 mod listing;
 mod man;
 mod member;
+mod metered;
 pub mod metrics;
 mod new_id;
 mod notes;
@@ -105,6 +106,7 @@ struct Cli {
 }
 
 #[derive(Debug, Subcommand)]
+#[allow(clippy::large_enum_variant)] // A process parses one.
 enum Subcommands {
     #[command(flatten)]
     Everyday(Everyday),
@@ -197,7 +199,7 @@ enum Everyday {
     /// Grant, list and revoke credit, which a wallet spends before its cash.
     #[command(subcommand)]
     Credit(wallet::CreditCommand),
-    /// Set, list and remove spending limits.
+    /// Set, list, reset and remove spending limits.
     #[command(subcommand)]
     Limit(wallet::LimitCommand),
     /// Report balances, liabilities and usage, and write the journal for a general ledger.
