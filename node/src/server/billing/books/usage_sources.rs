@@ -91,7 +91,7 @@ fn late_days(
     Ok(days)
 }
 
-/// ns. A time at or before all usage that precedes the first transfer, if there is any. Archived history is not searched.
+/// ns. A time at or before all usage that precedes the first transfer. `None` if there is no transfer, or the first is archived.
 pub(super) fn before_first_transfer(views: &Views<'_>) -> Result<Option<u64>, Error> {
     let reader = views.reader;
     let Some(first) = reader
@@ -102,5 +102,8 @@ pub(super) fn before_first_transfer(views: &Views<'_>) -> Result<Option<u64>, Er
     };
     let times = first.saturating_sub(USAGE_AGE_MAX_NS)..=first;
     let days = late_days(views, times, 1..=reader.applied().clock.sequence)?;
-    Ok(days.first().map(|day| day * DAY_NS))
+    // Usage that is only slightly late is not in the index.
+    let unindexed = first.saturating_sub(LATE_AFTER_NS);
+    let indexed = days.first().map_or(unindexed, |day| day * DAY_NS);
+    Ok(Some(indexed.min(unindexed)))
 }
