@@ -4,7 +4,7 @@ SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-s3 python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
+.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-s3 test-litellm python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
 
 # Where the local cluster lives, how many nodes a new one has (three if nobody says), and what `make up` imports.
 DIR ?= farthing-data
@@ -13,7 +13,9 @@ SAMPLE := cluster/sample/payments.csv
 FARTHING_PAYMENTS ?= $(SAMPLE)
 # The sample has its own ids and names, so that a real file can be imported beside it.
 SAMPLE_ARGS := --namespace sample --named-accounts --debit-prefix sample:customers: --credit-prefix sample:terminals:
-IMPORT_ARGS ?= $(if $(filter $(SAMPLE),$(FARTHING_PAYMENTS)),$(SAMPLE_ARGS))
+# A ledger's scale is permanent, so a new cluster gets that of the guides, and an existing one keeps its own.
+SAMPLE_SCALE = $(if $(wildcard $(DIR)/cluster.toml),,--scale 9)
+IMPORT_ARGS ?= $(if $(filter $(SAMPLE),$(FARTHING_PAYMENTS)),$(SAMPLE_ARGS) $(SAMPLE_SCALE))
 
 # `farthing cluster env` sets these. They override --dir, and would send the tests' commands to the user's cluster.
 unexport FARTHING_ENDPOINTS FARTHING_IDENTITY
@@ -84,7 +86,7 @@ test-full: export FARTHING_SDK_PAYMENTS := 100000
 test-full: export FARTHING_SDK_INSTALL_RUST := 1
 test-full: export FARTHING_SDK_OLDEST := 1
 test-full: export FARTHING_EXAMPLE_CALLS := 100000
-test-full: test compat mixed otlp ## also run the long suites and those that need another build
+test-full: test compat mixed otlp test-litellm ## also run the long suites and those that need another build
 
 test-fresh: ## run `make up` and `make test` in a minimal Debian root (needs root)
 	.ci/fresh
@@ -94,6 +96,14 @@ test-systemd: dev $(PYTHON_ENV)/installed ## deploy, reboot, upgrade and restore
 
 test-s3: dev $(PYTHON_ENV)/installed ## damage backups and interrupt archiving in a real S3 server (SeaweedFS, from conda-forge)
 	deploy/test-s3 env $(PYTEST) deploy/test_backup_damage.py deploy/test_archive_faults.py
+
+# LiteLLM pins many packages, so it has an environment of its own.
+LITELLM_ENV := $(abspath $(TARGET))/litellm
+test-litellm: dev $(PYTHON_ENV)/installed ## bill a real LiteLLM proxy, in a network namespace that has only loopback
+	$(PYTHON) -m venv "$(LITELLM_ENV)"
+	"$(LITELLM_ENV)/bin/pip" install --quiet --disable-pip-version-check --no-compile -e ./client/python -r .ci/requirements-litellm.txt
+	unshare --map-root-user --net sh -c 'ip link set lo up && exec env "$$@"' - \
+	  FARTHING_LITELLM_BIN="$(LITELLM_ENV)/bin/litellm" $(PYTEST) docs/example/tests/real_litellm.py
 
 test-deps: deps sdk-tools
 
@@ -114,7 +124,7 @@ test-sim: deps ## test the simulator with a few seeds and planted bugs; part of 
 ifneq ($(shell cat "$(PYTHON_ENV)/installed" 2>/dev/null),$(CURDIR))
 .PHONY: $(PYTHON_ENV)/installed
 endif
-$(PYTHON_ENV)/installed: .ci/requirements.txt docs/example/requirements.txt client/python/pyproject.toml services/risk/training/pyproject.toml | deps
+$(PYTHON_ENV)/installed: .ci/requirements.txt docs/example/requirements.txt docs/example/marketplace/requirements.txt client/python/pyproject.toml services/risk/training/pyproject.toml | deps
 	$(PYTHON) -m venv "$(PYTHON_ENV)"
 	"$(PYTHON_ENV)/bin/pip" install --quiet --disable-pip-version-check --no-compile -e "./client/python[test,generate]" -e services/risk/training -r .ci/requirements.txt
 	@echo "$(CURDIR)" >"$@"
