@@ -163,10 +163,11 @@ def test_a_call_is_finished_after_a_crash(sdk: Driver, shop: Shop, witness: Driv
 
     cost = {"cost": "4", "shares": shares(shop), "quantities": TOKENS}
     assert [bool(sdk.ok("settle_call", key=late, **cost).get("replayed")) for _ in range(2)] == [False, True]
-    assert all(sdk.ok("void_call", key=key) for key in (expired, abandoned) * 2)
+    assert all(sdk.ok("void_call", key=key) for key in (late, expired, abandoned) * 2)
     assert shop.funds() == (16, 16)
 
-    assert sdk.error("void_call", key=late) == "declined"
+    meter(shop, paid := shop.key(), charges=[{"cost": "0"}])
+    assert sdk.error("void_call", key=paid) == "declined"
     assert_unsettled(sdk.call("settle_call", key=abandoned, **cost), shop, abandoned, "declined")
     assert sdk.error("settle_call", key=shop.key(), **cost) == "unsettled"
     assert shop.funds() == (16, 16)

@@ -268,7 +268,7 @@ class MeterCalls(BillingCalls, PaymentCalls):
         return await self._end(ending, deadline_s)
 
     async def void_call(self, key: str, *, deadline_s: float | None = None) -> None:
-        """Releases the hold of a call, unless it has expired. It is safe to repeat. Raises Declined once settled."""
+        """Releases the hold of a call, unless it has expired. It is safe to repeat. It undoes no settlement."""
         await self._end(_Ending(_key(key)), deadline_s)
 
     async def flush(self) -> None:
