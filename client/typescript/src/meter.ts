@@ -18,7 +18,7 @@ const SHARES_MAX = 16;
 const QUEUE_MAX = 1024;
 
 export interface MeterTerms extends Details {
-  /** Identifies the call, in 1 to 250 bytes. The work runs at most once for a key. */
+  /** Identifies the call, in 1 to 250 bytes that do not end in `:cost` or `:void`. The work runs at most once for it. */
   key: string;
   debitAccount: AccountReference;
   creditAccount: AccountReference;
@@ -105,6 +105,8 @@ const COST = new Set(["key", "cost", "shares", "quantities", "usedAt"]);
 
 function callKey(value: unknown): string {
   const key = text(value, "key");
+  // Its hold would use up the key that ends another call.
+  if (/:(cost|void)$/.test(key)) throw invalid("the key of a metered call must not end in :cost or :void");
   if (key && Buffer.byteLength(key) <= KEY_BYTES_MAX) return key;
   throw invalid(`the key of a metered call must have 1 to ${KEY_BYTES_MAX} bytes`);
 }

@@ -140,11 +140,11 @@ export interface TransactionInput extends Details {
   key: string;
   /** 1 to 64 legs, applied atomically and in order. */
   legs: readonly (Leg<LedgerReference> | LegByKey)[];
-  /** Such as `{ input_tokens: 12 }`. Usage reports sum them, and subtract those of a refund. */
+  /** Such as `{ input_tokens: 12 }`. Usage reports sum them, and subtract those of a refund. They allow at most 32 legs. */
   quantities?: Quantities;
   /** When the usage happened, up to 90 days ago. Usage reports and spending limits follow it. Needs `backdate_usage`. */
   usedAt?: Date | bigint;
-  /** Up to 8 labels whose spending limits all apply, each of up to 100 ASCII letters, digits and `:_-.@+`. */
+  /** Up to 6 labels whose spending limits all apply, each of up to 100 ASCII letters, digits and `:_-.@+`. */
   spenders?: readonly string[];
 }
 
