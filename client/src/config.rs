@@ -1,11 +1,13 @@
 //! What a client is built from.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use farthing_tls::Dialer;
 
 use crate::api_key::ApiKey;
+use crate::billing::{Unsettled, UnsettledHandler};
 use crate::history::Seen;
 use crate::identity::Identity;
 
@@ -34,6 +36,7 @@ pub struct Builder {
     pub(crate) connect_timeout: Duration,
     pub(crate) keepalive_interval: Duration,
     pub(crate) keepalive_timeout: Duration,
+    pub(crate) on_unsettled: Option<UnsettledHandler>,
 }
 
 impl Default for Builder {
@@ -56,6 +59,7 @@ impl Default for Builder {
             connect_timeout: Duration::from_secs(1),
             keepalive_interval: Duration::from_secs(1),
             keepalive_timeout: Duration::from_secs(3),
+            on_unsettled: None,
         }
     }
 }
@@ -114,6 +118,14 @@ impl Builder {
     /// Sends an API key with every call: see [`Client::with_api_key`](crate::Client::with_api_key).
     pub fn api_key(mut self, key: impl Into<String>) -> Self {
         self.api_key = Some(ApiKey::new(&key.into()));
+        self
+    }
+
+    /// Receives each background settlement of a [metered call](crate::billing::MeteredCall) that fails. Store it for
+    /// [`settle_call`](crate::billing::Billing::settle_call). The handler runs on the runtime, so it should return quickly.
+    /// Default: the failure is logged, and [`flush`](crate::billing::Billing::flush) returns it.
+    pub fn on_unsettled(mut self, handler: impl Fn(Unsettled) + Send + Sync + 'static) -> Self {
+        self.on_unsettled = Some(UnsettledHandler(Arc::new(handler)));
         self
     }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 use farthing_proto::error::{FieldError, Reason, Refused};
 
 use crate::amount::AmountError;
+use crate::billing::{PaymentView, Unsettled};
 
 const KEY_CONFLICT: &str = "key_conflict";
 
@@ -154,13 +155,29 @@ pub enum Error {
         /// `funds`, `unusable_credit`, `limit`, `freeze` or `closure`; empty if the decline has no stored cause.
         cause: String,
     },
+
+    /// Another attempt has used the key of a [metered call](crate::billing::Billing::meter). Do not run the work.
+    #[error("call {key:?} was already metered")]
+    AlreadyMetered {
+        /// The call's key.
+        key: String,
+        /// That attempt's payment, whose status is `held`, `paid` or another. `None` if it could not be read.
+        payment: Option<Box<PaymentView>>,
+    },
+
+    /// The settlement of a metered call failed. If [`Error::is_unknown_outcome`], it may have been applied.
+    #[error(transparent)]
+    Unsettled(Box<Unsettled>),
 }
 
 impl Error {
     /// True when the call may have been applied: keep its ids and send them again.
     #[must_use]
     pub fn is_unknown_outcome(&self) -> bool {
-        matches!(self, Error::UnknownOutcome { .. })
+        match self {
+            Error::Unsettled(unsettled) => unsettled.cause.is_unknown_outcome(),
+            _ => matches!(self, Error::UnknownOutcome { .. }),
+        }
     }
 
     /// The status of a declined billing write.
@@ -240,6 +257,8 @@ impl Error {
             Error::Closed => "CLOSED",
             Error::CertificateRequired { .. } => "CERTIFICATE_REQUIRED",
             Error::Declined { .. } => "DECLINED",
+            Error::AlreadyMetered { .. } => "ALREADY_METERED",
+            Error::Unsettled(_) => "UNSETTLED",
         }
     }
 }

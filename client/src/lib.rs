@@ -12,26 +12,24 @@
 //! | Task | Method |
 //! |---|---|
 //! | Open an account or a wallet | [`open_account`](billing::Billing::open_account) |
+//! | Bill a call whose cost is known only afterwards | [`meter`](billing::Billing::meter) |
 //! | Top up, charge, hold, settle or refund | [`transact`](billing::Billing::transact), with [`billing::Leg`]s |
 //! | Read a wallet | [`wallet`](billing::Billing::wallet) |
 //! | Find the result of a key | [`transaction`](billing::Billing::transaction) |
 //!
 //! ```no_run
-//! use farthing_client::billing::{Leg, Money, NewAccount, Transaction};
+//! use farthing_client::billing::{Meter, Money, NewAccount};
 //!
 //! # async fn example(client: farthing_client::Client) -> Result<(), farthing_client::Error> {
 //! let billing = client.billing();
 //! let usd = billing.ledger_of("USD").await?;
 //! billing.open_account(NewAccount::named("users:42", usd).prepaid()).await?;
 //!
-//! // Each key is applied at most once, so any of these calls can be repeated.
-//! let hold = Leg::hold("users:42", "revenue", "0.01".parse::<Money>()?).timeout_s(300);
-//! match billing.transact(Transaction::new("hold/1").leg(hold)).await {
-//!     Err(error) if error.declined() == Some("exceeds_credits") => return Ok(()),
-//!     held => held?,
-//! };
-//! let cost = Leg::settle_by_key("hold/1", "0.0042".parse::<Money>()?);
-//! billing.transact(Transaction::new("settle/1").leg(cost)).await?;
+//! // This holds the estimate, and fails if the wallet cannot cover it or the key was used.
+//! let mut call = billing.meter(Meter::new("call-1", "users:42", "revenue", "0.01".parse::<Money>()?)).await?;
+//! // Run the work here. If it fails or is cancelled, dropping `call` releases the hold.
+//! call.charge("0.0042".parse::<Money>()?, &[("input_tokens", 12)])?;
+//! call.finish().await?;
 //! # Ok(())
 //! # }
 //! ```

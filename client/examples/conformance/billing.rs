@@ -3,13 +3,14 @@
 use farthing_client::billing::{
     AccountView, Billing, BillingEvent, EventBody, Leg, LegKind, ListAccountsRequest,
     ListHoldsRequest, ListTotalsRequest, ListTransfersRequest, OnShortfall, PageRequest,
-    PollDecodedEventsRequest, PollEventsRequest, Share, TransferFilter, TransferView, wire,
+    PollDecodedEventsRequest, PollEventsRequest, Share, Transaction, TransferFilter, TransferView,
+    wire,
 };
 use farthing_client::{Client, Decimal, Error};
 use serde::Serialize;
 use serde_json::{Value, json, to_string};
 
-use crate::request::{Fallible, Item, Request, each, money, text};
+use crate::request::{Fallible, Item, Request, each, money, text, time};
 
 pub(crate) async fn write(billing: &Billing, request: &Request) -> Fallible<Value> {
     match request.op.as_str() {
@@ -59,6 +60,7 @@ pub(crate) async fn read(billing: &Billing, request: &Request) -> Fallible<Value
             let query = ListTransfersRequest {
                 filter,
                 metadata,
+                spender: request.field("spender"),
                 page,
                 ..Default::default()
             };
@@ -138,12 +140,18 @@ fn update(item: &Item) -> wire::AccountUpdate {
 }
 
 fn transaction(item: &Item) -> Fallible<wire::Transaction> {
+    let mut built = Transaction::new(&item.key).spenders(&item.spenders);
+    for (name, count) in &item.quantities {
+        built = built.quantity(name, *count);
+    }
+    if let Some(used_at) = &item.used_at {
+        built = built.used_at(time(used_at)?);
+    }
     Ok(wire::Transaction {
-        key: item.key.clone(),
         legs: each(&item.legs, leg)?,
         description: item.description.clone(),
         metadata: item.metadata.clone(),
-        ..Default::default()
+        ..built.into()
     })
 }
 
@@ -197,7 +205,7 @@ fn leg(item: &Item) -> Fallible<wire::Leg> {
     })
 }
 
-fn share(terms: &Value) -> Fallible<Share> {
+pub(crate) fn share(terms: &Value) -> Fallible<Share> {
     let account = text(terms, "account");
     Ok(match terms["percent"].as_str() {
         Some(percent) => Share::percent(account, percent),
@@ -211,13 +219,7 @@ fn results(items: Vec<Result<impl Serialize, Error>>) -> Fallible<Value> {
 
 pub(crate) fn result(item: Result<impl Serialize, Error>) -> Fallible<Value> {
     Ok(match item {
-        Ok(result) => {
-            let mut shown = json!(result);
-            if let Some(limit) = shown.get_mut("exceeded_limit") {
-                add_reset_seconds(limit);
-            }
-            shown
-        }
+        Ok(result) => json!(result),
         Err(Error::Declined {
             status,
             failed_leg,
@@ -236,12 +238,6 @@ pub(crate) fn result(item: Result<impl Serialize, Error>) -> Fallible<Value> {
         }
         Err(error) => return Err(error.into()),
     })
-}
-
-pub(crate) fn add_reset_seconds(limit: &mut Value) {
-    if let Some(ns) = limit["resets_at"].as_u64() {
-        limit["resets_at_s"] = json!(ns / 1_000_000_000);
-    }
 }
 
 pub(crate) async fn serialise(client: &Client, request: &Request) -> Fallible<Value> {

@@ -3,13 +3,13 @@
 use farthing_client::billing::{
     Billing, Grouping, ListDeclinesRequest, ListJournalRequest, ListLiabilitiesRequest,
     ListPeriodsRequest, ListUsageRequest, PageRequest, ReportAccounts, ReportRange,
-    TransactionView, UsagePage,
+    TransactionView, UsagePage, UsageRow, quantity_sums,
 };
 use futures::TryStreamExt;
 use serde_json::{Value, json};
 
 use crate::billing::transfer_view;
-use crate::request::{Fallible, Request, text};
+use crate::request::{Fallible, Request, each, text};
 
 pub(crate) async fn report(billing: &Billing, request: &Request) -> Fallible<Value> {
     let more = &request.more;
@@ -45,6 +45,8 @@ pub(crate) async fn report(billing: &Billing, request: &Request) -> Fallible<Val
                 range,
                 by_transaction: more["by_transaction"] == true,
                 by_spender: more["by_spender"] == true,
+                spender_prefix: request.field("spender_prefix"),
+                by_booking_time: more["by_booking_time"] == true,
                 metadata_keys: keys.unwrap_or_default(),
                 page,
                 ..Default::default()
@@ -53,7 +55,8 @@ pub(crate) async fn report(billing: &Billing, request: &Request) -> Fallible<Val
             let last = pages.last().ok_or("the report has no page")?;
             let mut shown = json!(last);
             shown["progress"] = json!(last.progress.map(|it| it.fraction));
-            shown["rows"] = json!(Vec::from_iter(pages.iter().flat_map(|it| &it.rows)));
+            let rows = Vec::from_iter(pages.iter().flat_map(|it| &it.rows));
+            shown["rows"] = json!(each(&rows, |row| usage_row(row))?);
             shown
         }
         "list_declines" => {
@@ -104,6 +107,14 @@ pub(crate) async fn find(billing: &Billing, request: &Request) -> Fallible<Value
             json!({"transactions": transactions, "searched": found.searched})
         }
     })
+}
+
+fn usage_row(row: &UsageRow) -> Fallible<Value> {
+    let mut shown = json!(row);
+    for (name, sum) in quantity_sums(row)? {
+        shown["quantities"][name] = serde_json::to_value(sum)?;
+    }
+    Ok(shown)
 }
 
 fn view(transaction: &TransactionView) -> Value {

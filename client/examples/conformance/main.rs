@@ -5,6 +5,7 @@ mod books;
 mod edge;
 mod ledger;
 mod load;
+mod meter;
 mod payouts;
 mod request;
 mod wallets;
@@ -34,6 +35,7 @@ async fn main() -> Fallible<()> {
 #[derive(Default)]
 struct Driver {
     client: Option<Client>,
+    default_deadline_ms: Option<u64>,
     payments: Mutex<HashMap<u128, TransferBuilder>>,
 }
 
@@ -48,6 +50,7 @@ impl Driver {
             }
             "connect" => {
                 *self = Driver::default();
+                self.default_deadline_ms = request.more["default_deadline_ms"].as_u64();
                 self.client = Some(connect(&request).await?);
                 json!(true)
             }
@@ -71,7 +74,8 @@ impl Driver {
             return payouts::call(request).await;
         }
         let client = self.client.as_ref().ok_or(Error::Closed)?;
-        let client = client.with_deadline(deadline(request));
+        let deadline_ms = request.deadline_ms.or(self.default_deadline_ms);
+        let client = client.with_deadline(deadline(deadline_ms));
         match request.op.as_str() {
             "pay" => self.pay(&client, request).await,
             "pay_keyed" | "assess" | "observe" | "report" => edge::call(&client, request).await,
@@ -86,6 +90,9 @@ impl Driver {
             | "export_journal" | "list_declines" => books::report(&client.billing(), request).await,
             "find_transaction" | "find_by_key" | "find_payout" | "get_payment" => {
                 books::find(&client.billing(), request).await
+            }
+            "meter" | "flush" | "settle_call" | "void_call" => {
+                meter::call(&client.billing(), request).await
             }
             "load" => load::run(&client, request).await,
             "create_ledgers" | "create_accounts" | "create_transfers" => {
@@ -125,14 +132,14 @@ impl Driver {
     }
 }
 
-fn deadline(request: &Request) -> Duration {
-    Duration::from_millis(request.deadline_ms.unwrap_or(10_000))
+fn deadline(deadline_ms: Option<u64>) -> Duration {
+    Duration::from_millis(deadline_ms.unwrap_or(10_000))
 }
 
 async fn connect(request: &Request) -> Fallible<Client> {
     let mut builder = Client::builder()
         .endpoints(&request.endpoints)
-        .deadline(deadline(request));
+        .deadline(deadline(request.deadline_ms));
     if let Some(identity) = &request.identity {
         builder = builder.identity(identity);
     }
@@ -148,18 +155,42 @@ async fn connect(request: &Request) -> Fallible<Client> {
     if let Some(bytes) = request.queue_bytes {
         builder = builder.queue_bytes_max(bytes);
     }
+    if request.more["on_unsettled"] == true {
+        builder = builder.on_unsettled(meter::handle);
+    }
     Ok(builder.connect().await?)
+}
+
+/// Adds the protocol's times, which are whole seconds.
+fn with_seconds(mut value: Value) -> Value {
+    for name in ["resets_at", "starts_at", "used_at"] {
+        if let Some(ns) = value[name].as_u64() {
+            value[format!("{name}_s")] = json!(ns / 1_000_000_000);
+        }
+    }
+    match value {
+        Value::Array(items) => items.into_iter().map(with_seconds).collect(),
+        Value::Object(fields) => fields
+            .into_iter()
+            .map(|(name, field)| (name, with_seconds(field)))
+            .collect(),
+        other => other,
+    }
 }
 
 fn response(result: Fallible<Value>) -> Value {
     let error = match result {
-        Ok(value) => return json!({"ok": value}),
+        Ok(value) => return json!({"ok": with_seconds(value)}),
         Err(error) => error,
     };
     let of_sdk = error.downcast_ref::<Error>();
     let kind = match of_sdk {
         None | Some(Error::InvalidRequest { .. } | Error::TooLarge { .. } | Error::Amount(_)) => {
             "invalid"
+        }
+        Some(Error::Unsettled(unsettled)) => return meter::unsettled(unsettled),
+        Some(Error::AlreadyMetered { payment, .. }) => {
+            return json!({"error": "already_metered", "payment": with_seconds(json!(payment))});
         }
         Some(Error::UnknownOutcome { .. }) => "unknown_outcome",
         Some(Error::Archived(_)) => "archived",

@@ -13,7 +13,7 @@ pub(crate) async fn call(request: &Request) -> Fallible<Value> {
         Some(path) => Payouts::with_ca(&url, api_key, std::fs::read(path)?)?,
         None => Payouts::new(&url, api_key)?,
     };
-    let payouts = payouts.with_deadline(crate::deadline(request));
+    let payouts = payouts.with_deadline(crate::deadline(request.deadline_ms));
     Ok(match request.op.as_str() {
         "payouts_create" => {
             let party =

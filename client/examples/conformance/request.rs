@@ -1,6 +1,7 @@
 //! The fields of all requests. Each operation reads those that it needs.
 
 use std::collections::BTreeMap;
+use std::time::SystemTime;
 
 use farthing_client::billing::Money;
 use farthing_client::parse_id;
@@ -70,6 +71,10 @@ pub(crate) fn money(object: &Value, name: &str) -> Fallible<Money> {
     Ok(text(object, name).parse()?)
 }
 
+pub(crate) fn time(text: &str) -> Fallible<SystemTime> {
+    Ok(chrono::DateTime::parse_from_rfc3339(text)?.into())
+}
+
 /// A ledger, account, update, transfer, transaction or leg.
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -111,6 +116,9 @@ pub(crate) struct Item {
     pub(crate) original_index: Option<u32>,
     pub(crate) shares: Vec<Value>,
     pub(crate) payee_bears: bool,
+    pub(crate) quantities: BTreeMap<String, u64>,
+    pub(crate) used_at: Option<String>,
+    pub(crate) spenders: Vec<String>,
 }
 
 /// An omitted id is zero.

@@ -2,13 +2,13 @@
 
 use farthing_client::billing::{
     AccountStateChange, Billing, CreditGrant, ListPayoutsRequest, ListStatementRequest,
-    ListStreamsRequest, PageRequest, Period, SpendingLimit, StreamChange, TransactionRefund,
+    ListStreamsRequest, Money, PageRequest, Period, SpendingLimit, StreamChange, TransactionRefund,
     TransferFilter, WalletChange,
 };
 use serde_json::{Value, json};
 
-use crate::billing::{add_reset_seconds, result};
-use crate::request::{Fallible, Request, money, text};
+use crate::billing::result;
+use crate::request::{Fallible, Request, money, text, time};
 
 pub(crate) async fn write(billing: &Billing, request: &Request) -> Fallible<Value> {
     let key = request.field("key");
@@ -70,13 +70,7 @@ pub(crate) async fn read(billing: &Billing, request: &Request) -> Fallible<Value
                 wallet.limits.extend(next.limits);
                 wallet.next_spender = next.next_spender;
             }
-            let mut shown = json!(wallet);
-            shown["limits"]
-                .as_array_mut()
-                .into_iter()
-                .flatten()
-                .for_each(add_reset_seconds);
-            shown
+            json!(wallet)
         }
         "get_stream" => json!(billing.payment_stream(&request.field("id")).await?),
         "list_streams" => {
@@ -130,6 +124,10 @@ fn wallet_change(key: String, account: String, change: &Value) -> Fallible<Walle
         if let Some(seconds) = terms["expires_in_s"].as_i64() {
             grant = grant.expires_in_s(seconds.try_into()?);
         }
+        if let Some(start) = terms["starts_at"].as_str() {
+            let since = time(start)?.duration_since(std::time::UNIX_EPOCH)?;
+            grant = grant.starts_at(since.as_nanos().try_into()?);
+        }
         if let Some(priority) = terms["priority"].as_i64() {
             grant = grant.priority(priority.try_into()?);
         }
@@ -158,9 +156,21 @@ fn wallet_change(key: String, account: String, change: &Value) -> Fallible<Walle
         if let Some(minutes) = terms["utc_offset_minutes"].as_i64() {
             limit = limit.utc_offset_minutes(minutes.try_into()?);
         }
-        return Ok(match terms.get("amount") {
-            Some(_) => WalletChange::set_limit(key, account, money(terms, "amount")?, limit),
-            None => WalletChange::remove_limit(key, account, limit),
+        let thresholds: Option<Vec<u32>> = serde_json::from_value(terms["thresholds"].clone())?;
+        let spent: Option<Money> = terms["spent"].as_str().map(str::parse).transpose()?;
+        if let Some(percents) = thresholds.clone() {
+            limit = limit.thresholds(percents);
+        }
+        if let Some(spent) = spent.clone() {
+            limit = limit.spent(spent);
+        }
+        return Ok(match (terms.get("amount"), spent, thresholds) {
+            (Some(_), ..) => WalletChange::set_limit(key, account, money(terms, "amount")?, limit),
+            (None, Some(spent), _) => WalletChange::set_spent(key, account, spent, limit),
+            (None, None, Some(percents)) => {
+                WalletChange::set_thresholds(key, account, percents, limit)
+            }
+            (None, None, None) => WalletChange::remove_limit(key, account, limit),
         });
     }
     if let Some(terms) = change.get("alert") {

@@ -1,16 +1,30 @@
 //! Reports for the month end, and lookups for support staff.
 
+use std::collections::BTreeMap;
+
 use farthing_proto::v1::books_client::BooksClient;
 use tonic::transport::Channel;
 
 use super::{
     Billing, FoundPayments, FoundTransactions, PaymentView, PayoutView, RESPONSE_BYTES_MAX,
-    TransactionView, wire,
+    TransactionView, UsageRow, unreadable, wire,
 };
 use crate::Error;
 
 pub(super) fn service(channel: Channel) -> BooksClient<Channel> {
     BooksClient::new(channel).max_decoding_message_size(RESPONSE_BYTES_MAX)
+}
+
+/// The quantities of a usage row as integers. Refunds can make one negative.
+///
+/// # Errors
+/// [`Error::Unreadable`] if one is not an integer.
+pub fn quantity_sums(row: &UsageRow) -> Result<BTreeMap<String, i128>, Error> {
+    let parse = |(name, sum): (&String, &String)| match sum.parse() {
+        Ok(sum) => Ok((name.clone(), sum)),
+        Err(_) => Err(unreadable(format!("the sum of {name} is {sum:?}"))),
+    };
+    row.quantities.iter().map(parse).collect()
 }
 
 impl Billing {

@@ -28,6 +28,7 @@ mod item;
 mod lifecycle;
 mod load;
 mod lookup;
+mod meter;
 mod money;
 mod query;
 mod relay;
@@ -47,6 +48,7 @@ use crate::unary::Repeat;
 use crate::{Client, Consistency, Error};
 
 pub use account::{AccountUpdate, NewAccount};
+pub use books::quantity_sums;
 pub use cause::DeclineCause;
 pub use decoded::{
     DECODED_EVENT_SCHEMA, DecodedEvent, DecodedEventPage, DecodedFollower, DecodedKind,
@@ -74,6 +76,8 @@ pub use farthing_proto::v1::{
 };
 pub use follower::Follower;
 pub use lifecycle::{AccountStateChange, TransactionRefund};
+pub(crate) use meter::UnsettledHandler;
+pub use meter::{CallCost, Meter, MeteredCall, Unsettled};
 pub use money::Money;
 pub use query::Query;
 pub(crate) use relay::Relay;

@@ -7,7 +7,7 @@ use super::wire::{self, share::Size};
 /// earlier ones have left.
 #[derive(Debug, Clone, PartialEq)]
 #[must_use]
-pub struct Share(wire::Share);
+pub struct Share(pub(super) wire::Share);
 
 impl Share {
     /// A percentage of what was collected, rounded down. It is text from `"0"` to `"100"`, with up to six decimals.

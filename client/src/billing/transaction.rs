@@ -50,7 +50,7 @@ impl Transaction {
         self
     }
 
-    /// Appends labels whose spending limits all apply, such as a member and an API key. A transaction has up to 8, each of up to
+    /// Appends labels whose spending limits all apply, such as a member and an API key. A transaction has up to 6, each of up to
     /// 100 ASCII letters, digits and `:_-.@+`.
     pub fn spenders(mut self, labels: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.message
@@ -60,7 +60,7 @@ impl Transaction {
     }
 
     /// Adds or replaces a count of what was used, such as `input_tokens`. A transaction has up to 8, each below 2^53. A name has
-    /// 1 to 32 ASCII letters, digits and underscores.
+    /// 1 to 32 ASCII letters, digits and underscores. With quantities, a transaction has at most 32 legs.
     pub fn quantity(mut self, name: impl Into<String>, count: u64) -> Self {
         self.message.quantities.insert(name.into(), count);
         self

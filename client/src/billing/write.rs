@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::item::{Item, Results, Verdict};
 use super::load::Write;
+use super::meter::Settlements;
 use super::{AccountResult, Billing, Relay, TransactionResult, unreadable, wire};
 use crate::batch::batcher::Batcher;
 use crate::batch::call::Delivered;
@@ -77,6 +78,7 @@ pub(crate) struct Queues {
     pub(super) states: Batcher<Write<wire::AccountStateChange>>,
     pub(super) wallets: Batcher<Write<wire::WalletChange>>,
     pub(super) refunds: Batcher<Write<wire::TransactionRefund>>,
+    pub(super) settlements: Settlements,
 }
 
 impl Queues {
@@ -90,6 +92,7 @@ impl Queues {
             states: Batcher::start(Arc::clone(router)),
             wallets: Batcher::start(Arc::clone(router)),
             refunds: Batcher::start(Arc::clone(router)),
+            settlements: Settlements::new(),
         }
     }
 }

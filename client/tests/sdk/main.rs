@@ -9,5 +9,6 @@ mod common;
 mod events;
 mod faults;
 mod lost_answers;
+mod meter;
 mod services;
 mod settlement;

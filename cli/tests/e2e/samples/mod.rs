@@ -61,7 +61,15 @@ mod payment {
             return;
         }
         let cluster = one_node();
-        let way = cluster.way();
+        for command in [
+            "ledger create 840 --currency USD --scale 9",
+            "cert client billing",
+            "role set billing read,transfer,open_accounts,manage_wallets",
+            "role assign client/billing billing",
+        ] {
+            cluster.ok(command.split(' '));
+        }
+        let way = crate::e2e::certificates::as_client(&cluster, "billing");
         let child = Command::new(std::env::current_exe().unwrap())
             .args(["--exact", "e2e::samples::payment::pays_once"])
             .env("RUN_SAMPLE", "1")
