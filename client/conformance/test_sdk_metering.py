@@ -125,8 +125,10 @@ def test_the_background_answers_before_the_settlement(sdk: Driver, shop: Shop, p
     keys, proxy.withhold_containing = [shop.key() for _ in range(4)], b":cost"
     for key in keys:
         assert outcome(meter(shop, key, charges=CHARGES, shares=shares(shop), background=True)) == (True, None)
-    assert shop.funds() == (20, 0)
-    proxy.withhold_containing = None
+        # Only the first settlement is withheld, because a later hold could share a request with it.
+        if proxy.withhold_containing:
+            assert witness.ok("get_payment", key=key)["status"] == "held"
+            proxy.withhold_containing = None
     assert not (sdk.ok("flush") or {}).get("handled")
     payments = [witness.ok("get_payment", key=key) for key in keys]
     assert [amounts(it, "charged", "shared") for it in payments] == [[4, Decimal("2.80")]] * 4
