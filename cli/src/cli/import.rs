@@ -1,5 +1,7 @@
 //! `farthing import`: payments from a file.
 
+mod balances;
+
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -202,6 +204,8 @@ pub(super) struct ImportArgs {
     patience: Duration,
     #[command(flatten, next_help_heading = "File format")]
     table: TableFlags,
+    #[command(flatten, next_help_heading = "Opening balances")]
+    opening: balances::BalanceArgs,
 }
 
 /// The report, with the findings of the checks for scripts. People read those on standard error.
@@ -254,11 +258,14 @@ impl ImportArgs {
         settings
     }
 
-    async fn options(self, client: &Client) -> Result<Options, Failure> {
+    async fn ledger(&self, client: &Client) -> Result<Plan, Failure> {
         let number = optional_ledger(self.ledger.as_ref(), client, Freshness::default()).await?;
-        let currency = self.currency.map(|code| code.to_ascii_uppercase());
-        let ledger =
-            import::choose_ledger(client, number, currency, self.scale, self.patience).await?;
+        let currency = self.currency.as_deref().map(str::to_ascii_uppercase);
+        import::choose_ledger(client, number, currency, self.scale, self.patience).await
+    }
+
+    async fn options(self, client: &Client) -> Result<Options, Failure> {
+        let ledger = self.ledger(client).await?;
         let kind = |given: Option<String>, column: &str| {
             given.unwrap_or_else(|| Columns::kind_of(column).to_owned())
         };
@@ -294,6 +301,12 @@ impl ImportArgs {
     ) -> Result<ExitCode, Failure> {
         let client = globals.connect().await?;
         let (settings, dry_run) = (self.settings(), self.dry_run);
+        if self.opening.balances {
+            let plan = self.ledger(&client).await?;
+            let (file, timeout) = (self.file, self.patience);
+            let options = self.opening.options(file, plan, settings, timeout);
+            return balances::run(&client, options, dry_run, printer).await;
+        }
         let checked = import::check(&client, &self.options(&client).await?, &settings).await?;
         let preview = checked.preview();
         if dry_run {

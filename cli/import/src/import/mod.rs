@@ -13,6 +13,7 @@
 //! `schedule` orders the rows, and `detailed` sends them with their `notes`.
 
 mod accounts;
+pub mod balances;
 mod batches;
 mod bloom;
 mod candidates;

@@ -142,7 +142,7 @@ pub(super) fn scan(options: &Options, settings: &Settings) -> Result<Scan, Failu
 }
 
 /// Copies standard input or a pipe, because format detection reads the input twice.
-fn copy_of_pipe(path: &Path) -> Result<Option<NamedTempFile>, Failure> {
+pub(super) fn copy_of_pipe(path: &Path) -> Result<Option<NamedTempFile>, Failure> {
     let failed = |error| Failure::io("copy", path, &error);
     let pipe: Box<dyn Read> = match std::fs::metadata(path).map(|found| found.file_type()) {
         _ if path == Path::new("-") => Box::new(io::stdin()),

@@ -1,5 +1,6 @@
 //! What an import checks before it books.
 
+mod balances;
 mod books;
 mod readings;
 
