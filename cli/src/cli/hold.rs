@@ -11,6 +11,7 @@ use super::account_ref::AccountRef;
 use super::globals::Globals;
 use super::items::Freshness;
 use super::keyed::{Charge, Keyed};
+use super::metered::{Metered, Spenders, Usage};
 use super::original::Original;
 use super::share::Shares;
 use super::transaction::Labels;
@@ -36,6 +37,8 @@ pub(super) enum HoldCommand {
         amount: Option<String>,
         #[command(flatten)]
         shares: Shares,
+        #[command(flatten)]
+        usage: Usage,
     },
     /// Release a hold, and move nothing.
     Void(Target),
@@ -59,6 +62,8 @@ pub(super) struct Create {
     timeout: Option<Duration>,
     #[command(flatten)]
     keyed: Charge,
+    #[command(flatten)]
+    spenders: Spenders,
     /// Only the payee can end the hold.
     #[arg(long)]
     payee_controls: bool,
@@ -144,22 +149,32 @@ impl HoldCommand {
         match self {
             Self::Create(create) => {
                 let legs = vec![create.leg()?];
-                create.keyed.transact(&client, printer, legs).await
+                create
+                    .keyed
+                    .transact(&client, printer, legs, &create.spenders.into())
+                    .await
             }
             Self::Settle(settle) => settle.run(&client, printer).await,
             Self::Capture {
                 target,
                 amount,
                 shares,
+                usage,
             } => {
                 let mut leg = target.leg(LegKind::Capture, amount);
                 shares.add_to(&mut leg);
-                target.keyed.transact(&client, printer, vec![leg]).await
+                target
+                    .keyed
+                    .transact(&client, printer, vec![leg], &usage.into())
+                    .await
             }
             Self::Void(target) => {
                 target.refuse_closure(&client).await?;
                 let legs = vec![target.leg(LegKind::Void, None)];
-                target.keyed.transact(&client, printer, legs).await
+                target
+                    .keyed
+                    .transact(&client, printer, legs, &Metered::default())
+                    .await
             }
             Self::List(holds) => holds.run(&client, printer).await,
         }

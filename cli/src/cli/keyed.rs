@@ -8,6 +8,7 @@ use farthing_client::{Client, Error, Reason, ids};
 use farthing_views::{Draw, Plain};
 
 use super::account_ref::expand_bank;
+use super::metered::Metered;
 use super::notes::Notes;
 use super::support::NOT_FOUND_ADVICE;
 use super::transfer_rows::Transfers;
@@ -37,8 +38,9 @@ impl Keyed {
         client: &Client,
         printer: Printer,
         legs: Vec<wire::Leg>,
+        metered: &Metered,
     ) -> Result<ExitCode, Failure> {
-        self.send(client, printer, legs, String::new(), false).await
+        self.send(client, printer, legs, metered, false).await
     }
 
     async fn send(
@@ -46,7 +48,7 @@ impl Keyed {
         client: &Client,
         printer: Printer,
         mut legs: Vec<wire::Leg>,
-        spender: String,
+        metered: &Metered,
         shows_balances: bool,
     ) -> Result<ExitCode, Failure> {
         for leg in &mut legs {
@@ -62,15 +64,15 @@ impl Keyed {
             }
         }
         let metadata = self.notes.metadata()?;
-        let key = self.chosen_key();
         let first_amount = legs.first().and_then(|leg| leg.amount.clone());
+        let transaction = metered.transaction(legs)?;
+        let key = self.chosen_key();
         let transaction = wire::Transaction {
             key: key.clone(),
-            legs,
             description: self.notes.description.clone().unwrap_or_default(),
             metadata,
-        }
-        .with_options(spender, true);
+            ..transaction
+        };
         let sent = client.billing().with_transfers().decide(transaction).await;
         let cause = match &sent {
             Ok(Decision::Declined(result)) => {
@@ -98,9 +100,6 @@ impl Keyed {
 pub(super) struct Charge {
     #[command(flatten)]
     keyed: Keyed,
-    /// The label whose spending limits apply.
-    #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "LABEL")]
-    spender: Option<String>,
     /// Print the resulting balances instead of the transfers. A repeat prints the same.
     #[arg(long, requires = "key")]
     balances: bool,
@@ -112,15 +111,10 @@ impl Charge {
         client: &Client,
         printer: Printer,
         legs: Vec<wire::Leg>,
+        metered: &Metered,
     ) -> Result<ExitCode, Failure> {
         self.keyed
-            .send(
-                client,
-                printer,
-                legs,
-                self.spender.clone().unwrap_or_default(),
-                self.balances,
-            )
+            .send(client, printer, legs, metered, self.balances)
             .await
     }
 }

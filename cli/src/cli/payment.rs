@@ -8,6 +8,7 @@ use farthing_client::{Client, Error, Reason};
 
 use super::globals::Globals;
 use super::keyed::Keyed;
+use super::metered::Quantities;
 use super::original::Original;
 use super::payment_rows::Payment;
 use super::support::NOT_FOUND_ADVICE;
@@ -46,6 +47,8 @@ pub(super) struct Refund {
     /// It has already happened: an account that cannot cover its part goes into debt. Needs `record_debt`.
     #[arg(long)]
     incurred: bool,
+    #[command(flatten)]
+    quantities: Quantities,
     #[command(flatten)]
     keyed: Keyed,
 }
@@ -155,6 +158,8 @@ impl Refund {
             ..wire::Leg::default()
         };
         self.target.name_in(client, &mut leg).await?;
-        self.keyed.transact(client, printer, vec![leg]).await
+        self.keyed
+            .transact(client, printer, vec![leg], &self.quantities.into())
+            .await
     }
 }

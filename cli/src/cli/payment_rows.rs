@@ -5,7 +5,7 @@ use farthing_views::{Plain, is_zero};
 use serde::Serialize;
 
 use super::values::moment_text;
-use super::views::{metadata_text, or};
+use super::views::{metadata_text, or, quantities_text, stated_time};
 use crate::output::Align::{Left, Right};
 use crate::output::{Printer, Report, Table, printable};
 
@@ -91,6 +91,9 @@ fn fields(view: &PaymentView) -> Vec<(&'static str, String)> {
         ("Key", view.key.clone()),
         ("Description", view.description.clone()),
         ("Metadata", metadata_text(&view.metadata)),
+        ("Quantities", quantities_text(&view.quantities)),
+        ("Used at", stated_time(view.used_at)),
+        ("Spenders", view.spenders.join(" ")),
     ]
 }
 

@@ -8,6 +8,7 @@ use farthing_client::billing::{LegKind, wire};
 
 use super::items::UserData;
 use super::keyed::{Keyed, report};
+use super::metered::Quantities;
 use super::original::Original;
 use super::wallet::Shortfall;
 use crate::failure::{Code, Failure};
@@ -20,6 +21,8 @@ pub(super) struct Refund {
     original: Original,
     #[command(flatten)]
     terms: RefundTerms,
+    #[command(flatten)]
+    quantities: Quantities,
     #[command(flatten)]
     keyed: Keyed,
 }
@@ -65,7 +68,10 @@ impl Refund {
     pub(super) async fn run(self, client: &Client, printer: Printer) -> Result<ExitCode, Failure> {
         let leg = self.terms.leg(&self.original);
         if leg.amount.is_some() || leg.original_index.is_some() {
-            return self.keyed.transact(client, printer, vec![leg]).await;
+            return self
+                .keyed
+                .transact(client, printer, vec![leg], &self.quantities.into())
+                .await;
         }
         let mut bare = wire::Leg {
             kind: LegKind::Refund.into(),
@@ -74,10 +80,10 @@ impl Refund {
         };
         self.original.add_to(&mut bare);
         // Refunding only the first leg would look like success.
-        if leg != bare {
+        if leg != bare || !self.quantities.is_empty() {
             return Err(Failure::new(
                 Code::Usage,
-                "--payee-bears, --on-shortfall, --code and --user-data-* apply to one payment",
+                "--payee-bears, --on-shortfall, --quantity, --code and --user-data-* apply to one payment",
             )
             .advise("add --amount, or choose the payment with --original-index"));
         }

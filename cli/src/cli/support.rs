@@ -18,7 +18,7 @@ use super::report::Dates;
 use super::rows::{Column, Row, Rows};
 use super::transfer_rows::Transfers;
 use super::values::moment_text;
-use super::views::{metadata_text, or};
+use super::views::{metadata_text, or, quantities_text, stated_time};
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::output::Align::{Left, Right};
@@ -126,6 +126,8 @@ fn describe(printer: Printer, view: &TransactionView) -> Result<String, Failure>
         ("Key", view.key.clone()),
         ("Description", view.description.clone()),
         ("Metadata", metadata_text(&view.metadata)),
+        ("Quantities", quantities_text(&view.quantities)),
+        ("Used at", stated_time(view.used_at)),
         (
             "Payout",
             payout.map(|leg| leg.payout_id.clone()).unwrap_or_default(),
@@ -143,7 +145,7 @@ fn describe(printer: Printer, view: &TransactionView) -> Result<String, Failure>
     };
     Ok(format!(
         "{text}\n{}",
-        printer.table(&table.without(&["key", "description", "metadata"]))
+        printer.table(&table.without(&["key", "description", "metadata", "quantities", "used at"]))
     ))
 }
 

@@ -10,6 +10,7 @@ use super::globals::Globals;
 use super::items::UserData;
 use super::keyed::Charge;
 use super::leg::parse_leg;
+use super::metered::Metered;
 use super::refund::Refund;
 use super::share::Shares;
 use super::support::Find;
@@ -57,6 +58,8 @@ pub(super) struct Create {
     leg: Vec<String>,
     #[command(flatten)]
     keyed: Charge,
+    #[command(flatten)]
+    metered: Metered,
     #[command(flatten)]
     sources: Sources,
     #[command(flatten)]
@@ -109,7 +112,10 @@ impl TransactionCommand {
                     create.shares.add_to(&mut leg);
                     legs.push(leg);
                 }
-                create.keyed.transact(&client, printer, legs).await
+                create
+                    .keyed
+                    .transact(&client, printer, legs, &create.metered)
+                    .await
             }
             Self::Refund(refund) => refund.run(&client, printer).await,
             Self::Get(find) => find.run(&client, printer).await,

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use farthing_client::billing::wire::TransferFlag;
 use farthing_client::billing::{ListHoldsRequest, ListTransfersRequest, TransferView};
 use farthing_client::{Client, convert};
@@ -26,6 +27,9 @@ pub(super) struct TransferList {
     /// Only refunds of this transfer.
     #[arg(long, value_parser = id, value_name = "ID")]
     refund_of: Option<u128>,
+    /// Only transfers that the wallet in --account spent under this label.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new(), requires = "account", value_name = "LABEL")]
+    spender: Option<String>,
     /// Only transfers with --account on this side.
     #[arg(long, value_enum, requires = "account", value_name = "SIDE")]
     side: Option<Side>,
@@ -63,6 +67,7 @@ impl TransferList {
             filter: Some(convert::query::transfers_to_wire(&filter)),
             metadata,
             refund_of: self.refund_of.map(uuid).unwrap_or_default(),
+            spender: self.spender.unwrap_or_default(),
             page: Some(self.extent.page()),
             consistency: None,
         });
@@ -77,6 +82,9 @@ pub(super) struct History {
     /// The account's name or id.
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: AccountRef,
+    /// Only transfers that the wallet spent under this label.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new(), value_name = "LABEL")]
+    spender: Option<String>,
     /// Only transfers with the account on this side.
     #[arg(long, value_enum, value_name = "SIDE")]
     side: Option<Side>,
@@ -94,6 +102,7 @@ impl History {
         let list = TransferList {
             account: Some(AccountRef::Id(account.id)),
             refund_of: None,
+            spender: self.spender,
             side: self.side,
             metadata: self.metadata,
             carries: self.carries,

@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use farthing_client::billing::{TransferView, wire};
 use farthing_client::{Client, convert};
 use farthing_ledger::{Transfer, TransferFlags};
-use farthing_views::{Decimal, Plain};
+use farthing_views::{Decimal, Plain, non_empty};
 use serde::{Serialize, Serializer};
 
 use super::items::{Freshness, scales_at};
 use super::values::moment_text;
-use super::views::{LOOKUP_MAX, cell, fields_except, metadata_text, or, unless_zero, unreadable};
+use super::views::{
+    LOOKUP_MAX, cell, fields_except, metadata_text, or, quantities_text, unless_zero, unreadable,
+};
 use super::wallet::draw_text;
 use crate::connect::failure;
 use crate::failure::Failure;
@@ -100,6 +102,14 @@ impl Details {
             view.key.clone(),
             view.description.clone(),
             metadata_text(&view.metadata),
+        ]
+    }
+
+    /// The quantities and the time of use.
+    fn usage_cells(&self) -> [String; 2] {
+        [
+            quantities_text(&self.view.quantities),
+            self.view.used_at.map(moment_text).unwrap_or_default(),
         ]
     }
 }
@@ -242,6 +252,9 @@ impl Transfers {
             "currency",
             "transaction",
             "label",
+            "spenders",
+            "quantities",
+            "used at",
         ];
         columns.extend(added.map(|name| (name, Align::Left)));
         let mut table = Table::new(&columns);
@@ -265,7 +278,9 @@ impl Transfers {
                 view.currency.clone(),
                 view.transaction_id.clone(),
                 cell(view.label.as_ref()),
+                view.spenders.join(" "),
             ]);
+            cells.extend(details.usage_cells());
             table.row(cells);
         }
         table
@@ -279,7 +294,7 @@ impl Transfers {
             "resolved by" => ("ended by", align),
             _ => (name, align),
         }));
-        optional.push(("wallet", Align::Left));
+        optional.extend(["quantities", "used at", "wallet"].map(|name| (name, Align::Left)));
         let always = [
             ("id", Align::Left),
             ("kind", Align::Left),
@@ -338,7 +353,15 @@ impl Transfers {
                 flags.join(" "),
             ];
             cells.extend(details.cells("captured"));
-            cells.push(draw_text(&view.draw, view.spender.as_deref()));
+            cells.extend(details.usage_cells());
+            let spenders = non_empty(view.spenders.join(" "));
+            cells.push(draw_text(
+                &view.draw,
+                spenders
+                    .as_ref()
+                    .or(view.spender.as_ref())
+                    .map(String::as_str),
+            ));
             table.row(cells);
         }
         let optional: Vec<_> = optional.iter().map(|(name, _)| *name).collect();

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use farthing_client::FieldError;
-use farthing_views::{Decimal, is_zero};
+use farthing_views::{Decimal, Format as _, Plain, is_zero};
 use serde::{Serialize, Serializer};
 
+use super::values::moment_text;
 use crate::failure::{Code, Failure};
 
 /// References in one billing lookup.
@@ -40,6 +41,19 @@ pub(super) fn fields_except<S: Serializer>(
     let view = serde_json::to_value(view).map_err(serde::ser::Error::custom)?;
     let fields = view.as_object().into_iter().flatten();
     serializer.collect_map(fields.filter(|(name, _)| !names.contains(&name.as_str())))
+}
+
+/// Quantities in one table cell, such as `input_tokens=12 output_tokens=3`.
+pub(super) fn quantities_text(quantities: &BTreeMap<String, u64>) -> String {
+    let pairs = quantities
+        .iter()
+        .map(|(name, count)| format!("{name}={count}"));
+    pairs.collect::<Vec<_>>().join(" ")
+}
+
+/// A cell that is empty for a time that was not stated.
+pub(super) fn stated_time(time: u64) -> String {
+    cell(Plain::unless_never(time).map(moment_text).as_ref())
 }
 
 /// Metadata in one table cell. JSON keeps the pairs unambiguous whatever they contain.

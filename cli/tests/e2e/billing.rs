@@ -1,5 +1,7 @@
 //! Billing through the command line.
 
+use std::time::{Duration, Instant};
+
 use serde_json::{Value, json};
 
 use super::support::Cluster;
@@ -199,6 +201,26 @@ fn holds_statements_and_reports_agree() {
     let total = &ask(it, "report trial-balance")["totals"][0];
     assert_eq!(total["debit"], "100.00");
     assert_eq!(total["credit"], "100.00");
+}
+
+#[test]
+fn a_late_settlement_is_shown_as_a_capture() {
+    let it = &shop();
+    let hold = ask(
+        it,
+        "hold create --key call --debit users:1 --credit shop:sales --amount 1 --timeout 1s",
+    );
+    let get = format!("transfer get {}", hold[0]["id"].as_str().unwrap());
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while ask(it, &get)[0]["hold"]["state"] != "expired" {
+        assert!(Instant::now() < deadline, "the hold did not expire");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    let settle = "hold settle key:call --amount 2 --key call:cost";
+    let table = it.ok(settle.split(' '));
+    let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
+    assert_eq!(row[1..5], ["capture", "users:1", "shop:sales", "2.00"]);
+    assert_eq!(column(it, settle, "kind"), ["capture"]);
 }
 
 #[test]

@@ -181,8 +181,13 @@ fn the_console_explains_a_wallets_transfers() {
     create("account create --ledger 840 bank");
     let grant =
         create("credit grant wallet --from bank --amount 5 --payee bank --remainder-to income");
-    let charge =
-        create("transaction create --debit wallet --credit bank --amount 2 --spender agent");
+    let charge = create(
+        "transaction create --debit wallet --credit bank --amount 2 --spender agent --spender key:1 --quantity input_tokens=1200",
+    );
+    let unlabelled = create("transaction create --debit wallet --credit bank --amount 1");
+    create("credit grant wallet --from bank --amount 1 --payee bank --starts-at 2099-01-01");
+    cluster
+        .ok("limit set wallet --per day --spender key:1 --amount 9 --notify-at 50,80".split(' '));
     let top_up =
         create("transaction create --debit bank --credit nobody --amount 1 --suspense income");
     cluster.ok("wallet alert wallet --below 1".split(' '));
@@ -192,6 +197,18 @@ fn the_console_explains_a_wallets_transfers() {
         (
             format!("/transfers/{charge}"),
             [grant.as_str(), "<dd>agent</dd>"],
+        ),
+        (
+            format!("/transfers/{charge}"),
+            ["1,200 input_tokens", "<dd>key:1</dd>"],
+        ),
+        (
+            format!("/transactions/{charge}"),
+            ["1,200 input_tokens", "spender=key%3A1"],
+        ),
+        (
+            format!("/accounts/{wallet}"),
+            ["50%, 80%", "2099-01-01T00:00:00"],
         ),
         (
             format!("/transfers/{top_up}"),
@@ -205,4 +222,9 @@ fn the_console_explains_a_wallets_transfers() {
         let page = console.page(&path);
         assert!(expected.iter().all(|text| page.contains(text)), "{page}");
     }
+    let page = console.page("/spending?account=wallet&spender=key%3A1");
+    assert!(
+        page.contains(&charge) && !page.contains(&unlabelled),
+        "{page}"
+    );
 }

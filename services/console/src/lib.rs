@@ -96,6 +96,7 @@ fn pages() -> Router {
         .route("/transfers/{id}", get(pages::transfers::one))
         .route("/transactions", get(pages::transactions::list))
         .route("/transactions/{id}", get(pages::transaction::page))
+        .route("/spending", get(pages::spending::page))
         .route("/streams", get(pages::streams::list))
         .route("/streams/{id}", get(pages::streams::one))
         .route("/reports", get(pages::reports::page))

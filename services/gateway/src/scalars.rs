@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, FixedOffset};
 use farthing_client::parse_id;
+use farthing_ledger::billing::wallet::{SPENDERS_MAX, is_client, is_spender};
 use farthing_ledger::billing::{
     DESCRIPTION_BYTES_MAX, KEY_BYTES_MAX, METADATA_KEY_BYTES_MAX, METADATA_PAIRS_MAX,
-    METADATA_VALUE_BYTES_MAX, NAME_BYTES_MAX,
+    METADATA_VALUE_BYTES_MAX, NAME_BYTES_MAX, QUANTITIES_MAX, QUANTITY_MAX,
+    QUANTITY_NAME_BYTES_MAX,
 };
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
@@ -133,9 +135,15 @@ string!(
 );
 string!(
     Spender,
-    "^[A-Za-z0-9:_.@+-]{1,47}$",
-    farthing_ledger::billing::wallet::is_spender,
-    "a spender label of up to 47 letters, digits and :_-.@+"
+    "^[A-Za-z0-9:_.@+-]{1,100}$",
+    is_spender,
+    "a spender label of up to 100 letters, digits and :_-.@+"
+);
+string!(
+    SpenderOrClient,
+    "^([A-Za-z0-9:_.@+-]{1,100}|client/[A-Za-z0-9:_.@+-]{1,93})$",
+    |text| is_spender(text) || is_client(text),
+    "a spender label of up to 100 letters, digits and :_-.@+, or a client such as client/agent"
 );
 string!(
     Currency,
@@ -321,5 +329,78 @@ impl JsonSchema for Metadata {
         "maxProperties": METADATA_PAIRS_MAX,
         "propertyNames": { "minLength": 1, "maxLength": METADATA_KEY_BYTES_MAX },
         "additionalProperties": { "type": "string", "maxLength": METADATA_VALUE_BYTES_MAX }
+    );
+}
+
+/// A list of at most `MAX` items.
+#[derive(Deserialize)]
+#[serde(try_from = "Vec<T>")]
+pub(crate) struct List<T, const MAX: usize>(pub(crate) Vec<T>);
+
+pub(crate) type Spenders = List<Spender, SPENDERS_MAX>;
+pub(crate) type Thresholds = List<Number<1, 100>, 8>;
+
+impl<T, const MAX: usize> TryFrom<Vec<T>> for List<T, MAX> {
+    type Error = String;
+
+    fn try_from(items: Vec<T>) -> Result<Self, String> {
+        (items.len() <= MAX)
+            .then_some(Self(items))
+            .ok_or_else(|| format!("expected at most {MAX} items"))
+    }
+}
+
+impl<T: JsonSchema, const MAX: usize> JsonSchema for List<T, MAX> {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> Cow<'static, str> {
+        std::any::type_name::<Self>().into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        json_schema!({"type": "array", "maxItems": MAX, "items": generator.subschema_for::<T>()})
+    }
+}
+
+/// Numbers are read as floats, because JSON Schema counts `7.0` as an integer.
+#[derive(Default, Deserialize)]
+#[serde(try_from = "BTreeMap<String, f64>")]
+pub(crate) struct Quantities(pub(crate) BTreeMap<String, u64>);
+
+impl TryFrom<BTreeMap<String, f64>> for Quantities {
+    type Error = String;
+
+    fn try_from(numbers: BTreeMap<String, f64>) -> Result<Self, String> {
+        if numbers.len() > QUANTITIES_MAX {
+            return Err(format!("expected at most {QUANTITIES_MAX} quantities"));
+        }
+        let mut quantities = BTreeMap::new();
+        for (name, number) in numbers {
+            if !consists_of(&name, QUANTITY_NAME_BYTES_MAX, |byte| {
+                byte.is_ascii_alphanumeric() || *byte == b'_'
+            }) {
+                return Err("expected names of 1 to 32 letters, digits and underscores".to_owned());
+            }
+            let count = number as u64;
+            if count as f64 != number || count > QUANTITY_MAX {
+                return Err(format!(
+                    "{name}: expected an integer from 0 to {QUANTITY_MAX}"
+                ));
+            }
+            quantities.insert(name, count);
+        }
+        Ok(Self(quantities))
+    }
+}
+
+impl JsonSchema for Quantities {
+    inline_schema!(
+        "type": "object",
+        "description": "What was used, such as input_tokens. Usage reports add them up, and subtract those of a refund.",
+        "maxProperties": QUANTITIES_MAX,
+        "propertyNames": { "pattern": "^[A-Za-z0-9_]{1,32}$" },
+        "additionalProperties": { "type": "integer", "minimum": 0, "maximum": QUANTITY_MAX }
     );
 }

@@ -133,9 +133,11 @@ def trade(cluster: Cluster, api: Api, books: Books) -> None:
 def use_a_wallet(api: Api, books: Books) -> None:
     api.post("accounts", {"name": "promoted", "ledger": 978, "overdraft_limit": "0"})
     grant = {"from_account": books.bank, "amount": "5", "payee": books.shop}
+    usage = {"quantities": {"input_tokens": 12}, "spenders": ["key:1", "model:mini"]}
     lasting = api.post("accounts/promoted/grants", grant)["id"]
     api.post("accounts/promoted/alert", {"below": "1"}, 200)
-    api.post("accounts/promoted/limits", {"period": "day", "amount": "9"}, 200)
+    api.post("accounts/promoted/limits", {"period": "day", "amount": "9", "thresholds": [10]}, 200)
+    api.post("transfers", {"debit_account": "promoted", "credit_account": books.shop, "amount": "1", **usage})
     api.post("accounts/promoted/limits/remove", {"period": "day"}, 200)
     api.post(f"grants/{lasting}/revoke", {})
     api.post("accounts/promoted/grants", grant | {"expires_in_s": 1})
@@ -291,7 +293,7 @@ def test_duckdb_reproduces_the_trial_balance(history: History, tmp_path, monkeyp
         "--file-events",
         9,
     )
-    [query] = re.findall(r"```sql\n(.*?)```", (ROOT / "docs/coding/recipes/duckdb.md").read_text(), re.DOTALL)
+    [query, _] = re.findall(r"```sql\n(.*?)```", (ROOT / "docs/coding/recipes/duckdb.md").read_text(), re.DOTALL)
     rows = duckdb.connect(config={"autoinstall_known_extensions": False}).execute(query).fetchall()
     assert rows == sorted(
         (it["ledger"], it["account"], Decimal(it["debit"]), Decimal(it["credit"])) for it in report["rows"]

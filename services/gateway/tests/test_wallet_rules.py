@@ -29,7 +29,7 @@ def test_an_incurred_leg_needs_record_debt_for_its_whole_cost_only(cluster, api,
         blind.post("transactions", {"legs": [leg]}, 403)
     meter = Api(api.url, cluster.key(f"read,transfer;record_debt prefix={books.wallet}", books.prefix))
     # An owner who manages the wallet's limits could name the meter as a spender.
-    limit(api, books, "0", spender=books.prefix)
+    limit(api, books, "0", spender=f"client/{books.prefix}")
     share = {"kind": "transfer", "debit_account": books.shop, "credit_account": books.bank, "amount": "1"}
     meter.post("transactions", {"legs": [settle, share, chargeback]})
     assert funds(api, books) == ("-150.00", "0.00")

@@ -85,8 +85,9 @@ def test_fallback_accounts_must_share_the_ledger(api, books):
 
 
 def test_a_spender_cannot_raise_or_avoid_its_limit(cluster, api, books):
-    name = unique()
-    agent = Api(api.url, cluster.key(f"transfer,manage_wallets prefix={books.prefix}:", name))
+    label = unique()
+    name = f"client/{label}"
+    agent = Api(api.url, cluster.key(f"transfer,manage_wallets prefix={books.prefix}:", label))
     limit(api, books, "10", spender=name, period="month", anchor="2020-01-31T00:00:00+01:00", utc_offset="+01:00")
     agent.post("transfers", books.charge("6", spender="someone-else"))
     named = agent.post("holds", books.charge("5"), 409)["limit"]

@@ -21,6 +21,12 @@ pub struct Payment<F: Format = Http> {
     /// That of its charge or settlement, or else of its hold.
     pub description: String,
     pub metadata: BTreeMap<String, String>,
+    /// Those of its charge or settlement, before refunds.
+    pub quantities: BTreeMap<String, u64>,
+    /// The time of use that its charge or settlement stated.
+    pub used_at: Option<F::Time>,
+    /// The labels that it was spent under. Empty unless the caller may read the wallet.
+    pub spenders: Vec<String>,
     pub payer_id: F::Text,
     pub payer_name: F::Text,
     pub payee_id: F::Text,
@@ -110,6 +116,9 @@ impl<F: Format> From<wire::PaymentView> for Payment<F> {
             client: F::text(view.client),
             description: view.description,
             metadata: view.metadata,
+            quantities: view.quantities,
+            used_at: F::unless_never(view.used_at),
+            spenders: view.spenders,
             payer_id: F::text(view.payer_id),
             payer_name: F::text(view.payer_name),
             payee_id: F::text(view.payee_id),

@@ -52,9 +52,18 @@ pub struct Transfer<F: Format = Http> {
     pub refunded: Option<Decimal>,
     #[serde(flatten)]
     pub draw: Draw,
-    /// The label that it was spent under; absent if there is none, or the key may not read the wallet.
+    /// The first of `spenders`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spender: Option<String>,
+    /// The labels that it was spent under; absent if there are none, or the key may not read the wallet.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub spenders: Vec<String>,
+    /// Those of its transaction, on the first transfer that is not a share; otherwise absent.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub quantities: BTreeMap<String, u64>,
+    /// The time of use that its transaction stated; otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub used_at: Option<F::Time>,
     /// For `/v1/lookup/transactions/{id}`. Null until the nodes are upgraded.
     pub transaction_id: F::Text,
     /// What Farthing booked it for, such as "Payout"; absent for an ordinary payment.
@@ -141,6 +150,9 @@ impl<F: Format> From<TransferView> for Transfer<F> {
             share_of: non_empty(view.share_of),
             draw: Draw::new::<F>(view.draw),
             spender: non_empty(view.spender),
+            spenders: view.spenders,
+            quantities: view.quantities,
+            used_at: F::unless_never(view.used_at),
             transaction_id: F::text(view.transaction_id),
             label: non_empty(view.label),
             debit_account_label: non_empty(view.debit_account_label),
@@ -214,7 +226,7 @@ pub struct Movement {
     pub amount: Decimal,
     #[serde(flatten)]
     pub draw: Draw,
-    /// The label that it was spent under; absent if there is none, or the key may not read the wallet.
+    /// The first label that it was spent under; absent if there is none, or the key may not read the wallet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spender: Option<String>,
     /// True if it went to the suspense account; otherwise absent.

@@ -8,7 +8,7 @@ use crate::{Decimal, Format, Http, all, non_empty};
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct SpendingLimit<F: Format = Http> {
-    /// Null for the account's own limit.
+    /// A label, or a client such as `client/agent`. Null for the account's own limit.
     pub spender: Option<String>,
     pub period: String,
     pub amount: Decimal,
@@ -17,6 +17,8 @@ pub struct SpendingLimit<F: Format = Http> {
     pub remaining: Decimal,
     /// Null for a lifetime limit.
     pub resets_at: Option<F::Time>,
+    /// The percentages of `amount` at which it emits an event, in ascending order.
+    pub thresholds: Vec<u32>,
 }
 
 impl<F: Format> From<wire::SpendingLimit> for SpendingLimit<F> {
@@ -28,6 +30,7 @@ impl<F: Format> From<wire::SpendingLimit> for SpendingLimit<F> {
             spent: Decimal(limit.spent),
             remaining: Decimal(limit.remaining),
             resets_at: F::unless_never(limit.resets_at),
+            thresholds: limit.thresholds,
         }
     }
 }
@@ -39,6 +42,8 @@ pub struct CreditGrant<F: Format = Http> {
     /// Neither spent nor held.
     pub remaining: Decimal,
     pub held: Decimal,
+    /// Null if it could be spent as soon as it was granted.
+    pub starts_at: Option<F::Time>,
     pub expires_at: Option<F::Time>,
     pub priority: u32,
     /// The account, if it may pay exactly one.
@@ -56,6 +61,7 @@ impl<F: Format> From<wire::CreditGrant> for CreditGrant<F> {
             amount: Decimal(grant.amount),
             remaining: Decimal(grant.remaining),
             held: Decimal(grant.held),
+            starts_at: F::unless_never(grant.starts_at),
             expires_at: F::unless_never(grant.expires_at),
             priority: grant.priority,
             payee_id: non_empty(grant.payee_id),
@@ -80,7 +86,7 @@ pub struct Wallet<F: Format = Http> {
     pub currency: F::Text,
     /// The balance without credit and holds. It is negative in debt.
     pub cash: Decimal,
-    /// Credit that is neither held nor expired.
+    /// Credit that has started, and is neither held nor expired.
     pub credit: Decimal,
     /// Unexpired grants, in spending order.
     pub grants: Vec<CreditGrant<F>>,

@@ -18,6 +18,7 @@ use crate::cli::account_ref::AccountRef;
 use crate::cli::items::Freshness;
 use crate::cli::keyed::Keyed;
 use crate::cli::ledger_ref::{LedgerRef, optional_ledger};
+use crate::cli::metered::Metered;
 use crate::cli::statement::existing;
 use crate::failure::{Code, Failure};
 use crate::output::{Align, Printer, Report, Table, uuid};
@@ -99,7 +100,9 @@ impl Fund {
             code: MOVES_CODE.into(),
             ..Default::default()
         };
-        self.keyed.transact(client, printer, vec![leg]).await
+        self.keyed
+            .transact(client, printer, vec![leg], &Metered::default())
+            .await
     }
 }
 

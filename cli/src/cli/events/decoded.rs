@@ -77,15 +77,20 @@ fn text(event: &DecodedEvent) -> Result<String, Failure> {
                 first_of(part, &["grant_id"])
             )
         });
-        let spender = leg["spender"]
-            .as_str()
+        let spenders = match leg["spenders"].as_array() {
+            Some(labels) => labels,
+            None => std::slice::from_ref(&leg["spender"]),
+        };
+        let spenders = spenders
+            .iter()
+            .filter_map(Value::as_str)
             .map(|label| format!(", spender {label}"));
         let label = leg["label"].as_str().map(|label| format!(" ({label})"));
         words.join(" ")
             + &label
                 .into_iter()
                 .chain(grants)
-                .chain(spender)
+                .chain(spenders)
                 .collect::<String>()
     }));
     parts.extend(list("balances").map(|after| {

@@ -10,7 +10,7 @@ use serde::Serialize;
 use super::{AccountRef, get, time_text};
 use crate::cli::globals::Globals;
 use crate::cli::keyed::{Keyed, report};
-use crate::cli::values::{duration, id, moment};
+use crate::cli::values::{duration, id, moment, moment_text};
 use crate::failure::Failure;
 use crate::output::{Align, Printer, Report, Table, uuid};
 
@@ -45,7 +45,10 @@ pub(in crate::cli) struct NewGrant {
     /// Decimal text in the ledger's unit.
     #[arg(long, value_name = "AMOUNT")]
     amount: String,
-    /// It expires after this time, such as 30d [default: never].
+    /// It is booked now, and can be spent from this instant (RFC 3339), or from the start of this day in UTC [default: at once].
+    #[arg(long, value_parser = moment, value_name = "TIME")]
+    starts_at: Option<u64>,
+    /// It expires this long after its start, such as 30d [default: never].
     #[arg(long, value_parser = seconds, value_name = "TIME")]
     expires_in: Option<u32>,
     /// It expires at this instant (RFC 3339), or at the start of this day in UTC.
@@ -116,6 +119,7 @@ impl CreditCommand {
                     remainder_to: text(new.remainder_to),
                     suspense_account: text(new.suspense),
                     paid_from: String::new(),
+                    starts_at: new.starts_at.unwrap_or_default(),
                 };
                 (
                     new.account.to_string(),
@@ -154,6 +158,7 @@ impl Report for Grants {
             ("priority", Align::Right),
             ("payee", Align::Left),
             ("remainder to", Align::Left),
+            ("starts", Align::Left),
         ]);
         for grant in &self.grants {
             table.row(vec![
@@ -168,12 +173,14 @@ impl Report for Grants {
                     .clone()
                     .unwrap_or_else(|| grant.payees.join(" ")),
                 grant.remainder_to_id.clone().unwrap_or_default(),
+                grant.starts_at.map(moment_text).unwrap_or_default(),
             ]);
         }
         table
     }
 
     fn display_table(&self) -> Table {
-        self.table().without_empty(&["payee", "remainder to"])
+        self.table()
+            .without_empty(&["payee", "remainder to", "starts"])
     }
 }

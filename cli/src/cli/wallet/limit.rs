@@ -2,9 +2,9 @@
 
 use std::process::ExitCode;
 
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use farthing_client::billing::Period;
-use farthing_client::billing::wire::{SpendingLimitChange, wallet_change::Action};
+use farthing_client::billing::wire::{SpendingLimitChange, Thresholds, wallet_change::Action};
 use farthing_views::{Plain, SpendingLimit};
 use serde::Serialize;
 
@@ -16,13 +16,21 @@ use crate::output::{Align, Printer, Report, Table};
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum LimitCommand {
-    /// Limit what an account or one of its spenders may spend in a period. An edit keeps the counter.
+    /// Limit what an account or one of its spenders may spend in a period. An edit keeps what it does not name.
+    #[command(group = ArgGroup::new("change").required(true).multiple(true).args(["amount", "notify_at", "spent"]))]
     Set {
         #[command(flatten)]
         target: Target,
-        /// Decimal text in the ledger's unit.
+        /// Decimal text in the ledger's unit. Required for a new limit.
         #[arg(long, value_name = "AMOUNT")]
-        amount: String,
+        amount: Option<String>,
+        /// Emit an event, once a window, when posted spending reaches each of these percentages: up to 8, such as
+        /// 50,80,100, or `none`.
+        #[arg(long, value_parser = thresholds, value_name = "PERCENTS")]
+        notify_at: Option<Thresholds>,
+        /// Set the counter of the current window.
+        #[arg(long, value_name = "AMOUNT")]
+        spent: Option<String>,
         /// The start of any one window, in RFC 3339 [default: the calendar].
         #[arg(long, value_parser = Anchor::parse, value_name = "TIME")]
         anchor: Option<Anchor>,
@@ -36,6 +44,8 @@ pub(in crate::cli) enum LimitCommand {
         #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
         account: AccountRef,
     },
+    /// Set a limit's counter to zero for the current window.
+    Reset(Target),
     /// Remove a limit and its counter.
     Remove(Target),
 }
@@ -48,7 +58,7 @@ pub(in crate::cli) struct Target {
     /// The period.
     #[arg(long, value_parser = Period::ALL.map(Period::name), value_name = "PERIOD")]
     per: String,
-    /// A spender's label, or the name of a client [default: the whole account].
+    /// A spender's label, or a client such as client/agent [default: the whole account].
     #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new(), value_name = "LABEL")]
     spender: Option<String>,
     /// Idempotency key [default: generated, and printed before sending].
@@ -75,6 +85,17 @@ impl Anchor {
     }
 }
 
+/// Nodes check the count and the range.
+fn thresholds(text: &str) -> Result<Thresholds, &'static str> {
+    if text == "none" {
+        return Ok(Thresholds::default());
+    }
+    let percents: Result<_, _> = text.split(',').map(str::parse).collect();
+    percents
+        .map(|percents| Thresholds { percents })
+        .map_err(|_| "expected whole percentages such as 50,80,100, or `none`")
+}
+
 impl LimitCommand {
     pub(in crate::cli) async fn run(
         self,
@@ -95,15 +116,26 @@ impl LimitCommand {
                 }
             }
             Self::Remove(target) => (target, SpendingLimitChange::default()),
+            Self::Reset(target) => (
+                target,
+                SpendingLimitChange {
+                    spent: Some("0".to_owned()),
+                    ..Default::default()
+                },
+            ),
             Self::Set {
                 target,
                 amount,
+                notify_at,
+                spent,
                 anchor,
                 utc_offset,
             } => (
                 target,
                 SpendingLimitChange {
-                    amount: Some(amount),
+                    amount,
+                    thresholds: notify_at,
+                    spent,
                     anchor: anchor.map_or(0, |anchor| anchor.time.max(1)),
                     utc_offset_minutes: utc_offset
                         .or(anchor.and_then(|anchor| anchor.offset_s))
@@ -144,8 +176,10 @@ impl Report for Limits {
             ("spent", Align::Right),
             ("remaining", Align::Right),
             ("resets", Align::Left),
+            ("notify at", Align::Left),
         ]);
         for limit in &self.limits {
+            let percents: Vec<_> = limit.thresholds.iter().map(u32::to_string).collect();
             table.row(vec![
                 limit.spender.clone().unwrap_or_default(),
                 limit.period.clone(),
@@ -153,12 +187,13 @@ impl Report for Limits {
                 limit.spent.to_string(),
                 limit.remaining.to_string(),
                 time_text(limit.resets_at),
+                percents.join(","),
             ]);
         }
         table
     }
 
     fn display_table(&self) -> Table {
-        self.table().without_empty(&["spender"])
+        self.table().without_empty(&["spender", "notify at"])
     }
 }

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::AccountRef;
 use crate::cli::keyed::Keyed;
+use crate::cli::metered::Usage;
 use crate::cli::original::Original;
 use crate::cli::share::Shares;
 use crate::failure::Failure;
@@ -86,6 +87,8 @@ pub(in crate::cli) struct Settle {
     #[command(flatten)]
     terms: SettleTerms,
     #[command(flatten)]
+    usage: Usage,
+    #[command(flatten)]
     keyed: Keyed,
 }
 
@@ -126,7 +129,9 @@ impl Settle {
         printer: Printer,
     ) -> Result<ExitCode, Failure> {
         let legs = vec![self.terms.leg(&self.hold)];
-        self.keyed.transact(client, printer, legs).await
+        self.keyed
+            .transact(client, printer, legs, &self.usage.into())
+            .await
     }
 }
 

@@ -6,8 +6,8 @@ use farthing_views::{Decimal, Payment, Plain, is_zero};
 use futures::future::try_join_all;
 use maud::{Markup, html};
 
-use super::details::account_link;
-use super::head;
+use super::details::{account_link, usage};
+use super::{head, spending};
 use crate::text::moment;
 
 /// One section for each payment. In a transaction of several payments, a charge that nothing has followed is only a leg.
@@ -55,6 +55,10 @@ fn section(payment: &Payment<Plain>) -> Markup {
             div { dt { "Payee" } dd { (link(&payment.payee_id, &payment.payee_name)) } }
             @for (name, amount) in others {
                 @if !is_zero(&amount.0) { div { dt { (name) } dd { (money(amount)) } } }
+            }
+            (usage(&payment.quantities, payment.used_at.unwrap_or_default()))
+            @if !payment.spenders.is_empty() {
+                div { dt { "Spenders" } dd { @for label in &payment.spenders { div { (spending::link(&payment.payer_id, label)) } } } }
             }
         }
         div.wide { table.timeline {

@@ -8,7 +8,7 @@ use farthing_ledger::billing::is_name;
 use farthing_views::Decimal;
 use maud::{Markup, html};
 
-use super::super::text::{account_path, id};
+use super::super::text::{account_path, count, id, moment};
 use super::{Failed, id_of, search};
 use crate::shared::Shared;
 
@@ -114,6 +114,16 @@ pub(super) fn amount(text: &str, scale: u32, currency: &str) -> String {
 /// A link that shows the account's name, or else its id.
 pub(super) fn account_link(account: AccountId, name: &str) -> Markup {
     html! { a href=(account_path(account)) { @if name.is_empty() { (id(account.0)) } @else { (name) } } }
+}
+
+/// The figures for a transaction's quantities and time of use.
+pub(super) fn usage(quantities: &BTreeMap<String, u64>, used_at: u64) -> Markup {
+    html! {
+        @if used_at != 0 { div { dt { "Used at" } dd { (moment(used_at)) } } }
+        @if !quantities.is_empty() {
+            div { dt { "Quantities" } dd { @for (name, number) in quantities { div { (count(*number)) " " (name) } } } }
+        }
+    }
 }
 
 pub(super) fn metadata(pairs: &BTreeMap<String, String>) -> Markup {

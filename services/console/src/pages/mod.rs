@@ -21,6 +21,7 @@ pub(super) mod rails;
 pub(super) mod reports;
 pub(super) mod search;
 mod sheet;
+pub(super) mod spending;
 pub(super) mod streams;
 pub(super) mod transaction;
 pub(super) mod transactions;
@@ -40,6 +41,7 @@ use maud::{Markup, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 
+use self::dates::Dates;
 use self::layout::document;
 use super::shared::Shared;
 
@@ -176,11 +178,14 @@ fn head(names: &[&str], numbers: &[&str]) -> Markup {
 }
 
 /// What a list is narrowed to, and its page. Fields of a form come empty when nothing is typed.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
+#[serde(default)]
 pub(super) struct Asked {
     ledger: Option<String>,
     code: Option<String>,
-    #[serde(default)]
+    since: String,
+    until: String,
+    zone: String,
     page: String,
 }
 
@@ -193,9 +198,14 @@ impl Asked {
         self.code.as_ref()?.trim().parse().ok()
     }
 
-    fn form(&self) -> Markup {
+    fn dates(&self) -> Result<Dates, Failed> {
+        Dates::parse(&self.since, &self.until, &self.zone)
+    }
+
+    fn form(&self, dates: &Dates) -> Markup {
         html! {
             form.filter {
+                (dates.range_fields())
                 label { "Ledger " input type="number" name="ledger" min="1" value=[self.ledger()]; }
                 label { "Code " input type="number" name="code" min="1" value=[self.code()]; }
                 button { "Show" }
@@ -206,7 +216,15 @@ impl Asked {
     fn more(&self, path: &str, next: Option<String>) -> Markup {
         let ledger = self.ledger().map(|ledger| ledger.to_string());
         let code = self.code().map(|code| code.to_string());
-        more(path, &[("ledger", ledger), ("code", code)], next)
+        let given = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+        let query = [
+            ("ledger", ledger),
+            ("code", code),
+            ("since", given(&self.since)),
+            ("until", given(&self.until)),
+            ("zone", given(&self.zone)),
+        ];
+        more(path, &query, next)
     }
 }
 

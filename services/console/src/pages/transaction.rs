@@ -59,6 +59,7 @@ pub(super) async fn contents(billing: &Billing, transaction: &TransactionView) -
             div { dt { "Time" } dd { (moment(transaction.timestamp)) } }
             @if !transaction.key.is_empty() { div { dt { "Idempotency key" } dd { (transaction.key) } } }
             @if !transaction.client.is_empty() { div { dt { "Sent by" } dd { (transaction.client) } } }
+            (details::usage(&transaction.quantities, transaction.used_at))
             @if let Some(decline) = &transaction.decline { (declined(decline)) }
         }
         (payments)

@@ -23,7 +23,10 @@ pub(in super::super) async fn list(
     Extension(shared): Console,
     Query(asked): Query<Asked>,
 ) -> Result<Markup, Failed> {
+    let dates = asked.dates()?;
     let filter = TransferFilter {
+        timestamp_min: dates.start(),
+        timestamp_max: dates.end(),
         ledger: asked.ledger(),
         code: asked.code(),
         ..TransferFilter::default()
@@ -35,8 +38,8 @@ pub(in super::super) async fn list(
     Ok(document(
         "Transfers",
         &html! {
-            (asked.form())
-            (found.table(&ledgers, None, Zone::UTC))
+            (asked.form(&dates))
+            (found.table(&ledgers, None, dates.zone))
             (more)
         },
     ))
@@ -57,6 +60,16 @@ impl Newest {
         filter: &TransferFilter,
         token: &str,
     ) -> Result<Self, Error> {
+        Self::spent_under(shared, filter, "", token).await
+    }
+
+    /// An empty label selects all.
+    pub(super) async fn spent_under(
+        shared: &Shared,
+        filter: &TransferFilter,
+        spender: &str,
+        token: &str,
+    ) -> Result<Self, Error> {
         let options = QueryOptions {
             order: Order::Reversed,
             page_size: ROWS,
@@ -65,6 +78,7 @@ impl Newest {
         let billing = shared.client().billing();
         let request = |token: &str| ListTransfersRequest {
             filter: Some(convert::query::transfers_to_wire(filter)),
+            spender: spender.to_owned(),
             page: Some(options.page(token)),
             ..Default::default()
         };
@@ -210,6 +224,7 @@ pub(in super::super) async fn one(
                     @if !hold.resolved_by.is_empty() { div { dt { "Resolved by" } dd { (link(&hold.resolved_by)) } } }
                 }
                 (super::wallet::draw(&view))
+                (details::usage(&view.quantities, view.used_at))
                 @if is_refunded { div { dt { "Refunded" } dd { (amount(&view.refunded, view.scale, &view.currency)) } } }
                 @if view.kind() == LegKind::Refund { div { dt { "Refund of" } dd { (link(&view.original_id)) } } }
                 @if !view.share_of.is_empty() { div { dt { "Share of" } dd { (link(&view.share_of)) } } }

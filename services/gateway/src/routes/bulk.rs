@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use super::legs::Leg;
 use super::risk::{self, RiskContext};
-use super::transactions::{Receipt, transaction};
+use super::transactions::{Details, Receipt, transaction};
 use crate::input::{Bulk, Json};
 use crate::json::Object;
 use crate::problem::Problem;
 use crate::quoted_keys;
-use crate::scalars::{Description, Key, Metadata, Spender};
+use crate::scalars::{Description, Key, Metadata, Quantities, Spender, Spenders, Time};
 use crate::scoring::{self, Order};
 use crate::sessions::Session;
 
@@ -27,6 +27,11 @@ struct KeyedTransaction {
     #[schemars(length(min = 1, max = LEGS_MAX))]
     legs: Vec<Object<Leg>>,
     spender: Option<Spender>,
+    /// The labels whose spending limits apply.
+    spenders: Option<Spenders>,
+    quantities: Option<Quantities>,
+    /// When the usage happened, up to 90 days ago; now by default. Needs `backdate_usage`.
+    used_at: Option<Time>,
     risk_context: Option<Object<RiskContext>>,
     description: Option<Description>,
     metadata: Option<Metadata>,
@@ -69,13 +74,15 @@ pub(super) async fn create_transactions(
         super::legs::check(&new.legs)
             .map_err(|why| Problem::malformed(format!("transactions[{index}].{why}")))?;
         let legs = new.legs.into_iter().map(|leg| leg.0).collect();
-        transactions.push(transaction(
-            new.key,
-            legs,
-            new.spender,
-            new.description,
-            new.metadata,
-        ));
+        let details = Details {
+            spender: new.spender,
+            spenders: new.spenders,
+            quantities: new.quantities,
+            used_at: new.used_at,
+            description: new.description,
+            metadata: new.metadata,
+        };
+        transactions.push(transaction(new.key, legs, details));
         contexts.push(risk::context(new.risk_context)?);
     }
     quoted_keys::resolve_all(&session, &mut transactions).await?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use farthing_client::billing::{ListDeclinesRequest, ReportRange, TransactionView};
-use farthing_views::{Decline, PayoutSummary, Timestamp, Transfer, non_empty};
+use farthing_views::{Decline, Format as _, Http, PayoutSummary, Timestamp, Transfer, non_empty};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +26,9 @@ pub(super) struct FoundTransaction {
     client: Option<String>,
     description: String,
     metadata: BTreeMap<String, String>,
+    quantities: BTreeMap<String, u64>,
+    /// The time of use that it stated.
+    used_at: Option<Timestamp>,
     /// The legs that the caller may read.
     legs: Vec<Transfer>,
     decline: Option<Decline>,
@@ -41,6 +44,8 @@ impl From<TransactionView> for FoundTransaction {
             client: non_empty(view.client),
             description: view.description,
             metadata: view.metadata,
+            quantities: view.quantities,
+            used_at: Http::unless_never(view.used_at),
             legs: view.legs.into_iter().map(Transfer::from).collect(),
             decline: view.decline.map(Decline::from),
             created_at: view.timestamp.into(),

@@ -43,7 +43,7 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/accounts/{account}/wallet", wallets::get_wallet, "Get cash, credit grants, spending limits and the alert");
     api.add(Post, "/v1/accounts/{account}/grants", wallets::grant_credit, "Grant credit, which is spent before cash");
     api.add(Post, "/v1/grants/{id}/revoke", wallets::revoke_credit, "Return what is left of a grant");
-    api.add(Post, "/v1/accounts/{account}/limits", wallets::set_limit, "Set a spending limit; an edit keeps its counter");
+    api.add(Post, "/v1/accounts/{account}/limits", wallets::set_limit, "Set a spending limit, its thresholds or its counter");
     api.add(Post, "/v1/accounts/{account}/limits/remove", wallets::remove_limit, "Remove a spending limit");
     api.add(Post, "/v1/accounts/{account}/alert", wallets::set_alert, "Set or remove the low-balance alert");
     api.add(Post, "/v1/transactions", transactions::create_transaction, "Apply several legs atomically");

@@ -9,13 +9,13 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::legs::Leg;
-use super::transactions::{Receipt, apply, transaction};
+use super::transactions::{Details, Receipt, apply, transaction};
 use crate::input::{Json, Query};
 use crate::original::Original;
 use crate::output::Created;
 use crate::problem::Problem;
 use crate::quoted_keys::unquoted;
-use crate::scalars::{Amount, Description, Id, Index, Key, Metadata, Text};
+use crate::scalars::{Amount, Description, Id, Index, Key, Metadata, Quantities, Text};
 use crate::sessions::Session;
 
 #[derive(Deserialize, JsonSchema)]
@@ -36,6 +36,7 @@ pub(super) struct NewPaymentRefund {
     incurred: Option<bool>,
     /// The payment's position in the `transfer_ids` of its key. Required if the key has several payments.
     original_index: Option<Index>,
+    quantities: Option<Quantities>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -109,6 +110,12 @@ pub(super) async fn refund_payment(
         incurred: new.incurred,
         payee_bears: new.payee_bears,
     };
-    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    let details = Details {
+        quantities: new.quantities,
+        description: new.description,
+        metadata: new.metadata,
+        ..Details::default()
+    };
+    let transaction = transaction(key, vec![leg], details);
     apply(&session, transaction, None).await
 }

@@ -17,7 +17,8 @@ use crate::output::Created;
 use crate::problem::Problem;
 use crate::quoted_keys::{self, KeyScope};
 use crate::scalars::{
-    AccountRef, Amount, Code, Description, Index, Key, Metadata, Positive, Spender,
+    AccountRef, Amount, Code, Description, Index, Key, Metadata, Positive, Quantities, Spender,
+    Spenders, Time,
 };
 use crate::scoring::{self, Booked, Order, RiskAdvice, ids_without_shares};
 use crate::sessions::Session;
@@ -29,6 +30,11 @@ pub(super) struct NewTransaction {
     #[schemars(length(min = 1, max = LEGS_MAX))]
     legs: Vec<Object<Leg>>,
     spender: Option<Spender>,
+    /// The labels whose spending limits apply.
+    spenders: Option<Spenders>,
+    quantities: Option<Quantities>,
+    /// When the usage happened, up to 90 days ago; now by default. Needs `backdate_usage`.
+    used_at: Option<Time>,
     risk_context: Option<Object<RiskContext>>,
     description: Option<Description>,
     metadata: Option<Metadata>,
@@ -56,6 +62,11 @@ pub(super) struct NewTransfer {
     /// What the payee passes on, in order, from what was collected. Up to 16, and each adds a transfer.
     shares: Option<Vec<Object<NewShare>>>,
     spender: Option<Spender>,
+    /// The labels whose spending limits apply.
+    spenders: Option<Spenders>,
+    quantities: Option<Quantities>,
+    /// When the usage happened, up to 90 days ago; now by default. Needs `backdate_usage`.
+    used_at: Option<Time>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -78,6 +89,8 @@ pub(super) struct NewHold {
     /// Whether it spends no granted credit; false by default.
     cash_only: Option<bool>,
     spender: Option<Spender>,
+    /// The labels whose spending limits apply.
+    spenders: Option<Spenders>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -97,6 +110,9 @@ pub(super) struct CaptureOrRefund {
     incurred: Option<bool>,
     /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
     original_index: Option<Index>,
+    quantities: Option<Quantities>,
+    /// For a capture only: when the usage happened, up to 90 days ago; now by default. Needs `backdate_usage`.
+    used_at: Option<Time>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -114,6 +130,9 @@ pub(super) struct NewSettlement {
     incurred: Option<bool>,
     /// The original's position in the `transfer_ids` of its key. Required if several transfers qualify.
     original_index: Option<Index>,
+    quantities: Option<Quantities>,
+    /// When the usage happened, up to 90 days ago; now by default. Needs `backdate_usage`.
+    used_at: Option<Time>,
     description: Option<Description>,
     metadata: Option<Metadata>,
 }
@@ -180,20 +199,30 @@ impl From<Booked> for Receipt {
 
 type Outcome = Result<Created<Receipt>, Problem>;
 
-pub(super) fn transaction(
-    key: Key,
-    legs: Vec<Leg>,
-    spender: Option<Spender>,
-    description: Option<Description>,
-    metadata: Option<Metadata>,
-) -> wire::Transaction {
+/// What a transaction has besides its key and legs.
+#[derive(Default)]
+pub(super) struct Details {
+    pub(super) spender: Option<Spender>,
+    pub(super) spenders: Option<Spenders>,
+    pub(super) quantities: Option<Quantities>,
+    pub(super) used_at: Option<Time>,
+    pub(super) description: Option<Description>,
+    pub(super) metadata: Option<Metadata>,
+}
+
+pub(super) fn transaction(key: Key, legs: Vec<Leg>, details: Details) -> wire::Transaction {
+    let spenders = details.spenders.into_iter().flat_map(|list| list.0);
     wire::Transaction {
         key: key.0,
         legs: legs.into_iter().map(wire::Leg::from).collect(),
-        description: description.unwrap_or_default().0,
-        metadata: metadata.unwrap_or_default().0,
+        description: details.description.unwrap_or_default().0,
+        metadata: details.metadata.unwrap_or_default().0,
+        quantities: details.quantities.unwrap_or_default().0,
+        used_at: details.used_at.unwrap_or_default().0,
+        spenders: spenders.map(|label| label.0).collect(),
+        nonce: 0,
     }
-    .with_options(spender.unwrap_or_default().0, true)
+    .with_options(details.spender.unwrap_or_default().0, true)
 }
 
 pub(super) async fn apply(
@@ -220,12 +249,15 @@ pub(super) async fn create_transaction(
 ) -> Outcome {
     super::legs::check(&new.legs).map_err(Problem::malformed)?;
     let legs = new.legs.into_iter().map(|leg| leg.0).collect();
-    apply(
-        &session,
-        transaction(key, legs, new.spender, new.description, new.metadata),
-        new.risk_context,
-    )
-    .await
+    let details = Details {
+        spender: new.spender,
+        spenders: new.spenders,
+        quantities: new.quantities,
+        used_at: new.used_at,
+        description: new.description,
+        metadata: new.metadata,
+    };
+    apply(&session, transaction(key, legs, details), new.risk_context).await
 }
 
 pub(super) async fn create_transfer(
@@ -244,7 +276,15 @@ pub(super) async fn create_transfer(
         suspense_account: new.suspense_account,
         shares: new.shares,
     };
-    let transaction = transaction(key, vec![leg], new.spender, new.description, new.metadata);
+    let details = Details {
+        spender: new.spender,
+        spenders: new.spenders,
+        quantities: new.quantities,
+        used_at: new.used_at,
+        description: new.description,
+        metadata: new.metadata,
+    };
+    let transaction = transaction(key, vec![leg], details);
     apply(&session, transaction, new.risk_context).await
 }
 
@@ -262,7 +302,14 @@ pub(super) async fn create_hold(
         on_shortfall: new.on_shortfall,
         cash_only: new.cash_only,
     };
-    let transaction = transaction(key, vec![leg], new.spender, new.description, new.metadata);
+    let details = Details {
+        spender: new.spender,
+        spenders: new.spenders,
+        description: new.description,
+        metadata: new.metadata,
+        ..Details::default()
+    };
+    let transaction = transaction(key, vec![leg], details);
     apply(&session, transaction, new.risk_context).await
 }
 
@@ -290,7 +337,14 @@ pub(super) async fn capture_hold(
         amount: new.amount,
         shares: new.shares,
     };
-    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    let details = Details {
+        quantities: new.quantities,
+        used_at: new.used_at,
+        description: new.description,
+        metadata: new.metadata,
+        ..Details::default()
+    };
+    let transaction = transaction(key, vec![leg], details);
     apply(&session, transaction, None).await
 }
 
@@ -307,7 +361,14 @@ pub(super) async fn settle_hold(
         incurred: new.incurred,
         shares: new.shares,
     };
-    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    let details = Details {
+        quantities: new.quantities,
+        used_at: new.used_at,
+        description: new.description,
+        metadata: new.metadata,
+        ..Details::default()
+    };
+    let transaction = transaction(key, vec![leg], details);
     apply(&session, transaction, new.risk_context).await
 }
 
@@ -320,7 +381,12 @@ pub(super) async fn void_hold(
         original_key: original.key,
         original_index: new.original_index,
     };
-    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    let details = Details {
+        description: new.description,
+        metadata: new.metadata,
+        ..Details::default()
+    };
+    let transaction = transaction(key, vec![leg], details);
     apply(&session, transaction, None).await
 }
 
@@ -333,6 +399,11 @@ pub(super) async fn refund_transfer(
             "shares: a refund takes back the shares of its payment, and has none of its own",
         ));
     }
+    if new.used_at.is_some() {
+        return Err(Problem::invalid(
+            "used_at: a refund counts when it is booked",
+        ));
+    }
     let leg = Leg::Refund {
         original_id: original.id,
         original_key: original.key,
@@ -342,7 +413,13 @@ pub(super) async fn refund_transfer(
         incurred: new.incurred,
         payee_bears: new.payee_bears,
     };
-    let transaction = transaction(key, vec![leg], None, new.description, new.metadata);
+    let details = Details {
+        quantities: new.quantities,
+        description: new.description,
+        metadata: new.metadata,
+        ..Details::default()
+    };
+    let transaction = transaction(key, vec![leg], details);
     apply(&session, transaction, None).await
 }
 

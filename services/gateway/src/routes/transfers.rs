@@ -15,7 +15,7 @@ use crate::input::{Json, MetadataFilter, Order, Paging, Path, Query};
 use crate::ledger_ref::LedgerFilter;
 use crate::output::{Page, page};
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Code, Id};
+use crate::scalars::{AccountRef, Code, Id, SpenderOrClient};
 use crate::sessions::Session;
 
 #[derive(Clone, Copy, Deserialize, JsonSchema)]
@@ -34,6 +34,8 @@ pub(super) struct TransferSearch {
     side: Option<Side>,
     /// Only refunds of this transfer.
     refund_of: Option<Id>,
+    /// Only transfers that the wallet in `account` spent under this label.
+    spender: Option<SpenderOrClient>,
     #[schemars(with = "crate::ledger_ref::LedgerRef")]
     ledger: Option<LedgerFilter>,
     code: Option<Code>,
@@ -137,6 +139,7 @@ pub(super) async fn list_transfers(
         }),
         metadata: metadata.0,
         refund_of: search.refund_of.unwrap_or_default().0,
+        spender: search.spender.unwrap_or_default().0,
         page: Some(paging.request(search.order)),
         ..Default::default()
     };

@@ -16,8 +16,8 @@ use crate::output::Created;
 use crate::problem::Problem;
 use crate::quoted_keys::{self, KeyScope};
 use crate::scalars::{
-    AccountRef, Amount, Description, Id, Key, Metadata, Number, Period, Positive, Spender, Time,
-    UtcOffset, ZonedTime,
+    AccountRef, Amount, Description, Id, Key, Metadata, Number, Period, Positive, SpenderOrClient,
+    Thresholds, Time, UtcOffset, ZonedTime,
 };
 use crate::scoring::Debit;
 use crate::sessions::Session;
@@ -29,8 +29,11 @@ pub(super) struct NewGrant {
     /// It pays for the credit. By default, it gets back what is not used.
     from_account: AccountRef,
     amount: Amount,
+    /// It is booked now, and can be spent from this time; at once by default.
+    starts_at: Option<Time>,
     /// Give this or `expires_in_s`. Without either, it never expires.
     expires_at: Option<Time>,
+    /// Counted from its start.
     expires_in_s: Option<Positive>,
     /// Lower numbers are spent first; 50 by default.
     priority: Option<Number<0, 100>>,
@@ -48,10 +51,16 @@ pub(super) struct NewGrant {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("anyOf" = [{"required": ["amount"]}, {"required": ["spent"]}, {"required": ["thresholds"]}]))]
 pub(super) struct NewLimit {
     period: Period,
-    spender: Option<Spender>,
-    amount: Amount,
+    spender: Option<SpenderOrClient>,
+    /// Required for a new limit. An edit keeps it by default.
+    amount: Option<Amount>,
+    /// Sets the counter of the current window; "0" resets it. An edit keeps it by default.
+    spent: Option<Amount>,
+    /// Percentages of the amount. Posted spending that reaches one emits an event, once a window. An edit keeps them by default.
+    thresholds: Option<Thresholds>,
     /// The start of any one window. By default, windows follow the calendar.
     anchor: Option<ZonedTime>,
     /// The fixed offset of the calendar, such as +01:00. By default that of `anchor`, or UTC.
@@ -62,7 +71,7 @@ pub(super) struct NewLimit {
 #[serde(deny_unknown_fields)]
 pub(super) struct LimitName {
     period: Period,
-    spender: Option<Spender>,
+    spender: Option<SpenderOrClient>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -78,7 +87,7 @@ pub(super) struct NewAlert {
 #[serde(deny_unknown_fields)]
 pub(super) struct WalletQuery {
     /// Lists only the limits of spenders from this label on.
-    from_spender: Option<Spender>,
+    from_spender: Option<SpenderOrClient>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -168,6 +177,7 @@ pub(super) async fn grant_credit(
         remainder_to: new.remainder_to.unwrap_or_default().0,
         suspense_account: new.suspense_account.unwrap_or_default().0,
         paid_from: String::new(),
+        starts_at: new.starts_at.unwrap_or_default().0,
     };
     let notes = NewNotes {
         description: new.description,
@@ -200,6 +210,10 @@ pub(super) async fn set_limit(
     session: Arc<Session>,
     (Path(account), key, Json(new)): Change<NewLimit>,
 ) -> Result<Json<Confirmation>, Problem> {
+    // Nodes would take this for a removal.
+    if new.amount.is_none() && new.spent.is_none() && new.thresholds.is_none() {
+        return Err(Problem::malformed("expected amount, spent or thresholds"));
+    }
     let offset = new
         .utc_offset
         .map(|offset| offset.0.parse::<chrono::FixedOffset>())
@@ -208,7 +222,11 @@ pub(super) async fn set_limit(
     let limit = wire::SpendingLimitChange {
         period: new.period.0,
         spender: new.spender.unwrap_or_default().0,
-        amount: Some(new.amount.0),
+        amount: new.amount.map(|amount| amount.0),
+        spent: new.spent.map(|spent| spent.0),
+        thresholds: new.thresholds.map(|list| wire::Thresholds {
+            percents: list.0.into_iter().map(|percent| percent.0).collect(),
+        }),
         anchor: new.anchor.map_or(0, |anchor| anchor.time.0),
         utc_offset_minutes: offset
             .or(new.anchor.and_then(|anchor| anchor.offset))
