@@ -108,8 +108,7 @@ impl Reader {
             if !marks_freeze(&row.transfer) || row.transfer.flags.intersects(of_holds) {
                 continue;
             }
-            // The state changes one tick after the transfer that marks it.
-            let changed_at = (row.transfer.timestamp + 1).clamp(start, end);
+            let changed_at = row.transfer.timestamp.clamp(start, end);
             let freezes = row.transfer.credit_account_id == account;
             if freezes {
                 total_ns += end - changed_at;
