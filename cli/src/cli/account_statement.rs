@@ -5,10 +5,11 @@ use std::process::ExitCode;
 
 use clap::Args;
 use farthing_client::billing::{
-    BalanceChange, ListStatementRequest, PageRequest, ReportAccounts, ReportRange, TransferFilter,
+    BalanceChange, ListStatementRequest, ListUsageRequest, PageRequest, ReportAccounts,
+    ReportRange, TransferFilter,
 };
 use farthing_client::{AccountId, Client};
-use farthing_views::{Decimal, Draw, Plain, StatementSummary, Transfer};
+use farthing_views::{Decimal, Draw, Plain, StatementSummary, Transfer, non_empty};
 use serde::Serialize;
 
 use super::account_ref::AccountRef;
@@ -17,6 +18,7 @@ use super::items::Freshness;
 use super::listing::range_failure;
 use super::report::{By, Groups, Usage};
 use super::values::moment_text;
+use super::views::quantities_text;
 use super::wallet::draw_text;
 use crate::failure::{Code, Failure};
 use crate::output::{Align, Printer, Report, Table, uuid};
@@ -34,7 +36,7 @@ pub(super) struct AccountStatement {
     /// Leave out holds, voids and expiries.
     #[arg(long)]
     posted_only: bool,
-    /// Summarise, net of refunds. Comma-separated: hour, day or month; transaction; spender; metadata:KEY.
+    /// Summarise, net of refunds. Comma-separated: hour, day or month; transaction; spender or spender=PREFIX; metadata:KEY.
     #[arg(long, value_parser = By::parse, value_delimiter = ',', value_name = "GROUPS")]
     by: Vec<By>,
     #[command(flatten)]
@@ -70,6 +72,12 @@ struct Line {
     draw: Draw,
     #[serde(skip_serializing_if = "Option::is_none")]
     spender: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    spenders: Vec<String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    quantities: BTreeMap<String, u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    used_at: Option<u64>,
     #[serde(skip_serializing_if = "String::is_empty")]
     key: String,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -142,9 +150,13 @@ impl AccountStatement {
             until: self.range.to.unwrap_or_default(),
             period: groups.period.clone().unwrap_or_default(),
         };
-        printer.print(
-            &Usage::read(client, self.freshness, Some(accounts), Some(range), groups).await?,
-        )?;
+        let request = ListUsageRequest {
+            accounts: Some(accounts),
+            range: Some(range),
+            by_booking_time: true,
+            ..Default::default()
+        };
+        printer.print(&Usage::read(client, self.freshness, request, groups).await?)?;
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -185,6 +197,13 @@ impl Line {
             description: view.description,
             draw: view.draw,
             spender: view.spender,
+            spenders: view.spenders,
+            // An expiry has the view of its hold, whose own line has shown them.
+            quantities: match change.expired {
+                true => BTreeMap::new(),
+                false => view.quantities,
+            },
+            used_at: view.used_at,
             key: view.key,
             metadata: view.metadata,
         }
@@ -205,8 +224,10 @@ impl Statement {
             ("balance", Align::Right),
             ("description", Align::Left),
             ("wallet", Align::Left),
+            ("quantities", Align::Left),
+            ("used at", Align::Left),
         ]);
-        let mut row = |cells: [&str; 10]| {
+        let mut row = |cells: [&str; 12]| {
             table.row(cells.map(str::to_owned).to_vec());
         };
         row([
@@ -218,6 +239,8 @@ impl Statement {
             "",
             "",
             &self.summary.opening_balance.0,
+            "",
+            "",
             "",
             "",
         ]);
@@ -240,7 +263,9 @@ impl Statement {
                 } else {
                     &line.description
                 },
-                &draw_text(&line.draw, line.spender.as_deref()),
+                &draw_text(&line.draw, non_empty(line.spenders.join(" ")).as_deref()),
+                &quantities_text(&line.quantities),
+                &line.used_at.map(moment_text).unwrap_or_default(),
             ]);
         }
         row([
@@ -254,6 +279,8 @@ impl Statement {
             &self.summary.closing_balance.0,
             "",
             "",
+            "",
+            "",
         ]);
         table
     }
@@ -265,7 +292,12 @@ impl Report for Statement {
     }
 
     fn display_table(&self) -> Table {
-        self.tabulate(true)
-            .without_empty(&["held", "description", "wallet"])
+        self.tabulate(true).without_empty(&[
+            "held",
+            "description",
+            "wallet",
+            "quantities",
+            "used at",
+        ])
     }
 }

@@ -6,6 +6,8 @@ import json
 import re
 import shlex
 import subprocess
+from datetime import datetime, timedelta
+from zoneinfo import ZoneInfo
 import time
 
 import pytest
@@ -75,7 +77,8 @@ def team(tmp_path_factory):
         run(f"transaction create --key top-up --debit acme:bank --credit {anna} --amount 100")
         run(f"credit grant {anna} --from acme:promotions --amount 30 --payee acme:revenue --key welcome")
         run(f"limit set {anna} --amount 9 --per lifetime --spender robot")
-        sale = run(f"{charge} --key order-7 --amount 5 --spender robot --metadata order=7 --metadata product=news")
+        news = "--metadata order=7 --metadata product=news --quantity tokens=1200"
+        sale = run(f"{charge} --key order-7 --amount 5 --spender robot {news}")
         team.sale = sale[0]["id"]
         hostile = f"--description {shlex.quote(MARKUP)} --metadata {shlex.quote('product=' + FORMULA)}"
         run(f"{charge} --key order-8 --amount 3 {hostile} --metadata {shlex.quote('note=' + MARKUP)}")
@@ -222,6 +225,7 @@ def test_reports_close_the_month(team, sign_in, tmp_path):
     page = sign_in(team.keys["support"])
     page.goto("reports/liabilities?prefix=acme:users:anna")
     assert table(page, "#report", "Cash", "Credit", "Debt") == [("100.00", "23.00", "0.00")]
+    assert table(page, "#report", "Suspense", "Earned by streams") == [("0.00", "0.00")]
     expect(page.locator(".chart rect")).to_have_count(2)
     follow(page, "Usage")
     page.get_by_label("Name prefix").fill("acme:revenue")
@@ -229,6 +233,9 @@ def test_reports_close_the_month(team, sign_in, tmp_path):
     page.get_by_label("Period").select_option("all")
     follow(page, "Show", "button")
     assert table(page, "#report", "product", "Net") == [(FORMULA, "3.00"), ("news", "4.00")]
+    assert table(page, "#report", "Paid by credit", "quantity:tokens") == [("3.00", "0"), ("4.00", "1200")]
+    page.goto("reports/usage?prefix=acme:users:anna&spender_prefix=rob&booked=on")
+    assert ("robot", "4.00") in table(page, "#report", "Spender", "Debits")
     page.goto("reports/periods?prefix=acme:&depth=2&zone=Europe/Berlin")
     rows = export(page, "Export CSV")
     assert [row["Closing balance"] for row in rows if row["Group"] == "acme:revenue"][-1] == "7.00"
@@ -240,6 +247,28 @@ def test_reports_close_the_month(team, sign_in, tmp_path):
     assert re.search(r"acme:revenue +-7.00 EUR", download(page, "Export for hledger"))
     for query in ("zone=Mars", "since=soon", "period=week", "format=pdf", "since=2026-02-01&until=2026-01-01"):
         assert page.request.get(f"reports/usage?{query}").status == 400, query
+
+
+def test_pages_take_a_month_and_a_time_zone(team, sign_in):
+    page = sign_in(team.keys["support"])
+    now = datetime.now(ZoneInfo("Asia/Tokyo"))
+    # Tokyo's local time, read as UTC, lies after everything that was booked.
+    earlier = f"{now - timedelta(hours=1):%Y-%m-%dT%H:%M}"
+    for path, field in [
+        ("reports?group=Account", "day"),
+        ("reports/liabilities?group=Account", "until"),
+        ("reports/usage?group=Account", "until"),
+        ("accounts?ledger=978", "until"),
+        ("transfers?ledger=978", "until"),
+    ]:
+        for time, zone, is_shown in [
+            (f"{now:%Y-%m}", "Asia/Tokyo", True),
+            ("2020-01", "Asia/Tokyo", False),
+            (earlier, "Asia/Tokyo", False),
+            (earlier, "UTC", True),
+        ]:
+            response = page.request.get(f"{path}&{field}={time}&zone={zone}")
+            assert (response.status, "acme:users:anna" in response.text()) == (200, is_shown), response.url
 
 
 def test_a_long_report_says_that_it_is_incomplete(team, sign_in):

@@ -265,6 +265,12 @@ class Run:
             statement = self.cluster.json("account", "statement", name)["closing_balance"]
             seen = [self.api.funds(name)[0], summed[name], last[name], report.get(name, 0), statement]
             assert list(map(Decimal, seen)) == [balance] * 5, name
+        [owed] = self.cluster.json("report", "liabilities", "--prefix", "users")
+        journal = self.cluster.json("report", "journal")
+        assert sum(Decimal(line["debit"]) for line in journal if line["kind"] == "debt") == Decimal(owed["debt"])
+        unspent = Decimal(owed["credit"]) + Decimal(owed["expired_credit"])
+        usage = self.cluster.json("report", "usage", "--prefix", "users")["rows"]
+        assert sum(Decimal(row["paid_by_credit"]) for row in usage) == -self.others["promotions"] - unspent
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("MODEL_SEEDS", 1))))

@@ -3,6 +3,7 @@
 import csv
 import io
 import subprocess
+import time
 from collections import Counter
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
@@ -88,6 +89,92 @@ def test_liabilities_keep_cash_credit_and_debt_apart_at_any_time(cluster, api, b
 
     rows = cluster.json("report", "liabilities", "--prefix", books.wallet, "--by", "account", "--as-of", expired)
     assert {row["group"]: figures(row, *PARTS) for row in rows} == {books.wallet: [84, 0, 5, 0], debtor: [0, 0, 0, 9]}
+
+
+def test_the_journal_keeps_debts_apart_from_deposits(api, books):
+    def journal(**query):
+        lines = report(api, "journal", name_prefix=books.wallet, name_depth=2, **query)
+        return [(line["kind"], line["account"], line["debit"], line["credit"]) for line in lines]
+
+    debtor, debts = f"{books.wallet}:2", f"debt:{books.wallet}"
+    api.post("accounts", {"name": debtor, "ledger": 978, "overdraft_limit": "50"})
+    api.post("transfers", books.charge("40") | {"debit_account": debtor})
+    assert journal()[:2] == [("account", books.wallet, "0.00", "100.00"), ("debt", debts, "40.00", "0.00")]
+    # Credit does not repay a debt.
+    given = api.post(f"accounts/{debtor}/grants", {"from_account": books.bank, "amount": "45", "payee": books.shop})
+    assert journal()[:2] == [("account", books.wallet, "0.00", "145.00"), ("debt", debts, "40.00", "0.00")]
+    assert report(api, "liabilities", name_prefix=books.wallet)[0]["debt"] == "40.00"
+
+    since = just_after(given["created_at"])
+    api.post("transfers", {"debit_account": books.bank, "credit_account": debtor, "amount": "55"})
+    assert journal(since=since)[:2] == [("account", books.wallet, "0.00", "15.00"), ("debt", debts, "0.00", "40.00")]
+    # The bank's negative balance is no debt.
+    text = download(api, "journal.hledger", name_prefix=books.prefix, name_depth=2, since=since, include_opening="true")
+    assert hledger_balances(text) == {books.bank: 200, books.wallet: -160, books.shop: -40}
+
+
+def test_liabilities_include_suspense_accounts(api):
+    prefix = unique()
+    api.post("ledgers", {"number": 756, "currency": "CHF", "scale": 2})
+    bank, unmatched, named, revenue = (f"{prefix}:{name}" for name in ["bank", "unmatched", "suspense", "revenue"])
+    for name in [bank, unmatched, named, revenue]:
+        api.post("accounts", {"name": name, "ledger": 756})
+    wallet = f"{prefix}:users:suspense"
+    api.post("accounts", {"name": wallet, "ledger": 756, "overdraft_limit": "0"})
+
+    def owed(**query):
+        [row] = report(api, "liabilities", ledger=756, **query)
+        return figures(row, "account_count", "cash", "suspense", "balance")
+
+    past = {}
+    for payer, payee, amount, options, expected in [
+        (bank, revenue, "9", {}, [1, 0, 0, 0]),
+        (bank, f"{prefix}:nobody", "25", {"suspense_account": unmatched}, [2, 0, 25, 25]),
+        (bank, named, "7", {}, [3, 0, 32, 32]),
+        (unmatched, wallet, "25", {}, [2, 25, 7, 32]),
+    ]:
+        result = api.post("transfers", {"debit_account": payer, "credit_account": payee, "amount": amount, **options})
+        assert owed() == expected
+        past[just_after(result["created_at"])] = expected
+    assert {moment: owed(as_of=moment) for moment in past} == past
+
+
+def test_what_a_stream_has_earned_is_not_owed_to_its_payer(api):
+    payer, payee = unique(), unique()
+    api.post("ledgers", {"number": 826, "currency": "GBP", "scale": 9})
+    api.post("accounts", {"name": payer, "ledger": 826, "overdraft_limit": "0"})
+    api.post("accounts", {"name": payee, "ledger": 826})
+    api.post("transfers", {"debit_account": payee, "credit_account": payer, "amount": "100"})
+    # One minor unit a nanosecond.
+    stream = api.post("streams", {"payer": payer, "payee": payee, "amount": "90", "rate": "1"})["id"]
+
+    def owed(**query):
+        [row] = report(api, "liabilities", ledger=826, **query)
+        return figures(row, "cash", "earned_by_streams", "balance")
+
+    past = {}
+    for path, body in [
+        (f"accounts/{payer}/freeze", {}),
+        (f"accounts/{payer}/freeze", {}),
+        (f"accounts/{payer}/unfreeze", {}),
+        (f"streams/{stream}/pause", {}),
+        (f"streams/{stream}/resume", {}),
+        (f"streams/{stream}/settle", {}),
+        (f"accounts/{payer}/freeze", {}),
+        (f"accounts/{payer}/unfreeze", {}),
+        (f"streams/{stream}/set-rate", {"rate": "1000000"}),
+        (f"streams/{stream}/top-up", {"amount": "4"}),
+    ]:
+        time.sleep(0.02)
+        view = api.get(f"streams/{stream}")
+        paid, due = figures(view, "paid", "due")
+        past[just_after(view["as_of"])] = [100 - paid - due, due, 100 - paid]
+        time.sleep(0.05)
+        api.post(path, body, 200)
+    assert owed() == [6, 94 - paid, 100 - paid]
+    api.post(f"streams/{stream}/close", {}, 200)
+    assert owed() == [6, 0, 6]
+    assert {moment: owed(as_of=moment) for moment in past} == past
 
 
 def test_usage_is_net_of_refunds_under_the_original_metadata(cluster, api, books):

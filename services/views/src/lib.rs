@@ -26,7 +26,7 @@ pub use format::{Format, Http, Plain, Timestamp, all, non_empty};
 pub use ledger::Ledger;
 pub use payment::{Decline, Payment, PaymentShare, PaymentStep};
 pub use payout::{PayoutProgress, PayoutSummary, payout_amount};
-pub use report::{ReportRow, StatementSummary};
+pub use report::{ReportRow, StatementSummary, quantity_columns};
 pub use stream::{Stream, StreamReceipt};
 pub use transfer::{Draw, GrantPart, Hold, Movement, Transfer};
 pub use wallet::{CreditGrant, LowBalanceAlert, SpendingLimit, Wallet};

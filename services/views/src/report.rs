@@ -1,6 +1,8 @@
-//! The totals of a group of accounts, and of a statement.
+//! The totals of a group of accounts, of a statement and of quantities.
 
-use farthing_client::billing::{TotalsRow, wire};
+use std::collections::BTreeSet;
+
+use farthing_client::billing::{TotalsRow, UsageRow, wire};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -53,4 +55,23 @@ impl From<wire::StatementSummary> for StatementSummary {
             closing_balance: Decimal::new(&summary.closing_balance, summary.scale),
         }
     }
+}
+
+/// The heading and cells of a column for each quantity of these rows. Callers choose the names, so more than 32 share one column.
+pub fn quantity_columns(rows: &[UsageRow]) -> Vec<(String, Vec<String>)> {
+    const COLUMNS_MAX: usize = 32;
+    let names: BTreeSet<&String> = rows.iter().flat_map(|row| row.quantities.keys()).collect();
+    if names.len() > COLUMNS_MAX {
+        let cells = rows.iter().map(|row| {
+            let pairs = row.quantities.iter();
+            Vec::from_iter(pairs.map(|(name, sum)| format!("{name}={sum}"))).join(" ")
+        });
+        return vec![("quantities".to_owned(), cells.collect())];
+    }
+    let column = |name: &String| {
+        let cells = rows.iter().map(|row| row.quantities.get(name));
+        let cells = cells.map(|sum| sum.map_or("0", String::as_str).to_owned());
+        (format!("quantity:{name}"), cells.collect())
+    };
+    names.into_iter().map(column).collect()
 }

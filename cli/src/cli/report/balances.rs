@@ -112,6 +112,10 @@ impl Row for LiabilityRow {
         ("cash", Right, |row| row.cash.clone()),
         ("credit", Right, |row| row.credit.clone()),
         ("expired credit", Right, |row| row.expired_credit.clone()),
+        ("suspense", Right, |row| row.suspense.clone()),
+        ("earned by streams", Right, |row| {
+            row.earned_by_streams.clone()
+        }),
         ("debt", Right, |row| row.debt.clone()),
         ("balance", Right, |row| row.balance.clone()),
     ];

@@ -24,7 +24,8 @@ pub(in crate::cli) enum By {
     Period(String),
     Accounts(Grouping),
     Transaction,
-    Spender,
+    /// With the prefix that chooses the label, which may be empty.
+    Spender(String),
     Metadata(String),
 }
 
@@ -37,10 +38,11 @@ impl By {
             "name" => Self::Accounts(Grouping::Name),
             "account" => Self::Accounts(Grouping::Account),
             "transaction" => Self::Transaction,
-            "spender" => Self::Spender,
-            _ => match text.strip_prefix("metadata:") {
-                Some(key) => Self::Metadata(key.to_owned()),
-                None => return Err("expected hour, day, month, ledger, code, name, account, transaction, spender or metadata:KEY".to_owned()),
+            "spender" => Self::Spender(String::new()),
+            _ => match (text.strip_prefix("metadata:"), text.strip_prefix("spender=")) {
+                (Some(key), _) => Self::Metadata(key.to_owned()),
+                (_, Some(prefix)) => Self::Spender(prefix.to_owned()),
+                _ => return Err("expected hour, day, month, ledger, code, name, account, transaction, spender, spender=PREFIX or metadata:KEY".to_owned()),
             },
         })
     }
@@ -52,7 +54,7 @@ pub(in crate::cli) struct Groups {
     pub(in crate::cli) period: Option<String>,
     pub(in crate::cli) accounts: Option<Grouping>,
     pub(in crate::cli) transaction: bool,
-    pub(in crate::cli) spender: bool,
+    pub(in crate::cli) spender: Option<String>,
     pub(in crate::cli) metadata: Vec<String>,
 }
 
@@ -66,14 +68,17 @@ impl Groups {
                     is_repeated |= groups.accounts.replace(grouping).is_some()
                 }
                 By::Transaction => groups.transaction = true,
-                By::Spender => groups.spender = true,
+                By::Spender(prefix) => {
+                    let earlier = groups.spender.replace(prefix);
+                    is_repeated |= earlier.is_some() && earlier != groups.spender;
+                }
                 By::Metadata(key) => groups.metadata.push(key),
             }
         }
         match is_repeated {
             true => Err(Failure::new(
                 Code::Usage,
-                "--by takes one period, and one of ledger, code, name and account",
+                "--by takes one period, one spender, and one of ledger, code, name and account",
             )),
             false => Ok(groups),
         }
@@ -82,7 +87,7 @@ impl Groups {
     /// For the reports that read no transfers.
     pub(super) fn of_balances(values: Vec<By>) -> Result<Self, Failure> {
         let groups = Self::new(values)?;
-        if groups.transaction || groups.spender || !groups.metadata.is_empty() {
+        if groups.transaction || groups.spender.is_some() || !groups.metadata.is_empty() {
             let failure = Failure::new(
                 Code::Usage,
                 "this report cannot group by transaction, spender or metadata",

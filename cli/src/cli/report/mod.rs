@@ -27,9 +27,9 @@ use crate::output::Printer;
 pub(super) enum ReportCommand {
     /// Show opening balance, debits, credits and closing balance by hour, day or month.
     Periods(balances::Periods),
-    /// Divide balances into cash, granted credit and debt. Without --account, --prefix or --code, it covers all wallets.
+    /// Divide balances into cash, credit, suspense, what streams have earned, and debt. By default it covers wallets, streams and suspense accounts.
     Liabilities(balances::Liabilities),
-    /// Sum transfers by period, transaction, spender or metadata, net of refunds. It reads every transfer of its range.
+    /// Sum transfers and their quantities by period, transaction, spender or metadata, net of refunds. It reads every transfer of its range.
     Usage(usage::UsageArgs),
     /// Write balanced summary entries for a general ledger, as a table, CSV or for hledger.
     Journal(balances::Journal),

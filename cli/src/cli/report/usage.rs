@@ -2,9 +2,10 @@
 
 use clap::Args;
 use farthing_client::Client;
-use farthing_client::billing::{ListUsageRequest, ReportAccounts, ReportRange, UsageRow};
-use farthing_views::is_zero;
-use serde::Serialize;
+use farthing_client::billing::{ListUsageRequest, UsageRow};
+use farthing_views::{is_zero, quantity_columns};
+use serde::ser::{Error as _, SerializeSeq as _};
+use serde::{Serialize, Serializer};
 
 use super::balances::append;
 use super::by::{Accounts, By, Dates, Groups, read};
@@ -16,9 +17,12 @@ use crate::output::{Align, Printer, Report, Table};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct UsageArgs {
-    /// Comma-separated: hour, day or month; ledger, code, name or account; transaction; spender; metadata:KEY, up to four times.
+    /// Comma-separated: hour, day or month; ledger, code, name or account; transaction; spender or spender=PREFIX; metadata:KEY, up to four times.
     #[arg(long, value_parser = By::parse, value_delimiter = ',', value_name = "GROUPS")]
     by: Vec<By>,
+    /// Count each charge when it was booked, whatever its time of use.
+    #[arg(long)]
+    by_booking_time: bool,
     #[command(flatten)]
     dates: Dates,
     #[command(flatten)]
@@ -31,7 +35,13 @@ impl UsageArgs {
         let client = globals.connect_for(freshness).await?;
         let accounts = self.accounts.request(&client, &groups).await?;
         let range = self.dates.request(groups.period.clone());
-        printer.print(&Usage::read(&client, freshness, accounts, range, groups).await?)
+        let request = ListUsageRequest {
+            accounts,
+            range,
+            by_booking_time: self.by_booking_time,
+            ..Default::default()
+        };
+        printer.print(&Usage::read(&client, freshness, request, groups).await?)
     }
 }
 
@@ -42,17 +52,35 @@ pub(in crate::cli) struct Usage {
     opening_balance: String,
     #[serde(skip_serializing_if = "String::is_empty")]
     closing_balance: String,
+    #[serde(serialize_with = "with_integer_quantities")]
     rows: Vec<UsageRow>,
     #[serde(skip)]
     keys: Vec<String>,
+}
+
+/// The nodes send sums as text. One that exceeds 64 bits stays text, so that it stays exact.
+fn with_integer_quantities<S: Serializer>(
+    rows: &[UsageRow],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    let mut list = serializer.serialize_seq(Some(rows.len()))?;
+    for row in rows {
+        let mut value = serde_json::to_value(row).map_err(S::Error::custom)?;
+        for (name, sum) in &row.quantities {
+            if let Ok(sum) = sum.parse::<i64>() {
+                value["quantities"][name] = sum.into();
+            }
+        }
+        list.serialize_element(&value)?;
+    }
+    list.end()
 }
 
 impl Usage {
     pub(in crate::cli) async fn read(
         client: &Client,
         freshness: Freshness,
-        accounts: Option<ReportAccounts>,
-        range: Option<ReportRange>,
+        request: ListUsageRequest,
         groups: Groups,
     ) -> Result<Self, Failure> {
         let mut usage = Self {
@@ -60,12 +88,11 @@ impl Usage {
             ..Self::default()
         };
         let request = ListUsageRequest {
-            accounts,
-            range,
             by_transaction: groups.transaction,
-            by_spender: groups.spender,
+            by_spender: groups.spender.is_some(),
+            spender_prefix: groups.spender.unwrap_or_default(),
             metadata_keys: groups.metadata,
-            ..Default::default()
+            ..request
         };
         read(client, freshness, request, |page| {
             (usage.opening_balance, usage.closing_balance) =
@@ -95,6 +122,7 @@ const TEXTS: [&str; 8] = [
     "spender",
 ];
 const REFUNDS: [&str; 2] = ["refunded debits", "refunded credits"];
+const PAID_BY_CREDIT: &str = "paid by credit";
 
 impl Report for Usage {
     fn table(&self) -> Table {
@@ -113,10 +141,13 @@ impl Report for Usage {
             REFUNDS[1],
             "net",
             "balance",
+            PAID_BY_CREDIT,
         ];
         columns.extend(figures.map(|name| (name, Align::Right)));
+        let quantities = quantity_columns(&self.rows);
+        columns.extend(quantities.iter().map(|(name, _)| (&**name, Align::Right)));
         let mut table = Table::new(&columns);
-        for row in &self.rows {
+        for (at, row) in self.rows.iter().enumerate() {
             let time = if row.timestamp == 0 {
                 String::new()
             } else {
@@ -146,6 +177,7 @@ impl Report for Usage {
                 &row.refunded_credits,
                 &row.net,
                 &row.balance,
+                &row.paid_by_credit,
             ];
             table.row(
                 texts
@@ -153,6 +185,7 @@ impl Report for Usage {
                     .cloned()
                     .chain(values)
                     .chain(figures.into_iter().cloned())
+                    .chain(quantities.iter().map(|(_, cells)| cells[at].clone()))
                     .collect(),
             );
         }
@@ -169,6 +202,10 @@ impl Report for Usage {
                 .iter()
                 .all(|row| is_zero(&row.refunded_credits))
                 .then_some(REFUNDS[1]),
+            self.rows
+                .iter()
+                .all(|row| is_zero(&row.paid_by_credit))
+                .then_some(PAID_BY_CREDIT),
         ];
         let unused: Vec<_> = unused.into_iter().flatten().collect();
         self.table()

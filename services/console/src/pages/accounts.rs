@@ -38,7 +38,10 @@ pub(in super::super) async fn list(
     Extension(shared): Console,
     Query(asked): Query<Asked>,
 ) -> Result<Markup, Failed> {
+    let dates = asked.dates()?;
     let filter = AccountFilter {
+        timestamp_min: dates.start(),
+        timestamp_max: dates.end(),
         ledger: asked.ledger(),
         code: asked.code(),
         ..AccountFilter::default()
@@ -58,7 +61,7 @@ pub(in super::super) async fn list(
     Ok(document(
         "Accounts",
         &html! {
-            (asked.form())
+            (asked.form(&dates))
             div.wide { table {
                 (head(&COLUMNS, &[&COLUMNS[1..3], &COLUMNS[4..]].concat()))
                 tbody { @for (account, view) in &rows { tr {
@@ -116,7 +119,7 @@ pub(in super::super) async fn one(
     let found = details::accounts(&shared, &found).await?.pop();
     let (account, view) = found.ok_or(Failed::NotFound("Account not found."))?;
     let customer = Customer::new(&shared, sought, &form)?;
-    let (start, end) = (customer.dates.start().unwrap_or(0), customer.dates.end());
+    let (start, end) = (customer.dates.start(), customer.dates.end());
     let ledgers = shared.ledgers([account.ledger]).await?;
     let filter = TransferFilter {
         account_id: Some(sought),

@@ -43,6 +43,8 @@ pub(crate) struct Form {
     account_field: String,
     fields: String,
     spender: String,
+    spender_prefix: String,
+    booked: String,
     opening: String,
     /// `csv`, or `hledger` for the journal; empty for the page.
     format: String,
@@ -123,13 +125,13 @@ fn explanation(kind: Kind) -> &'static str {
     match kind {
         Kind::Periods => "Posted amounts, including refunds. A balance is credits minus debits.",
         Kind::Liabilities => {
-            "Without a name prefix, this covers the wallets. One account's debt does not reduce another's cash."
+            "Without a name prefix, this covers the wallets, streams and suspense accounts. One account's debt does not reduce another's cash."
         }
         Kind::Usage => {
-            "Debits and credits are net of refunds. Periods without transfers are left out."
+            "Amounts and quantities are net of refunds. A charge counts at its time of use, unless the report is by booking time."
         }
         Kind::Journal => {
-            "One balanced entry for each period and ledger. Rounding has its own line."
+            "One balanced entry for each period and ledger. Debts and rounding have their own lines."
         }
     }
 }
@@ -185,6 +187,8 @@ impl Report {
                 ("Cash", row.cash.clone()),
                 ("Credit", row.credit.clone()),
                 ("Expired credit", row.expired_credit.clone()),
+                ("Suspense", row.suspense.clone()),
+                ("Earned by streams", row.earned_by_streams.clone()),
                 ("Debt", format!("-{}", row.debt)),
             ];
             parts.map(|(series, amount)| Point {
@@ -204,6 +208,8 @@ impl Report {
             .number("Cash", |row| &row.cash)
             .number("Credit", |row| &row.credit)
             .number("Expired credit", |row| &row.expired_credit)
+            .number("Suspense", |row| &row.suspense)
+            .number("Earned by streams", |row| &row.earned_by_streams)
             .number("Debt", |row| &row.debt)
             .number("Balance", |row| &row.balance);
         Ok((sheet.build(), chart))
@@ -215,6 +221,8 @@ impl Report {
             accounts: Some(self.accounts.clone()),
             range: Some(self.dates.range(self.period())),
             by_spender: !self.form.spender.is_empty(),
+            spender_prefix: self.form.spender_prefix.trim().to_owned(),
+            by_booking_time: !self.form.booked.is_empty(),
             metadata_keys: keys.clone(),
             ..Default::default()
         };
@@ -277,9 +285,8 @@ impl Report {
     fn form(&self, kind: Kind) -> Markup {
         let form = &self.form;
         html! { form.filter {
-            @if kind == Kind::Liabilities { (self.dates.last_day_fields("End of day")) } @else {
-                (self.dates.first_day_field())
-                (self.dates.last_day_fields("Last day"))
+            @if kind == Kind::Liabilities { (self.dates.as_of_fields("until")) } @else {
+                (self.dates.range_fields())
                 (select("Period", "period", &PERIODS, &form.period))
             }
             (select("Group by", "group", &GROUPINGS.map(|(name, _)| name), &form.group))
@@ -290,6 +297,8 @@ impl Report {
             @if kind == Kind::Usage {
                 label { "Transaction metadata keys " input name="fields" size="14" placeholder="product, region" value=(form.fields); }
                 label { input type="checkbox" name="spender" checked[!form.spender.is_empty()]; " By spender" }
+                label { "Spender prefix " input name="spender_prefix" size="8" placeholder="key:" value=(form.spender_prefix); }
+                label { input type="checkbox" name="booked" checked[!form.booked.is_empty()]; " By booking time" }
             }
             @if kind == Kind::Journal {
                 label { input type="checkbox" name="opening" checked[!form.opening.is_empty()]; " Opening balances" }

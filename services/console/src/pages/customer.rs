@@ -31,17 +31,19 @@ pub(crate) struct Form {
     zone: String,
     by: String,
     fields: String,
+    spender_prefix: String,
     pub(super) page: String,
 }
 
 impl Form {
-    pub(super) fn query(&self) -> [(&'static str, &String); 5] {
+    pub(super) fn query(&self) -> [(&'static str, &String); 6] {
         [
             ("since", &self.since),
             ("until", &self.until),
             ("zone", &self.zone),
             ("by", &self.by),
             ("fields", &self.fields),
+            ("spender_prefix", &self.spender_prefix),
         ]
     }
 }
@@ -72,8 +74,8 @@ impl<'a> Customer<'a> {
             billing: shared.client().billing(),
             account: id(account.0),
             form,
+            report_dates: dates.clone().for_report(shared.now()),
             dates,
-            report_dates: dates.for_report(shared.now()),
         })
     }
 
@@ -98,7 +100,7 @@ impl<'a> Customer<'a> {
         html! {
             (entry("Cash", &row.cash))
             (entry("Credit", &row.credit))
-            @for (name, figure) in [("Expired credit", &row.expired_credit), ("Debt", &row.debt)] {
+            @for (name, figure) in [("Expired credit", &row.expired_credit), ("Suspense", &row.suspense), ("Earned by the stream", &row.earned_by_streams), ("Debt", &row.debt)] {
                 @if !is_zero(figure) { (entry(name, figure)) }
             }
         }
@@ -130,6 +132,8 @@ impl<'a> Customer<'a> {
             range: Some(self.report_dates.range(period)),
             by_transaction: by == "transaction",
             by_spender: by == "spender",
+            spender_prefix: self.form.spender_prefix.trim().to_owned(),
+            by_booking_time: true,
             metadata_keys: keys.clone(),
             ..Default::default()
         };
@@ -171,7 +175,7 @@ impl<'a> Customer<'a> {
     }
 
     async fn payouts(&self, budget: Budget) -> Result<Sheet, Error> {
-        payouts::of_account(&self.billing, &self.account, self.dates, budget).await
+        payouts::of_account(&self.billing, &self.account, &self.dates, budget).await
     }
 
     /// The filters, usage, statement, declines and payouts. A section that cannot be read says why.
@@ -190,10 +194,10 @@ impl<'a> Customer<'a> {
         html! {
             h2 { "Usage" }
             form.filter {
-                (self.dates.first_day_field())
-                (self.dates.last_day_fields("Last day"))
+                (self.dates.range_fields())
                 (select("Statement by", "by", &SUMMARIES, &self.form.by))
                 label { "Metadata keys " input name="fields" size="14" placeholder="product" value=(self.form.fields); }
+                label { "Spender prefix " input name="spender_prefix" size="8" placeholder="key:" value=(self.form.spender_prefix); }
                 button { "Show" }
             }
             (section(periods.map(|rows| html! { (self.usage(&rows)) (export("usage")) })))

@@ -65,10 +65,10 @@ fn newest_first(account: &str, size: u32, token: &str) -> ListPayoutsRequest {
 pub(super) async fn of_account(
     billing: &Billing,
     account: &str,
-    dates: Dates,
+    dates: &Dates,
     budget: Budget,
 ) -> Result<Sheet, Error> {
-    let (start, end) = (dates.start().unwrap_or(0), dates.end().unwrap_or(u64::MAX));
+    let (start, end) = (dates.start(), dates.end().unwrap_or(u64::MAX));
     let payouts = billing
         .stream(newest_first(account, budget.rows as u32 + 1, ""))
         .try_take_while(move |payout| ready(Ok(payout.timestamp >= start)))

@@ -1,15 +1,15 @@
-//! Totals by name, code or ledger, and the trial balance, now or at the end of a day.
+//! Totals by name, code or ledger, and the trial balance, now or at the end of a day or month.
 
 use std::str::FromStr;
 
 use axum::Extension;
 use axum::extract::Query;
-use chrono::{NaiveDate, NaiveTime};
 use farthing_client::Error;
 use farthing_client::billing::{Grouping, ListTotalsRequest, PageRequest, TotalsRow};
 use maud::{Markup, html};
 use serde::Deserialize;
 
+use super::dates::Dates;
 use super::details::amount;
 use super::{Console, Failed, document, head, more, next_page, no_results, select};
 use crate::text::count;
@@ -42,6 +42,7 @@ pub(crate) struct Form {
     prefix: String,
     ledger: String,
     day: String,
+    zone: String,
     page: String,
 }
 
@@ -67,24 +68,14 @@ pub(super) fn tabs() -> Markup {
     } }
 }
 
-fn end_of(day: NaiveDate) -> Option<u64> {
-    let midnight = day.succ_opt()?.and_time(NaiveTime::MIN).and_utc();
-    u64::try_from(midnight.timestamp_nanos_opt()?)
-        .ok()
-        .filter(|end| *end != 0)
-}
-
 impl Form {
-    fn request(&self) -> Result<ListTotalsRequest, Failed> {
-        const DAY: &str = "The day must be a date such as 2026-11-30, from 1970 to 2261.";
+    fn request(&self, dates: &Dates) -> Result<ListTotalsRequest, Failed> {
         Ok(ListTotalsRequest {
             ledger: optional(&self.ledger, "The ledger must be a number.")?.unwrap_or(0),
             name_prefix: self.prefix.trim().to_owned(),
             group_by: grouping(&self.group)?.into(),
             name_depth: optional(&self.depth, "The name depth must be a number.")?.unwrap_or(0),
-            as_of: optional(&self.day, DAY)?
-                .map_or(Some(0), end_of)
-                .ok_or(Failed::Invalid(DAY))?,
+            as_of: dates.end().map_or(0, |last| last + 1),
             page: Some(PageRequest {
                 size: ROWS_MAX,
                 token: self.page.clone(),
@@ -94,13 +85,13 @@ impl Form {
         })
     }
 
-    fn render(&self) -> Markup {
+    fn render(&self, dates: &Dates) -> Markup {
         html! { (tabs()) form.filter {
             (select("Group by", "group", &GROUPINGS.map(|(name, _)| name), &self.group))
             label { "Name depth " input type="number" name="depth" min="1" placeholder="1" value=(self.depth); }
             label { "Name prefix " input name="prefix" size="12" value=(self.prefix); }
             label { "Ledger " input type="number" name="ledger" min="1" value=(self.ledger); }
-            label { "End of day (UTC) " input type="date" name="day" value=(self.day); }
+            (dates.as_of_fields("day"))
             button { "Show" }
         } }
     }
@@ -112,6 +103,7 @@ impl Form {
             ("prefix", &self.prefix),
             ("ledger", &self.ledger),
             ("day", &self.day),
+            ("zone", &self.zone),
         ];
         more(
             "/reports",
@@ -137,7 +129,8 @@ pub(crate) async fn page(
     Extension(shared): Console,
     Query(form): Query<Form>,
 ) -> Result<Markup, Failed> {
-    let (billing, request) = (shared.client().billing(), form.request()?);
+    let dates = Dates::parse("", &form.day, &form.zone)?;
+    let (billing, request) = (shared.client().billing(), form.request(&dates)?);
     let grouping = request.group_by();
     // An account is on one page, but a group's totals are spread over all of them.
     let found = match grouping {
@@ -149,18 +142,18 @@ pub(crate) async fn page(
             let advice = "This report has too many groups. Narrow it by ledger or prefix, or group by account.";
             return Ok(document(
                 "Reports",
-                &html! { (form.render()) p.banner role="alert" { (advice) } },
+                &html! { (form.render(&dates)) p.banner role="alert" { (advice) } },
             ));
         }
         Err(error) if error.is_archived() => {
-            let contents = html! { (form.render()) (super::section(Err(error))) };
+            let contents = html! { (form.render(&dates)) (super::section(Err(error))) };
             return Ok(document("Reports", &contents));
         }
         found => found?,
     };
     let next = next_page(report.next_page_token);
     let contents = html! {
-        (form.render())
+        (form.render(&dates))
         @if report.rows.is_empty() { (no_results(next.is_some())) } @else {
             div.wide { table #report {
                 (head(&COLUMNS, &COLUMNS[1..]))

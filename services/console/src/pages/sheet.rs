@@ -154,6 +154,16 @@ impl<'a, T> Builder<'a, T> {
         self.column(name, true, cell)
     }
 
+    /// `cells` has one for each row.
+    pub(super) fn numbers(mut self, name: String, cells: Vec<String>) -> Self {
+        self.sheet.columns.push(Column {
+            name,
+            is_number: true,
+            cells: cells.into_iter().map(Cell::from).collect(),
+        });
+        self
+    }
+
     pub(super) fn build(self) -> Sheet {
         self.sheet
     }

@@ -2,6 +2,7 @@
 
 use farthing_client::billing::{PeriodRow, UsageRow};
 use farthing_support::time::Zone;
+use farthing_views::quantity_columns;
 
 use super::sheet::{Cell, Rows, Sheet};
 use crate::text::moment_in;
@@ -51,7 +52,7 @@ pub(super) fn usage_sheet(rows: &Rows<UsageRow>, keys: &[String], zone: Zone) ->
             row.metadata.get(key).cloned().unwrap_or_default()
         });
     }
-    sheet
+    sheet = sheet
         .number("Ledger", |row| row.ledger.to_string())
         .text("Currency", |row| &row.currency)
         .number("Transactions", |row| row.transaction_count.to_string())
@@ -61,7 +62,11 @@ pub(super) fn usage_sheet(rows: &Rows<UsageRow>, keys: &[String], zone: Zone) ->
         .number("Refunded credits", |row| &row.refunded_credits)
         .number("Net", |row| &row.net)
         .number("Balance", |row| &row.balance)
-        .build()
+        .number("Paid by credit", |row| &row.paid_by_credit);
+    for (name, cells) in quantity_columns(&rows.rows) {
+        sheet = sheet.numbers(name, cells);
+    }
+    sheet.build()
 }
 
 /// The keys in a form's field, which commas separate.

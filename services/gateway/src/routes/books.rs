@@ -19,7 +19,7 @@ use crate::input::{Input, Json, Query, Received};
 use crate::ledger_ref::LedgerFilter;
 use crate::output::Download;
 use crate::problem::Problem;
-use crate::scalars::{AccountRef, Code, MetadataKey, Name, Number, Text};
+use crate::scalars::{AccountRef, Code, MetadataKey, Name, Number, Spender, Text};
 use crate::sessions::Session;
 
 const CURSOR_BYTES_MAX: usize = 8_192;
@@ -250,7 +250,7 @@ pub(super) async fn get_periods(
         .map(Json)
 }
 
-/// balance = cash + credit + expired_credit - debt.
+/// balance = cash + credit + expired_credit + suspense + earned_by_streams - debt.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct LiabilityRow {
     ledger: u32,
@@ -263,6 +263,10 @@ pub(super) struct LiabilityRow {
     credit: Decimal,
     /// Expired or revoked credit that had not left the wallets yet.
     expired_credit: Decimal,
+    /// Money that waited in suspense accounts. It is owed to customers, like cash.
+    suspense: Decimal,
+    /// What streams had earned and not yet paid to their payees. It is not owed to their payers.
+    earned_by_streams: Decimal,
     debt: Decimal,
     balance: Decimal,
 }
@@ -278,6 +282,8 @@ impl From<billing::LiabilityRow> for LiabilityRow {
             cash: Decimal(row.cash),
             credit: Decimal(row.credit),
             expired_credit: Decimal(row.expired_credit),
+            suspense: Decimal(row.suspense),
+            earned_by_streams: Decimal(row.earned_by_streams),
             debt: Decimal(row.debt),
             balance: Decimal(row.balance),
         }
@@ -304,6 +310,10 @@ pub(super) async fn get_liabilities(
 struct UsageFlags {
     by_transaction: Option<bool>,
     by_spender: Option<bool>,
+    /// Group by the first of a transfer's spenders that starts with this, such as `key:`.
+    spender_prefix: Option<Spender>,
+    /// Ignore times of use, as a statement must.
+    by_booking_time: Option<bool>,
 }
 
 /// Also any number of `metadata_key` parameters.
@@ -311,7 +321,12 @@ pub(super) struct UsageGroups(UsageFlags, Vec<String>);
 
 impl Input for UsageGroups {
     fn read(received: &mut Received) -> Result<Self, Problem> {
-        let flags = received.take_query(|name| matches!(name, "by_transaction" | "by_spender"))?;
+        let flags = received.take_query(|name| {
+            matches!(
+                name,
+                "by_transaction" | "by_spender" | "spender_prefix" | "by_booking_time"
+            )
+        })?;
         Ok(Self(flags, received.take_repeated("metadata_key")))
     }
 
@@ -349,8 +364,13 @@ pub(super) struct UsageRow {
     refunded_credits: Decimal,
     /// credits - debits.
     net: Decimal,
-    /// With `account`: the opening balance plus the net amounts up to this row.
+    /// With `account`: the opening balance plus the net amounts up to this row. Null once a time of use has moved a transaction to another period.
     balance: Option<Decimal>,
+    /// The part of the row's charges that granted credit paid, net of refunds.
+    paid_by_credit: Decimal,
+    /// Net of refunds. A transaction counts once in each row that has one of its transfers.
+    #[schemars(extend("additionalProperties" = { "type": "integer" }))]
+    quantities: BTreeMap<String, i128>,
 }
 
 impl From<billing::UsageRow> for UsageRow {
@@ -376,6 +396,12 @@ impl From<billing::UsageRow> for UsageRow {
             refunded_credits: Decimal(row.refunded_credits),
             net: Decimal(row.net),
             balance: non_empty(row.balance).map(Decimal),
+            paid_by_credit: Decimal(row.paid_by_credit),
+            quantities: row
+                .quantities
+                .into_iter()
+                .filter_map(|(name, sum)| Some((name, sum.parse().ok()?)))
+                .collect(),
         }
     }
 }
@@ -401,6 +427,8 @@ pub(super) async fn get_usage(
         range: range.request(),
         by_transaction: flags.by_transaction.unwrap_or(false),
         by_spender: flags.by_spender.unwrap_or(false),
+        spender_prefix: flags.spender_prefix.unwrap_or_default().0,
+        by_booking_time: flags.by_booking_time.unwrap_or(false),
         metadata_keys,
         ..Default::default()
     };
@@ -467,7 +495,7 @@ pub(super) struct JournalLine {
     date: String,
     ledger: u32,
     currency: Option<String>,
-    /// `account`, `rounding`, or `other` for the accounts that the report does not cover.
+    /// `account`, `debt` for what a group's wallets owe, `rounding`, or `other` for the accounts that the report does not cover.
     kind: String,
     account: String,
     debit: Decimal,
