@@ -22,7 +22,8 @@ def assert_complete(root, prefix):
         assert name in run(root / "bin" / name, "--help", env={})
     assert list(root.glob("share/man/man1/farthing-cluster-up.1*"))
     assert "farthing_risk_train/cli.py" in run("tar", "-tf", root / "share/farthing/risk-train.tar.gz")
-    assert (root / "share/farthing/example/metered/calls.py").is_file()
+    for name in ["app.py", "costs.py", "setup.sh", "requirements.txt", "marketplace/metered/calls.py"]:
+        assert (root / "share/farthing/example" / name).is_file()
     for pattern in ["bash-completion/*/farthing", "zsh/*/_farthing", "fish/*/farthing.fish"]:
         assert "reconcile" in next((root / "share").glob(pattern)).read_text()
     for name in ["farthing-node", "farthing-edge"]:
@@ -66,7 +67,7 @@ def test_tarball_runs_a_cluster(tarball, tmp_path):
 
 
 def test_tarball_runs_the_example_with_the_fewest_calls(tarball, tmp_path):
-    example = shutil.copytree(tarball / "share/farthing/example", tmp_path / "my example")
+    example = shutil.copytree(tarball / "share/farthing/example/marketplace", tmp_path / "my example")
     python, sdk = tmp_path / "venv/bin/python", tarball / "share/farthing/python-sdk.tar.gz"
     run(sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv")
     pip = [sys.executable, "-I", "-m", "pip", "--python", python]

@@ -50,10 +50,11 @@ def set_up(page, cluster):
 def test_samples_run(cluster, tmp_path):
     # The sample gets its connection as the README says: from the output of `farthing cluster env`.
     script = cluster.run("cluster", "env") + '\nexec "$0" -c "$1"'
-    sample = program(ROOT / "README.md") or program(ROOT / "client/python/README.md")
+    sample = program(ROOT / "README.md")
     assert sample and program(ROOT / "docs/coding/python.md")
-    script = script.replace(str(cluster.identity()), str(set_up(ROOT / "README.md", cluster)))
-    run(["sh", "-c", script, sys.executable, sample], tmp_path)
+    set_up(ROOT / "README.md", cluster)
+    (tmp_path / "farthing-data").symlink_to(cluster.certificates.parent)
+    assert run(["sh", "-c", script, sys.executable, sample], tmp_path).strip() == sample.rpartition("# ")[2].strip()
 
 
 @pytest.mark.parametrize("page", list(filter(program, GUIDES)), ids=lambda page: str(page.relative_to(ROOT)))

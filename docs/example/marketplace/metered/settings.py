@@ -15,7 +15,7 @@ REVENUE = "platform:revenue"
 PROVIDER = "providers:lexicon"
 STRIPE, SUSPENSE, CARD_FEES = "cards:stripe", "cards:suspense", "cards:fees"
 
-MICRO, CENT = Decimal("0.000001"), Decimal("0.01")
+NANO, CENT = Decimal("0.000000001"), Decimal("0.01")
 KEYWORD_PRICE = Decimal("0.000737")
 PROVIDER_PERCENT = 70
 DEPOSIT_BONUS = Decimal("0.10")

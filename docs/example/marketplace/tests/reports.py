@@ -21,7 +21,7 @@ SELECT data, epoch_ns((data ->> 'time')::TIMESTAMP_NS) AS ns,
 FROM read_ndjson('DIRECTORY/events/*.ndjson', columns = {{data: 'JSON'}});
 
 CREATE TABLE legs AS
-SELECT *, leg ->> 'id' AS id, leg ->> 'kind' AS kind, (leg ->> 'amount')::DECIMAL(38, 6) AS amount
+SELECT *, leg ->> 'id' AS id, leg ->> 'kind' AS kind, (leg ->> 'amount')::DECIMAL(38, 9) AS amount
 FROM (SELECT *, unnest(json_extract(data, '$.legs[*]')) AS leg FROM events)
 WHERE (leg ->> 'kind') IN ('transfer', 'capture', 'refund', 'share');
 
@@ -40,7 +40,7 @@ SELECT data ->> '$.wallet.grant.id' AS id, epoch_ns((data ->> '$.wallet.grant.ex
 FROM events WHERE (data ->> 'kind') = 'credit.granted';
 
 CREATE TABLE credit AS
-SELECT ns, account, part ->> 'grant_id' AS id, sign * (part ->> 'amount')::DECIMAL(38, 6) AS net
+SELECT ns, account, part ->> 'grant_id' AS id, sign * (part ->> 'amount')::DECIMAL(38, 9) AS net
 FROM (SELECT *, unnest(json_extract(leg, '$.grants[*]')) AS part FROM entries WHERE name LIKE '{CUSTOMERS}%');
 """
 BY_ACCOUNT = ReportAccounts(group_by="account")

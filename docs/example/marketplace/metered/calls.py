@@ -2,7 +2,7 @@
 
 from os import environ
 
-from farthing import ByKey, Declined, Leg, Share
+from farthing import Declined, Share
 
 from .gateway import Transactions
 from .settings import CUSTOMERS, KEYWORD_PRICE, PROVIDER, PROVIDER_PERCENT, REVENUE, connect, sign
@@ -34,7 +34,7 @@ class Calls:
         # The digest makes another text under a paid key a conflict, instead of free work.
         metadata = {"call": call, "digest": sign(f"text/{text}")}
         held = self.gateway.apply(
-            {"key": f"hold/{call}", "legs": [hold], "metadata": metadata, "risk_context": {"device_id": device}}
+            {"key": f"call/{call}", "legs": [hold], "metadata": metadata, "risk_context": {"device_id": device}}
         )
         if error := held.get("error"):
             if error["status"] == 409:
@@ -46,10 +46,6 @@ class Calls:
         keywords = find_keywords(words)
 
         cost = KEYWORD_PRICE * len(keywords)
-        self.client.transact(
-            f"settle/{call}",
-            # The work is done, so any cost that the wallet cannot cover becomes debt.
-            Leg.settle(ByKey(f"hold/{call}"), cost, incurred=True, shares=[Share.percent(PROVIDER, PROVIDER_PERCENT)]),
-            description=f"{len(keywords)} keywords",
-        )
+        shares = [Share.percent(PROVIDER, PROVIDER_PERCENT)]
+        self.client.settle_call(f"call/{call}", cost, shares, {"keywords": len(keywords)})
         return {"keywords": keywords, "cost": str(cost)}

@@ -57,9 +57,9 @@ def write_csv(path: Path, header: str, rows: Iterable[Iterable[object]]) -> None
 
 def statement(client: Client, account: str, days: ReportRange) -> Iterator[list[object]]:
     """A line for each day and kind of movement, however many calls the account made."""
-    ends = client.list_usage_page(ReportAccounts(account), days, size=1)
+    ends = client.list_usage_page(ReportAccounts(account), days, size=1, by_booking_time=True)
     yield ["", "Opening balance", "", "", ends.opening_balance]
-    for row in client.list_usage(ReportAccounts(account), days):
+    for row in client.list_usage(ReportAccounts(account), days, by_booking_time=True):
         yield [row.period, row.label or "Calls and card payments", row.transaction_count, row.net, row.balance]
     yield ["", "Closing balance", "", "", ends.closing_balance]
 

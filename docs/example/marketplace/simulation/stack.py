@@ -20,8 +20,8 @@ EXAMPLE = Path(__file__).resolve().parents[1]
 TIMEOUT_S = 300
 ROLES = {
     "client/meter": [
-        "read,record_debt prefix=customers:",
-        f"transfer prefix=customers:,{REVENUE} payees={PROVIDER} amount-max=1000000",
+        "read prefix=customers:",
+        f"transfer prefix=customers:,{REVENUE} payees={PROVIDER} amount-max=1000000000",
     ],
     "client/wallets": [
         "read,open_prepaid,manage_wallets prefix=customers:",
@@ -80,7 +80,7 @@ class Stack:
 
     def create_ledger(self) -> None:
         self.farthing("cluster", "up", "--nodes=3")
-        self.farthing("ledger", "create", str(LEDGER), f"--currency={CURRENCY}", "--scale=6")
+        self.farthing("ledger", "create", str(LEDGER), f"--currency={CURRENCY}", "--scale=9")
         for name, code in [(PROMOTIONS, WALLET_CODE), (REVENUE, 20), (PROVIDER, 30)]:
             details = [f"--code={code}", f"--metadata=gl_account={name}"]
             self.farthing("wallet", "create", name, f"--ledger={CURRENCY}", *details)
@@ -116,7 +116,7 @@ class Stack:
         services = {
             "edge": f"farthing-edge --dir edge --endpoints {nodes} --certificates cluster/certs/edge-scorer"
             f" --address 127.0.0.1:{edge} --trust client/gateway --risk act --model new_device.onnx"
-            " --review-cost 3000000 --denial-cost 200",
+            " --review-cost 3000000000 --denial-cost 200000",
             "gateway": f"{client}-gateway gateway --listen 127.0.0.1:{gateway} --scorer 127.0.0.1:{edge}"
             " --scorer-timeout 20s",
             "worker": f"{client}-worker payout run --rails rails.toml",

@@ -18,7 +18,7 @@ from metered.settings import (
     CENT,
     CUSTOMERS,
     DEPOSIT_BONUS,
-    MICRO,
+    NANO,
     PROVIDER,
     PROVIDER_BANK_ACCOUNT,
     PROVIDER_PERCENT,
@@ -96,7 +96,7 @@ def check_calls(directory: Path, ledger: list[Posting]) -> Iterator[str]:
     for call, result in read_log(directory):
         if is_cost(result):
             expected.append((call, CUSTOMERS + call.split("/")[0], REVENUE, Decimal(result)))
-            expected.append((call, REVENUE, PROVIDER, Decimal(result) * PROVIDER_PERCENT / 100 // MICRO * MICRO))
+            expected.append((call, REVENUE, PROVIDER, Decimal(result) * PROVIDER_PERCENT / 100 // NANO * NANO))
     # Whatever is not a deposit, payout, grant, expiry or card entry must belong to a call.
     booked = [row for row in ledger if row.debit and row.credit and row.code not in (GRANT_CODE, EXPIRY_CODE)]
     booked = [row for row in booked if STRIPE not in (row.debit, row.credit)]
@@ -177,7 +177,7 @@ def check_proof(directory: Path) -> Iterator[str]:
 
 
 def check(directory: Path) -> Iterator[str]:
-    """Every difference. Amounts are compared exactly, to a millionth of a euro."""
+    """Every difference. Amounts are compared exactly, to a billionth of a euro."""
     with connect(directory) as client:
         ledger, accounts = list(read_ledger(client)), list(client.list_accounts())
     balances = {view.name: view.balance or Decimal(0) for view in accounts if view.name}

@@ -70,8 +70,8 @@ def test_a_month_with_crashes(request: pytest.FixtureRequest, tmp_path: Path) ->
     [
         ("requests.log", r'("cost": "[\d.]+)', r"\g<1>1", "request log and ledger"),
         ("requests.log", r'(.*/call-0".*\n)+', "", "request log and ledger"),
-        ("events/*.ndjson", r'.*"settle/.*\n', "", "sink and ledger"),
-        ("events/*.ndjson", r'.*"settle/.*\n', r"\g<0>\g<0>", "sink and ledger"),
+        ("events/*.ndjson", r'.*:cost".*\n', "", "sink and ledger"),
+        ("events/*.ndjson", r'.*:cost".*\n', r"\g<0>\g<0>", "sink and ledger"),
         ("bank/inbox/statement.xml", r'<Ntry><Amt Ccy="EUR">', r"\g<0>1", "bank statement and ledger"),
         ("bank/inbox/statement.xml", r'CLBD.*?"EUR">', r"\g<0>1", "bank balance"),
         ("bank/collected/*", r"(?s)<CdtTrfTxInf>.*</CdtTrfTxInf>", r"\g<0>\g<0>", "SEPA files"),
@@ -172,7 +172,7 @@ def test_repeats_and_bad_requests_charge_nothing(tmp_path: Path, monkeypatch: py
         assert funds() == (Decimal("0.009526"), 0)
         with audit.connect(tmp_path) as client:
             balances = [account.balance for account in client.get_accounts([PROVIDER, REVENUE, PROMOTIONS])]
-        assert balances == [Decimal("0.001031"), Decimal("0.000443"), Decimal("0.999")]
+        assert balances == [Decimal("0.0010318"), Decimal("0.0004422"), Decimal("0.999")]
 
         # A call that is in flight when its wallet is frozen is billed, and the next one is declined.
         def freeze_during_the_work(words: list[str]) -> list[str]:
