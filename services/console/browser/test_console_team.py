@@ -6,9 +6,9 @@ import json
 import re
 import shlex
 import subprocess
+import time
 from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
-import time
 
 import pytest
 import test_console
@@ -261,13 +261,13 @@ def test_pages_take_a_month_and_a_time_zone(team, sign_in):
         ("accounts?ledger=978", "until"),
         ("transfers?ledger=978", "until"),
     ]:
-        for time, zone, is_shown in [
+        for text, zone, is_shown in [
             (f"{now:%Y-%m}", "Asia/Tokyo", True),
             ("2020-01", "Asia/Tokyo", False),
             (earlier, "Asia/Tokyo", False),
             (earlier, "UTC", True),
         ]:
-            response = page.request.get(f"{path}&{field}={time}&zone={zone}")
+            response = page.request.get(f"{path}&{field}={text}&zone={zone}")
             assert (response.status, "acme:users:anna" in response.text()) == (200, is_shown), response.url
 
 
