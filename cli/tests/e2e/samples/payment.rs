@@ -36,8 +36,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let wallet = billing.wallet("users:42").await?.ok_or("no wallet")?;
     assert_eq!(wallet.cash, "4.996800000");
 
-    let too_much = Meter::new("call-2", "users:42", "revenue", money("100")?);
-    let error = billing.meter(too_much).await.unwrap_err();
+    let too_much = Leg::transfer("users:42", "revenue", money("100")?);
+    let error = book("order-1", too_much).await.unwrap_err();
     assert_eq!(error.declined(), Some("exceeds_credits"));
     billing.flush().await?;
     Ok(())
