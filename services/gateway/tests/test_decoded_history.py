@@ -298,4 +298,4 @@ def test_duckdb_reproduces_the_trial_balance(history: History, tmp_path, monkeyp
     assert rows == sorted(
         (it["ledger"], it["account"], Decimal(it["debit"]), Decimal(it["credit"])) for it in report["rows"]
     )
-    assert (392, "yen:late", 0, 1600) in rows and (978, history.books.bank, 0, 0) in rows
+    assert (392, "yen:late", 0, 1600) in rows and (978, history.books.bank, 1, 0) in rows

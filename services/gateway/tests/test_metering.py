@@ -29,7 +29,9 @@ def usage(view: Any) -> dict[str, Any]:
 
 
 def limits(api: Api, books: Books) -> list[tuple[str, str, list[int]]]:
-    return [(it["amount"], it["spent"], it["thresholds"]) for it in api.get(f"accounts/{books.wallet}/wallet")["limits"]]
+    return [
+        (it["amount"], it["spent"], it["thresholds"]) for it in api.get(f"accounts/{books.wallet}/wallet")["limits"]
+    ]
 
 
 def test_every_route_that_charges_takes_usage(api: Api, meter: Api, books: Books) -> None:
