@@ -88,7 +88,7 @@ fn an_import_that_a_role_stops_is_resumed() {
     let identity = it.path().join("cluster/certs/client-billing");
     let command = import(it, FILE, "");
     let limited = format!("--identity {} {command}", identity.display());
-    fails(it, &limited, 3, "cannot grant the credit of users:8");
+    fails(it, &limited, 3, "it needs `manage_wallets`");
     assert_eq!(booked(it), 3);
     assert_eq!(ask(it, &command)["booked"]["credit"], "3.000000000");
     assert_eq!(booked(it), 4);
