@@ -19,7 +19,7 @@ from farthing import PaymentView, SetLimit
 RECIPES = EXAMPLE.parent / "coding/recipes"
 ROUTE = "/v1/chat/completions"
 ANSWER = "Many a little makes a mickle."
-LONG_TOKENS = 20_000
+LONG_TOKENS = 1_000
 MODELS = {
     "broken": {"mock_response": "litellm.InternalServerError"},
     "broken-stream": {"mock_response": "Exception: mock_streaming_error"},
@@ -28,6 +28,19 @@ MODELS = {
     "looping": {"mock_response": " is" * 200},
     "slow": {"mock_delay": 3},
 }
+# The mock provider never waits between chunks, so the proxy would notice a disconnect only after the last one.
+PACING = """
+import asyncio
+from litellm.integrations.custom_logger import CustomLogger
+
+class Pacing(CustomLogger):
+    async def async_post_call_streaming_iterator_hook(self, user_api_key_dict, response, request_data):
+        async for chunk in response:
+            yield chunk
+            await asyncio.sleep(0.02)
+
+pacing = Pacing()
+"""
 
 
 @dataclass
@@ -70,6 +83,8 @@ def proxy(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Service, i
     config["model_list"] += [{"model_name": name, "litellm_params": small | MODELS[name]} for name in MODELS]
     config["model_list"] += [{"model_name": "unpriced", "litellm_params": {"model": "openai/x", "mock_response": "a"}}]
     config["router_settings"] = {"num_retries": 0}
+    config["litellm_settings"]["callbacks"] = [config["litellm_settings"]["callbacks"], "pacing.pacing"]
+    (directory / "pacing.py").write_text(PACING)
     (directory / "litellm.yaml").write_text(yaml.safe_dump(config))
     shutil.copy(RECIPES / "litellm_billing.py", directory)
     [script] = re.findall(r"^export LITELLM.*?^litellm .*?$", (RECIPES / "litellm.md").read_text(), re.M | re.S)
@@ -144,7 +159,7 @@ def test_a_caller_who_leaves_a_stream_pays_for_the_tokens_so_far(customer: Custo
     with closing(send(customer.port, ROUTE, customer.token, customer.body("long", stream=True))) as call:
         with call.getresponse() as response:
             assert response.readline().startswith(b"data: ")
-    assert 0 < customer.billed_tokens()[1] < LONG_TOKENS
+    assert 0 < customer.billed_tokens()[1] < LONG_TOKENS / 2
 
 
 @pytest.mark.parametrize("stream", [False, True])
