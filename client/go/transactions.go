@@ -102,8 +102,8 @@ type Transaction struct {
 	// UsedAt is when the usage happened, up to 90 days ago. The default is now. Usage reports and spending limits
 	// follow it. It is for transfers, captures and settlements, and needs the backdate_usage permission.
 	UsedAt time.Time
-	// Spenders are the labels whose spending limits apply: up to 8, of up to 100 characters each.
-	// A capture or settlement also counts under those of its hold.
+	// Spenders are the labels whose spending limits apply: up to 6, of up to 100 characters each.
+	// A capture or settlement takes none, and counts under those of its hold.
 	Spenders []string
 
 	nonce uint64

@@ -63,14 +63,14 @@ def test_the_guides_refund_role_shares_keys_and_pays_customers_only_refunds(
     cluster: Cluster, api: Api, books: Books, provider: str
 ) -> None:
     name, ticket = unique(), unique()
-    cluster.run("role", "set", name, "read,support", f"transfer prefix={books.shop},{provider}")
+    cluster.run("role", "set", name, "read,support", f"refund prefix={books.shop},{provider}")
     cluster.run("role", "assign", f"client/{name}", name)
     staff = Api(api.url, cluster.run("api-key", "create", f"client/{name}"))
     paid = api.post("transfers", books.charge("10", shares=[{"account": provider, "percent": "70"}]))["id"]
     staff.post(f"payments/{paid}/refund", {"amount": "1"}, key=ticket)
     cluster.run("payment", "refund", paid, "--amount=1", "--key", ticket)
     assert api.get(f"payments/{paid}")["refunded"] == "1.00"
-    staff.post("transfers", {"debit_account": books.shop, "credit_account": books.wallet, "amount": "1"}, 403)
+    staff.post("transfers", {"debit_account": books.shop, "credit_account": provider, "amount": "1"}, 403)
 
 
 def test_a_company_client_does_not_become_a_tenant_unnoticed(cluster: Cluster) -> None:

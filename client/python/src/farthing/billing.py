@@ -201,7 +201,7 @@ class Transaction:
     used_at: int | datetime | None = None
     """When the usage happened, up to 90 days ago. Usage reports and limits follow it. Needs ``backdate_usage``."""
     spenders: Sequence[str] = ()
-    """Up to 8 labels whose spending limits apply, each of up to 100 characters."""
+    """Up to 6 labels whose spending limits apply, each of up to 100 characters."""
     _nonce: int = field(default=0, repr=False)
 
 

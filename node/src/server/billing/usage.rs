@@ -26,6 +26,13 @@ pub(super) fn spenders(sent: &v1::Transaction) -> Result<Vec<&str>, Failure> {
     if sent.spenders.len() > SPENDERS_MAX {
         return Err(too_many());
     }
+    // They would bind only the cost above the hold, so the estimate would decide what they count.
+    let is_capture = |leg: &v1::Leg| leg.kind() == v1::LegKind::Capture;
+    if !sent.spenders.is_empty() && sent.legs.iter().any(is_capture) {
+        let why =
+            "a capture or settlement counts under the labels of its hold; give them to the hold";
+        return Err(invalid("spenders", why));
+    }
     let first = spender("spender", sent.spender())?;
     let mut labels = Vec::from_iter((!first.is_empty()).then_some(first));
     for label in &sent.spenders {

@@ -187,6 +187,7 @@ async fn bad_usage_is_refused_and_leaves_its_key_unused() {
         labelled(&["a", "b", "c", "d", "e", "f", "g"], charge()),
         labelled(&["client/admin"], charge()),
         labelled(&[""], charge()),
+        labelled(&["a"], keyed("call", [settle(&uuid(9), "1")])),
         labelled(&[&"a".repeat(101)], charge()),
     ] {
         assert_eq!(admin.outcome_of(wrong.clone()).await, INVALID, "{wrong:?}");

@@ -57,8 +57,8 @@ public final class Transaction {
   }
 
   /**
-   * Adds labels whose spending limits apply: up to 8, of up to 100 characters each. A capture or
-   * settlement also counts under those of its hold.
+   * Adds labels whose spending limits apply: up to 6, of up to 100 characters each. A capture or
+   * settlement takes none, and counts under those of its hold.
    */
   public Transaction withSpenders(List<String> spenders) {
     return new Transaction(wire.toBuilder().addAllSpenders(Decode.each(spenders, Check::text)));
