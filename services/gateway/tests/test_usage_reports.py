@@ -68,10 +68,11 @@ def history(request: pytest.FixtureRequest, late: Api) -> tuple[Books, list[Entr
         figures = {"transaction_count": 1, "amount": amount, "paid_by_credit": by_credit, **quantities}
         entries.append(Entry(booked, used if "used_at" in usage else booked, spenders, figures))
         if chance.random() < 0.3:
-            returned = {"tokens": chance.randint(1, 2000)}
+            returned = {name: chance.randint(1, value) for name, value in quantities.items()}
             refund = late.post(f"payments/{receipt['id']}/refund", {"quantities": returned})
             credit += by_credit
-            figures = {"amount": -amount, "paid_by_credit": -by_credit, "tokens": -returned["tokens"]}
+            figures = {"amount": -amount, "paid_by_credit": -by_credit}
+            figures |= {name: -value for name, value in returned.items()}
             entries.append(Entry(booked_at(refund), booked_at(refund), spenders, figures))
     return books, entries
 

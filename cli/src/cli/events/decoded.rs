@@ -100,7 +100,10 @@ fn text(event: &DecodedEvent) -> Result<String, Failure> {
             first_of(after, &["balance"])
         )
     }));
-    let object = &json[event.subject.split('/').next().unwrap_or_default()];
+    // The subject of a wallet's event is its account.
+    let object = json
+        .get("wallet")
+        .unwrap_or(&json[event.subject.split('/').next().unwrap_or_default()]);
     for (name, value) in object.as_object().into_iter().flatten() {
         let value = value.to_string();
         if !["null", "false", "\"\"", "{}", "[]"].contains(&value.as_str()) {

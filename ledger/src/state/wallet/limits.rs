@@ -227,22 +227,14 @@ pub(super) fn restore<V: View>(
     now: u64,
 ) {
     let lower = |limits: &mut [Limit]| {
-        for limit in limits
-            .iter_mut()
-            .filter(|limit| unspent.admitted_at >= limit.counted_from)
-        {
-            limit.spent = limit.spent.saturating_sub(unspent.amount);
+        for limit in limits {
             match kind {
-                Unspent::Held { posted, used_at } if limit.is_later_than(used_at) => {
-                    limit.spent = limit.spent.saturating_sub(posted);
-                    limit.update_posted(|before| before);
-                }
-                Unspent::Held { posted, .. } => {
-                    limit.update_posted(|before| before.saturating_add(posted));
-                }
-                Unspent::Posted => {
+                Unspent::Held { posted, used_at } => end_hold(limit, unspent, posted, used_at, now),
+                Unspent::Posted if unspent.admitted_at >= limit.counted_from => {
+                    limit.spent = limit.spent.saturating_sub(unspent.amount);
                     limit.update_posted(|before| before.saturating_sub(unspent.amount));
                 }
+                Unspent::Posted => {}
             }
         }
     };
@@ -256,6 +248,31 @@ pub(super) fn restore<V: View>(
             put(overlay, Row::Spender(account, spender), row.to_bytes(), now);
         }
     }
+}
+
+/// What a hold posts counts in the window of its time of use or, without one, in the window that admitted the hold.
+fn end_hold(limit: &mut Limit, unspent: &CountedDebit, posted: u128, used_at: u64, now: u64) {
+    if used_at != 0 {
+        *limit = limit.at(now);
+    }
+    let was_counted = unspent.admitted_at >= limit.counted_from;
+    if was_counted {
+        limit.spent = limit.spent.saturating_sub(unspent.amount);
+    }
+    let counts = match used_at {
+        0 => was_counted,
+        _ => !limit.is_later_than(used_at),
+    };
+    match (was_counted, counts) {
+        (true, false) => limit.spent = limit.spent.saturating_sub(posted),
+        (false, true) => {
+            // An earlier window has admitted it.
+            limit.spent = limit.spent.saturating_add(posted);
+            limit.tolerated = (limit.spent > limit.amount).then_some(limit.spent);
+        }
+        _ => {}
+    }
+    limit.update_posted(|before| before.saturating_add(if counts { posted } else { 0 }));
 }
 
 /// The limit that declined a debit, once its transaction is undone. Earlier legs then no longer count.

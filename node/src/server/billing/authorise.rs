@@ -75,8 +75,8 @@ impl Call {
             false => self.access.check_holds(&[section], self.until).await?,
         };
         let is_refund = |leg: &Leg| matches!(leg.intent, Intent::Refund(_));
-        let only_refunds =
-            matches!(command, Some(Command::Transaction(sent)) if sent.legs.iter().all(is_refund));
+        let only_refunds = !needs.reclaims_share
+            && matches!(command, Some(Command::Transaction(sent)) if sent.legs.iter().all(is_refund));
         let refusal = |rights: &Rights| {
             let plain = match section {
                 // A limit or alert leaves the account's details alone.

@@ -32,6 +32,8 @@ pub(super) struct Needs {
     pub(super) others: Vec<Permission>,
     /// The caller is known to control every hold that those transfers end.
     pub(super) ends_own_holds: bool,
+    /// It takes a share back without refunding its payment, for which `refund` is not enough.
+    pub(super) reclaims_share: bool,
 }
 
 /// What a plain account or transfer cannot express.
@@ -54,6 +56,7 @@ impl Needs {
             plain: (SectionKind::Transfers, items),
             others: Vec::new(),
             ends_own_holds: false,
+            reclaims_share: false,
         }
     }
 

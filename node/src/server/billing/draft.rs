@@ -4,8 +4,8 @@ use farthing_ledger::billing::wallet::{
     DrawKind, GRANT_CODE, RETURN_CODE, SUSPENSE_CODE, remainder_account,
 };
 use farthing_ledger::billing::{
-    BillingStatus, Capture, Credit, Hold, Intent, Leg, Pay, Refund, Route, Settle, Share,
-    Shortfall, is_closing,
+    BillingStatus, Capture, Credit, Hold, Intent, Leg, LegKind as Booked, Pay, Refund, Route,
+    Settle, Share, Shortfall, is_closing,
 };
 use farthing_ledger::{AccountFlags, AccountId, CreateTransferStatus, Transfer, TransferFlags};
 use farthing_proto::v1::{self, LegKind};
@@ -322,6 +322,7 @@ impl Draft {
         amount: Option<u128>,
     ) -> Result<(Route, Refund), Failure> {
         let (paid, shortfall) = (original.row.transfer, fields::shortfall(sent));
+        self.needs.reclaims_share |= original.kind() == Booked::Share;
         let remainder = match remainder_account(&paid).filter(|_| paid.code == GRANT_CODE) {
             Some(account) if views.draw(&paid)?.kind == DrawKind::Granted => Some(account),
             _ => None,
@@ -371,7 +372,7 @@ impl Draft {
             self.debit(&route.transfer(share.amount.min(needs.amount)), shortfall);
         }
         let rights = &views.call.rights;
-        let skips_limits = matches!(shortfall, Shortfall::Collect | Shortfall::Debt)
+        let skips_limits = shortfall != Shortfall::Incurred
             && (rights.may_record_debt(&needs)
                 || rights.may_manage_wallet(needs.ledger, route.payer, needs.amount))
             && !is_limited_spender(views, route.payer)?;

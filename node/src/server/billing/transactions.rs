@@ -110,6 +110,15 @@ fn prepare<'a>(
     {
         return repeat_or(views, transaction, failure);
     }
+    let is_refund = message.legs[0].kind() == v1::LegKind::Refund;
+    if is_refund
+        && !message.quantities.is_empty()
+        && draft.declined.is_none()
+        && archived.is_none()
+        && let Err(failure) = usage::check_refunded(views, &transaction.usage, &draft.originals)
+    {
+        return repeat_or(views, transaction, failure);
+    }
     match archived {
         // A repeat must get its first result. Otherwise the caller would book that refund again as a transfer.
         Some(failure) => {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
+use std::time::Instant;
 
 use crate::storage::Lead;
 use farthing_ledger::billing::{BillingEvent, LEGS_MAX, Notes};
@@ -156,6 +157,35 @@ impl Reader {
                     own.map(|own| own.iter().map(|account| account.id).collect()),
                 )
             }),
+        }
+    }
+
+    /// Up to `limit` refunds of a transfer, oldest first.
+    pub(crate) fn refunds_of(
+        &self,
+        original: TransferId,
+        limit: usize,
+        until: Instant,
+        sees: impl Fn(&Transfer) -> bool,
+    ) -> Result<Vec<TransferRow>, Error> {
+        let mut paging = Paging {
+            order: Order::Forward,
+            after: None,
+            limit,
+            until,
+        };
+        let (filter, metadata, mut rows) = (TransferFilter::default(), Metadata::new(), Vec::new());
+        loop {
+            let page =
+                self.search_transfers(&filter, &metadata, Some(original.0), &[], &paging, &sees)?;
+            rows.extend(page.rows);
+            (paging.after, paging.limit) = (page.next, limit - rows.len());
+            if page.next.is_none() || paging.limit == 0 {
+                return Ok(rows);
+            }
+            if Instant::now() >= until {
+                return Err(Error::Cancelled("the search for refunds timed out"));
+            }
         }
     }
 

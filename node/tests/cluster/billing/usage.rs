@@ -128,7 +128,11 @@ async fn usage_sums_quantities_once_at_their_time_of_use() {
     };
     let rows = admin.usage(daily).await;
     assert_eq!(rows[0], "|4.00|0.00|50");
-    assert!(rows.contains(&"key:1|2.00|2.00|5".to_owned()), "{rows:?}");
+    assert_eq!(rows[1..], ["key:1|2.00|2.00|5"]);
+    for (key, tokens, expected) in [("refund", 2, "key_conflict"), ("more", 6, INVALID)] {
+        let again = using(tokens, 0, keyed(key, [refund(&settled[0], Some("0"))]));
+        assert_eq!(admin.outcome_of(again).await, expected);
+    }
     let until_yesterday = v1::ListUsageRequest {
         range: Some(v1::ReportRange {
             until: (now() - DAY_NS).to_string(),
@@ -250,6 +254,7 @@ async fn the_refund_permission_moves_no_other_money() {
         pay("shop", "provider", "1"),
         hold("shop", "provider", "1"),
         refund(&top_up[0], Some("1")),
+        refund(&paid[1], Some("1")),
     ] {
         assert_eq!(staff.attempt(leg).await, DENIED);
     }
@@ -313,4 +318,19 @@ async fn a_label_never_limits_the_client_of_that_name() {
         .change_wallet("escape", "wallet", limit("client/production", None))
         .await;
     assert_eq!(outcome(removed.status, removed.refusal), DENIED);
+}
+
+#[tokio::test]
+async fn a_refunded_top_up_is_not_spending() {
+    let (_cluster, admin) = funded().await;
+    admin
+        .change_wallet("limit", "wallet", lifetime_limit("50"))
+        .await;
+    for _ in 0..2 {
+        assert_eq!(
+            admin.attempt(by_key(refund("top-up", Some("30")))).await,
+            "ok"
+        );
+    }
+    assert_eq!(admin.attempt(pay("wallet", "shop", "40")).await, "ok");
 }

@@ -231,6 +231,22 @@ fn late_usage_leaves_the_current_window_untouched() {
 }
 
 #[test]
+fn a_settlement_counts_in_the_window_of_its_time_of_use() {
+    let mut world = world(1_000);
+    world.wait(DAY_S - 10);
+    world.daily("a", 10);
+    assert_eq!(world.call(&["a"], 0, reserve(8)), 0);
+    let hold = world.last();
+    world.wait(20);
+    assert_eq!(world.spend(&["a"], 5), 0);
+    assert_eq!(
+        world.call(&[], world.time, settle(&hold, 7, Shortfall::Collect, &[])),
+        0
+    );
+    assert_eq!((world.last().amount, world.spent_by("a")), (7, 12));
+}
+
+#[test]
 fn a_grant_is_spent_only_from_its_start() {
     let mut world = world(0);
     let grant = Grant {

@@ -2,7 +2,7 @@
 
 use farthing_ledger::billing::wallet::DrawKind;
 use farthing_ledger::billing::{LegKind, is_closing};
-use farthing_ledger::{Order, PendingStatus, Transfer, TransferFilter, TransferRow};
+use farthing_ledger::{PendingStatus, Transfer, TransferRow};
 use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::v1;
 
@@ -13,7 +13,6 @@ use super::super::{Failure, Views, payments, usage};
 use super::lookups;
 use crate::server::access::visible_transfer;
 use crate::storage::Error;
-use crate::storage::query::Paging;
 
 /// Refunds in one timeline.
 const REFUNDS_MAX: usize = 1_000;
@@ -217,37 +216,15 @@ fn step(views: &Views<'_>, kind: &str, original: &Original, scale: u8) -> v1::Pa
 
 /// Those that moved money, oldest first.
 fn refunds(views: &Views<'_>, charge: &Transfer) -> Result<Vec<TransferRow>, Error> {
-    let mut rows = Vec::new();
     if views.reader.refunded(charge.id)? == 0 {
-        return Ok(rows);
+        return Ok(Vec::new());
     }
-    let mut paging = Paging {
-        order: Order::Forward,
-        after: None,
-        limit: REFUNDS_MAX,
-        until: views.call.until,
-    };
-    let (filter, metadata) = (TransferFilter::default(), Default::default());
     let is_shown =
         |refund: &Transfer| refund.amount > 0 && visible_transfer(&views.call.rights, refund);
-    loop {
-        let page = views.reader.search_transfers(
-            &filter,
-            &metadata,
-            Some(charge.id.0),
-            &[],
-            &paging,
-            is_shown,
-        )?;
-        rows.extend(page.rows);
-        (paging.after, paging.limit) = (page.next, REFUNDS_MAX - rows.len());
-        if page.next.is_none() || paging.limit == 0 {
-            return Ok(rows);
-        }
-        if std::time::Instant::now() >= paging.until {
-            return Err(Error::Cancelled("the search for refunds timed out"));
-        }
-    }
+    let until = views.call.until;
+    views
+        .reader
+        .refunds_of(charge.id, REFUNDS_MAX, until, is_shown)
 }
 
 fn declined(decline: v1::DeclineView) -> v1::PaymentView {

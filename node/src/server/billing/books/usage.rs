@@ -232,7 +232,7 @@ impl Usage<'_> {
             report.cursor.scan.transaction = (id, timestamp, details.notes.description.to_owned());
         }
         let refund_of = details.refunds.get(leg).copied().flatten();
-        let key = self.key(report.views, transfer, &details, refund_of)?;
+        let key = self.key(report.views, transfer, (&details, leg), refund_of)?;
         let sums = match refund_of {
             None => [DEBITS, CREDITS],
             Some(_) => [REFUNDED_CREDITS, REFUNDED_DEBITS],
@@ -282,7 +282,7 @@ impl Usage<'_> {
         &self,
         views: &mut Views<'_>,
         transfer: &Transfer,
-        details: &TransactionDetails<'_>,
+        (details, leg): (&TransactionDetails<'_>, usize),
         refund_of: Option<u128>,
     ) -> Result<Key, Error> {
         let reader = views.reader;
@@ -293,11 +293,9 @@ impl Usage<'_> {
         let record = original
             .map(|row| reader.transaction_of(row.transfer.id, row.sequence))
             .transpose()?;
-        let (record, _) = record.flatten().unwrap_or_default();
-        let inherited = TransactionDetails::from_bytes(&record.value)
-            .unwrap_or_default()
-            .notes
-            .metadata;
+        let (record, position) = record.flatten().unwrap_or_default();
+        let refunded = TransactionDetails::from_bytes(&record.value).unwrap_or_default();
+        let inherited = &refunded.notes.metadata;
         let value = |wanted: &String| {
             let mut pairs = inherited.iter().chain(&details.notes.metadata);
             pairs
@@ -306,7 +304,16 @@ impl Usage<'_> {
         };
         let prefix = &self.request.spender_prefix;
         let spender = match self.request.by_spender || !prefix.is_empty() {
-            true => WalletDetails::of(views, transfer, refund_of)?.spender(prefix),
+            true => {
+                // A share belongs to the row of its payment, which then has the quantities once.
+                let (id, details, position) = match &original {
+                    Some(row) => (row.transfer.id.0, &refunded, position),
+                    None => (transfer.id.0, details, leg),
+                };
+                let collector = details.collector(position);
+                let payment = collector.map(|collector| id - (position - collector) as u128);
+                WalletDetails::of(views, transfer, payment.or(refund_of))?.spender(prefix)
+            }
             false => String::new(),
         };
         let labelled = original.as_ref().map_or(transfer, |row| &row.transfer);
