@@ -218,6 +218,16 @@ impl Database {
         Ok(most)
     }
 
+    /// Whether a read view from before this RocksDB sequence number is open.
+    pub(crate) fn has_reader_before(&self, sequence: u64) -> Result<bool, Error> {
+        let oldest = self
+            .db()?
+            .property_int_value("rocksdb.oldest-snapshot-sequence")
+            .map_err(Error::database("read a property"))?;
+        // It is 0 if none is open.
+        Ok(oldest.is_some_and(|oldest| (1..sequence).contains(&oldest)))
+    }
+
     pub(crate) fn file_count(&self) -> Result<u64, Error> {
         let mut count = 0;
         for name in family::ALL {

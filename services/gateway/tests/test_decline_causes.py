@@ -52,8 +52,11 @@ def test_a_grant_and_a_whole_refund_name_the_limit(cluster: Cluster, api: Api, b
     gift = {"from_account": books.wallet, "amount": "6", "payee": books.shop}
     api.post("accounts", {"name": books.prefix, "ledger": 978, "overdraft_limit": "0"})
     assert api.post(f"accounts/{books.prefix}/grants", gift, 409)["limit"]["amount"] == "5.00"
-    assert api.post(f"transactions/{top_up}/refund", {}, 409)["limit"]["amount"] == "5.00"
-    assert "limit of 5.00" in cluster.run("transaction", "refund", top_up, status=1)
+    # A role that manages wallets would pass the limit.
+    bound, flags = cluster.tenant(api.url, "read,transfer")
+    assert bound.post(f"transactions/{top_up}/refund", {}, 409)["limit"]["amount"] == "5.00"
+    assert "limit of 5.00" in cluster.run(*flags, "transaction", "refund", top_up, status=1)
+    api.post(f"transactions/{top_up}/refund", {})
 
 
 def test_a_caller_without_read_is_told_no_cause(cluster: Cluster, api: Api, books: Books) -> None:

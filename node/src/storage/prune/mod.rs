@@ -148,8 +148,18 @@ impl Pruner<'_> {
         }
         drop(reader);
         let mut last = pruned.sequence();
-        while let Some(reached) = self.step(&due_file)? {
-            (last, has_deleted) = (reached, true);
+        let mut deleted_at = database.db()?.latest_sequence_number();
+        loop {
+            if let Some(reached) = self.step(&due_file)? {
+                (last, has_deleted) = (reached, true);
+                deleted_at = database.db()?.latest_sequence_number();
+            } else if has_deleted && database.has_reader_before(deleted_at)? {
+                // Compaction would keep the rows that it sees, and nothing would rewrite that file again.
+                self.check()?;
+                std::thread::park_timeout(POLL);
+            } else {
+                break;
+            }
         }
         if last == 0 || !(has_deleted || may_be_unswept) {
             return Ok(());

@@ -415,12 +415,22 @@ fn a_reader_of_the_first_run_keeps_its_rows() {
     let reader = handle.reader().unwrap();
     replay(&mut writer, &log[..3 * PERIOD]).unwrap();
     wait_for_pruning(&mut writer, &handle);
+    let database = reader.database();
+    for name in family::ALL {
+        let (db, family) = (database.db().unwrap(), database.family(name).unwrap());
+        db.compact_range_cf(family, None::<&[u8]>, None::<&[u8]>);
+    }
+    super::compare::assert_equal(&reader, &reference(&log, 2 * PERIOD));
+
+    // The pruner's own compaction would leave those rows in the files for ever.
+    std::thread::sleep(Duration::from_millis(500));
+    assert!(!handle.take_pruning_end());
+    drop(reader);
     let began = Instant::now();
     while !handle.take_pruning_end() {
         assert!(began.elapsed() < Duration::from_secs(60), "no compaction");
         std::thread::sleep(Duration::from_millis(5));
     }
-    super::compare::assert_equal(&reader, &reference(&log, 2 * PERIOD));
 }
 
 #[test]
