@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import grpc
-from farthing._proto import admin_pb2
+from farthing._proto import admin_pb2, billing_pb2
 
 _WRITES = ("/Submit", "/Create", "/Open", "/Update", "/Authorise", "/Change", "/Refund", "/Pay", "/Observe", "/Import")
 _FORWARDED = ("farthing-in-doubt", "farthing-api-key")
@@ -93,7 +93,12 @@ class Proxy(grpc.GenericRpcHandler):
         return bytes(method(iter([request]), timeout=120, metadata=headers, wait_for_ready=True))
 
     def _forward(self, path: str, request: bytes, context: Any) -> bytes:
-        self.requests.append(Request(path, dict(context.invocation_metadata()), request))
+        received = dict(context.invocation_metadata())
+        if path.endswith("/CreateTransactionsStream"):
+            assert "traceparent" not in received, "a stream outlives the trace of its first call"
+            if trace := billing_pb2.TransactionsRequest.FromString(request).traceparent:
+                received["traceparent"] = trace
+        self.requests.append(Request(path, received, request))
         is_write = any(name in path for name in _WRITES)
         marker = self.withhold_containing
         if is_write and (self.withhold or self.withhold_next or (marker and marker in request)):

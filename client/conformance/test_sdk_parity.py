@@ -19,6 +19,7 @@ EXEMPT = {
     "for operators of edges": "Edge/Allow Edge/Settle Edge/Release Edge/List Edge/Label Edge/Status Unpaid",
     "for Farthing's own services and verifier": "Events Records Relay Scoring/Describe",
     "for reviews, through the gateway or the CLI": "Scoring/GetAdvice Scoring/Approve",
+    "the unary form of a stream": "Billing/CreateTransactions",
     "listed by kind, in PACKED": "Packed",
     "by id, what Payments does by id or name": "Risk",
 }
@@ -78,7 +79,7 @@ def node_requests(shop: Shop, books: Books) -> dict[str, Json]:
         "Queries/SumTransfers": {"op": "sum_transfers", **payer},
         "Billing/OpenAccounts": {"op": "open_accounts", "items": [{"name": shop.prefix + "fees", **ledger}]},
         "Billing/UpdateAccounts": {"op": "update_accounts", "items": [update]},
-        "Billing/CreateTransactions": books.call("transactions"),
+        "Billing/CreateTransactionsStream": books.call("transactions"),
         "Billing/GetTransactions": {"op": "get_transactions", "references": [shop.prefix + "charge"]},
         "Billing/GetAccounts": {"op": "get_accounts", "references": [shop.wallet]},
         "Billing/GetTransfers": {"op": "get_transfers", "references": [charge]},

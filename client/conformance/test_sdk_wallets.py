@@ -196,4 +196,4 @@ def test_extra_transfers_count_towards_the_largest_call(sdk: Driver, proxy: Prox
         response = sdk.call("create_transactions", items=items)
         assert response["error"] == "invalid" and any(it in response["message"] for it in ("8190", "8,189")), response
     # The node would refuse it with the same error.
-    assert not any(path.endswith("/CreateTransactions") for path, _, _ in proxy.requests)
+    assert not any("/CreateTransactions" in path for path, _, _ in proxy.requests)

@@ -1342,6 +1342,218 @@ func (x *CreateTransactionsRequest) GetIncludeTransfers() bool {
 	return false
 }
 
+type TransactionsRequest struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Transactions     []*Transaction         `protobuf:"bytes,1,rep,name=transactions,proto3" json:"transactions,omitempty"`
+	IncludeTransfers bool                   `protobuf:"varint,2,opt,name=include_transfers,json=includeTransfers,proto3" json:"include_transfers,omitempty"`
+	Callers          []*RelayedCaller       `protobuf:"bytes,3,rep,name=callers,proto3" json:"callers,omitempty"`
+	RequestNumber    uint64                 `protobuf:"varint,4,opt,name=request_number,json=requestNumber,proto3" json:"request_number,omitempty"`
+	DeadlineMs       uint32                 `protobuf:"varint,5,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`
+	Traceparent      string                 `protobuf:"bytes,6,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *TransactionsRequest) Reset() {
+	*x = TransactionsRequest{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TransactionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TransactionsRequest) ProtoMessage() {}
+
+func (x *TransactionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TransactionsRequest.ProtoReflect.Descriptor instead.
+func (*TransactionsRequest) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *TransactionsRequest) GetTransactions() []*Transaction {
+	if x != nil {
+		return x.Transactions
+	}
+	return nil
+}
+
+func (x *TransactionsRequest) GetIncludeTransfers() bool {
+	if x != nil {
+		return x.IncludeTransfers
+	}
+	return false
+}
+
+func (x *TransactionsRequest) GetCallers() []*RelayedCaller {
+	if x != nil {
+		return x.Callers
+	}
+	return nil
+}
+
+func (x *TransactionsRequest) GetRequestNumber() uint64 {
+	if x != nil {
+		return x.RequestNumber
+	}
+	return 0
+}
+
+func (x *TransactionsRequest) GetDeadlineMs() uint32 {
+	if x != nil {
+		return x.DeadlineMs
+	}
+	return 0
+}
+
+func (x *TransactionsRequest) GetTraceparent() string {
+	if x != nil {
+		return x.Traceparent
+	}
+	return ""
+}
+
+type RelayedCaller struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ApiKey        string                 `protobuf:"bytes,1,opt,name=api_key,json=apiKey,proto3" json:"api_key,omitempty"`
+	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RelayedCaller) Reset() {
+	*x = RelayedCaller{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RelayedCaller) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RelayedCaller) ProtoMessage() {}
+
+func (x *RelayedCaller) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RelayedCaller.ProtoReflect.Descriptor instead.
+func (*RelayedCaller) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *RelayedCaller) GetApiKey() string {
+	if x != nil {
+		return x.ApiKey
+	}
+	return ""
+}
+
+func (x *RelayedCaller) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+type TransactionsReply struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Results         []*TransactionResult   `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	LogIndex        uint64                 `protobuf:"varint,2,opt,name=log_index,json=logIndex,proto3" json:"log_index,omitempty"`
+	RequestNumber   uint64                 `protobuf:"varint,3,opt,name=request_number,json=requestNumber,proto3" json:"request_number,omitempty"`
+	Refusal         *Refusal               `protobuf:"bytes,4,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	HistoryPosition string                 `protobuf:"bytes,5,opt,name=history_position,json=historyPosition,proto3" json:"history_position,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *TransactionsReply) Reset() {
+	*x = TransactionsReply{}
+	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TransactionsReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TransactionsReply) ProtoMessage() {}
+
+func (x *TransactionsReply) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TransactionsReply.ProtoReflect.Descriptor instead.
+func (*TransactionsReply) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *TransactionsReply) GetResults() []*TransactionResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *TransactionsReply) GetLogIndex() uint64 {
+	if x != nil {
+		return x.LogIndex
+	}
+	return 0
+}
+
+func (x *TransactionsReply) GetRequestNumber() uint64 {
+	if x != nil {
+		return x.RequestNumber
+	}
+	return 0
+}
+
+func (x *TransactionsReply) GetRefusal() *Refusal {
+	if x != nil {
+		return x.Refusal
+	}
+	return nil
+}
+
+func (x *TransactionsReply) GetHistoryPosition() string {
+	if x != nil {
+		return x.HistoryPosition
+	}
+	return ""
+}
+
 type TransactionResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
@@ -1362,7 +1574,7 @@ type TransactionResult struct {
 
 func (x *TransactionResult) Reset() {
 	*x = TransactionResult{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	mi := &file_farthing_v1_billing_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1374,7 +1586,7 @@ func (x *TransactionResult) String() string {
 func (*TransactionResult) ProtoMessage() {}
 
 func (x *TransactionResult) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[12]
+	mi := &file_farthing_v1_billing_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1387,7 +1599,7 @@ func (x *TransactionResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResult.ProtoReflect.Descriptor instead.
 func (*TransactionResult) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{12}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TransactionResult) GetStatus() string {
@@ -1486,7 +1698,7 @@ type AccountBalance struct {
 
 func (x *AccountBalance) Reset() {
 	*x = AccountBalance{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	mi := &file_farthing_v1_billing_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1710,7 @@ func (x *AccountBalance) String() string {
 func (*AccountBalance) ProtoMessage() {}
 
 func (x *AccountBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[13]
+	mi := &file_farthing_v1_billing_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1723,7 @@ func (x *AccountBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountBalance.ProtoReflect.Descriptor instead.
 func (*AccountBalance) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{13}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AccountBalance) GetAccountId() string {
@@ -1554,7 +1766,7 @@ type Draw struct {
 
 func (x *Draw) Reset() {
 	*x = Draw{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	mi := &file_farthing_v1_billing_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1566,7 +1778,7 @@ func (x *Draw) String() string {
 func (*Draw) ProtoMessage() {}
 
 func (x *Draw) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[14]
+	mi := &file_farthing_v1_billing_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1579,7 +1791,7 @@ func (x *Draw) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draw.ProtoReflect.Descriptor instead.
 func (*Draw) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{14}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Draw) GetCreditAmount() string {
@@ -1620,7 +1832,7 @@ type GrantPart struct {
 
 func (x *GrantPart) Reset() {
 	*x = GrantPart{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	mi := &file_farthing_v1_billing_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1844,7 @@ func (x *GrantPart) String() string {
 func (*GrantPart) ProtoMessage() {}
 
 func (x *GrantPart) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[15]
+	mi := &file_farthing_v1_billing_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1857,7 @@ func (x *GrantPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPart.ProtoReflect.Descriptor instead.
 func (*GrantPart) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{15}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GrantPart) GetGrantId() string {
@@ -1676,7 +1888,7 @@ type Movement struct {
 
 func (x *Movement) Reset() {
 	*x = Movement{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[16]
+	mi := &file_farthing_v1_billing_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1688,7 +1900,7 @@ func (x *Movement) String() string {
 func (*Movement) ProtoMessage() {}
 
 func (x *Movement) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[16]
+	mi := &file_farthing_v1_billing_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1701,7 +1913,7 @@ func (x *Movement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Movement.ProtoReflect.Descriptor instead.
 func (*Movement) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{16}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Movement) GetTransferId() string {
@@ -1761,7 +1973,7 @@ type SpendingLimit struct {
 
 func (x *SpendingLimit) Reset() {
 	*x = SpendingLimit{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[17]
+	mi := &file_farthing_v1_billing_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +1985,7 @@ func (x *SpendingLimit) String() string {
 func (*SpendingLimit) ProtoMessage() {}
 
 func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[17]
+	mi := &file_farthing_v1_billing_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +1998,7 @@ func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendingLimit.ProtoReflect.Descriptor instead.
 func (*SpendingLimit) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{17}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SpendingLimit) GetSpender() string {
@@ -1848,7 +2060,7 @@ type TransactionResults struct {
 
 func (x *TransactionResults) Reset() {
 	*x = TransactionResults{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[18]
+	mi := &file_farthing_v1_billing_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +2072,7 @@ func (x *TransactionResults) String() string {
 func (*TransactionResults) ProtoMessage() {}
 
 func (x *TransactionResults) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[18]
+	mi := &file_farthing_v1_billing_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +2085,7 @@ func (x *TransactionResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResults.ProtoReflect.Descriptor instead.
 func (*TransactionResults) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{18}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TransactionResults) GetResults() []*TransactionResult {
@@ -1903,7 +2115,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[19]
+	mi := &file_farthing_v1_billing_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1915,7 +2127,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[19]
+	mi := &file_farthing_v1_billing_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1928,7 +2140,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{19}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Hold) GetState() HoldState {
@@ -1998,7 +2210,7 @@ type TransferView struct {
 
 func (x *TransferView) Reset() {
 	*x = TransferView{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[20]
+	mi := &file_farthing_v1_billing_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2010,7 +2222,7 @@ func (x *TransferView) String() string {
 func (*TransferView) ProtoMessage() {}
 
 func (x *TransferView) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[20]
+	mi := &file_farthing_v1_billing_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2023,7 +2235,7 @@ func (x *TransferView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferView.ProtoReflect.Descriptor instead.
 func (*TransferView) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{20}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TransferView) GetTransfer() *Transfer {
@@ -2204,7 +2416,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[21]
+	mi := &file_farthing_v1_billing_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2216,7 +2428,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[21]
+	mi := &file_farthing_v1_billing_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2229,7 +2441,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{21}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetRequest) GetReferences() []string {
@@ -2257,7 +2469,7 @@ type AccountPage struct {
 
 func (x *AccountPage) Reset() {
 	*x = AccountPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[22]
+	mi := &file_farthing_v1_billing_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2269,7 +2481,7 @@ func (x *AccountPage) String() string {
 func (*AccountPage) ProtoMessage() {}
 
 func (x *AccountPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[22]
+	mi := &file_farthing_v1_billing_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2282,7 +2494,7 @@ func (x *AccountPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountPage.ProtoReflect.Descriptor instead.
 func (*AccountPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{22}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AccountPage) GetAccounts() []*AccountView {
@@ -2317,7 +2529,7 @@ type TransferPage struct {
 
 func (x *TransferPage) Reset() {
 	*x = TransferPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[23]
+	mi := &file_farthing_v1_billing_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2329,7 +2541,7 @@ func (x *TransferPage) String() string {
 func (*TransferPage) ProtoMessage() {}
 
 func (x *TransferPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[23]
+	mi := &file_farthing_v1_billing_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2342,7 +2554,7 @@ func (x *TransferPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferPage.ProtoReflect.Descriptor instead.
 func (*TransferPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{23}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TransferPage) GetTransfers() []*TransferView {
@@ -2379,7 +2591,7 @@ type ListAccountsRequest struct {
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[24]
+	mi := &file_farthing_v1_billing_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2603,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[24]
+	mi := &file_farthing_v1_billing_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2616,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{24}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListAccountsRequest) GetFilter() *AccountFilter {
@@ -2456,7 +2668,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[25]
+	mi := &file_farthing_v1_billing_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2468,7 +2680,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[25]
+	mi := &file_farthing_v1_billing_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2481,7 +2693,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{25}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListTransfersRequest) GetFilter() *TransferFilter {
@@ -2537,7 +2749,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[26]
+	mi := &file_farthing_v1_billing_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2549,7 +2761,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[26]
+	mi := &file_farthing_v1_billing_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2562,7 +2774,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{26}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -2599,7 +2811,7 @@ type BalanceChange struct {
 
 func (x *BalanceChange) Reset() {
 	*x = BalanceChange{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[27]
+	mi := &file_farthing_v1_billing_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2823,7 @@ func (x *BalanceChange) String() string {
 func (*BalanceChange) ProtoMessage() {}
 
 func (x *BalanceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[27]
+	mi := &file_farthing_v1_billing_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2836,7 @@ func (x *BalanceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalanceChange.ProtoReflect.Descriptor instead.
 func (*BalanceChange) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{27}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BalanceChange) GetTimestamp() uint64 {
@@ -2678,7 +2890,7 @@ type ListTotalsRequest struct {
 
 func (x *ListTotalsRequest) Reset() {
 	*x = ListTotalsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[28]
+	mi := &file_farthing_v1_billing_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2902,7 @@ func (x *ListTotalsRequest) String() string {
 func (*ListTotalsRequest) ProtoMessage() {}
 
 func (x *ListTotalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[28]
+	mi := &file_farthing_v1_billing_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2915,7 @@ func (x *ListTotalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTotalsRequest.ProtoReflect.Descriptor instead.
 func (*ListTotalsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{28}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListTotalsRequest) GetLedger() uint32 {
@@ -2778,7 +2990,7 @@ type TotalsRow struct {
 
 func (x *TotalsRow) Reset() {
 	*x = TotalsRow{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[29]
+	mi := &file_farthing_v1_billing_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +3002,7 @@ func (x *TotalsRow) String() string {
 func (*TotalsRow) ProtoMessage() {}
 
 func (x *TotalsRow) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[29]
+	mi := &file_farthing_v1_billing_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +3015,7 @@ func (x *TotalsRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TotalsRow.ProtoReflect.Descriptor instead.
 func (*TotalsRow) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{29}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TotalsRow) GetLedger() uint32 {
@@ -2873,7 +3085,7 @@ type TotalsPage struct {
 
 func (x *TotalsPage) Reset() {
 	*x = TotalsPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[30]
+	mi := &file_farthing_v1_billing_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2885,7 +3097,7 @@ func (x *TotalsPage) String() string {
 func (*TotalsPage) ProtoMessage() {}
 
 func (x *TotalsPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[30]
+	mi := &file_farthing_v1_billing_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2898,7 +3110,7 @@ func (x *TotalsPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TotalsPage.ProtoReflect.Descriptor instead.
 func (*TotalsPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{30}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TotalsPage) GetRows() []*TotalsRow {
@@ -2935,7 +3147,7 @@ type PollEventsRequest struct {
 
 func (x *PollEventsRequest) Reset() {
 	*x = PollEventsRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[31]
+	mi := &file_farthing_v1_billing_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2947,7 +3159,7 @@ func (x *PollEventsRequest) String() string {
 func (*PollEventsRequest) ProtoMessage() {}
 
 func (x *PollEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[31]
+	mi := &file_farthing_v1_billing_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2960,7 +3172,7 @@ func (x *PollEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollEventsRequest.ProtoReflect.Descriptor instead.
 func (*PollEventsRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{31}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PollEventsRequest) GetAfterSequence() uint64 {
@@ -3015,7 +3227,7 @@ type BillingEvent struct {
 
 func (x *BillingEvent) Reset() {
 	*x = BillingEvent{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[32]
+	mi := &file_farthing_v1_billing_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3239,7 @@ func (x *BillingEvent) String() string {
 func (*BillingEvent) ProtoMessage() {}
 
 func (x *BillingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[32]
+	mi := &file_farthing_v1_billing_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3252,7 @@ func (x *BillingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BillingEvent.ProtoReflect.Descriptor instead.
 func (*BillingEvent) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{32}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BillingEvent) GetSequence() uint64 {
@@ -3139,7 +3351,7 @@ type EventPage struct {
 
 func (x *EventPage) Reset() {
 	*x = EventPage{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[33]
+	mi := &file_farthing_v1_billing_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3151,7 +3363,7 @@ func (x *EventPage) String() string {
 func (*EventPage) ProtoMessage() {}
 
 func (x *EventPage) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[33]
+	mi := &file_farthing_v1_billing_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3164,7 +3376,7 @@ func (x *EventPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPage.ProtoReflect.Descriptor instead.
 func (*EventPage) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{33}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EventPage) GetEvents() []*BillingEvent {
@@ -3196,7 +3408,7 @@ type IdentifyRequest struct {
 
 func (x *IdentifyRequest) Reset() {
 	*x = IdentifyRequest{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[34]
+	mi := &file_farthing_v1_billing_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3420,7 @@ func (x *IdentifyRequest) String() string {
 func (*IdentifyRequest) ProtoMessage() {}
 
 func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[34]
+	mi := &file_farthing_v1_billing_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3433,7 @@ func (x *IdentifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyRequest.ProtoReflect.Descriptor instead.
 func (*IdentifyRequest) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{34}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{37}
 }
 
 type IdentifyReply struct {
@@ -3234,7 +3446,7 @@ type IdentifyReply struct {
 
 func (x *IdentifyReply) Reset() {
 	*x = IdentifyReply{}
-	mi := &file_farthing_v1_billing_proto_msgTypes[35]
+	mi := &file_farthing_v1_billing_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3458,7 @@ func (x *IdentifyReply) String() string {
 func (*IdentifyReply) ProtoMessage() {}
 
 func (x *IdentifyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_farthing_v1_billing_proto_msgTypes[35]
+	mi := &file_farthing_v1_billing_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3471,7 @@ func (x *IdentifyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentifyReply.ProtoReflect.Descriptor instead.
 func (*IdentifyReply) Descriptor() ([]byte, []int) {
-	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{35}
+	return file_farthing_v1_billing_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *IdentifyReply) GetPrincipal() string {
@@ -3409,7 +3621,24 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\x86\x01\n" +
 	"\x19CreateTransactionsRequest\x12<\n" +
 	"\ftransactions\x18\x01 \x03(\v2\x18.farthing.v1.TransactionR\ftransactions\x12+\n" +
-	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\x8f\x04\n" +
+	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\"\xa0\x02\n" +
+	"\x13TransactionsRequest\x12<\n" +
+	"\ftransactions\x18\x01 \x03(\v2\x18.farthing.v1.TransactionR\ftransactions\x12+\n" +
+	"\x11include_transfers\x18\x02 \x01(\bR\x10includeTransfers\x124\n" +
+	"\acallers\x18\x03 \x03(\v2\x1a.farthing.v1.RelayedCallerR\acallers\x12%\n" +
+	"\x0erequest_number\x18\x04 \x01(\x04R\rrequestNumber\x12\x1f\n" +
+	"\vdeadline_ms\x18\x05 \x01(\rR\n" +
+	"deadlineMs\x12 \n" +
+	"\vtraceparent\x18\x06 \x01(\tR\vtraceparent\">\n" +
+	"\rRelayedCaller\x12\x17\n" +
+	"\aapi_key\x18\x01 \x01(\tR\x06apiKey\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xec\x01\n" +
+	"\x11TransactionsReply\x128\n" +
+	"\aresults\x18\x01 \x03(\v2\x1e.farthing.v1.TransactionResultR\aresults\x12\x1b\n" +
+	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\x12%\n" +
+	"\x0erequest_number\x18\x03 \x01(\x04R\rrequestNumber\x12.\n" +
+	"\arefusal\x18\x04 \x01(\v2\x14.farthing.v1.RefusalR\arefusal\x12)\n" +
+	"\x10history_position\x18\x05 \x01(\tR\x0fhistoryPosition\"\x8f\x04\n" +
 	"\x11TransactionResult\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12.\n" +
@@ -3616,11 +3845,12 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\x0fGROUPING_LEDGER\x10\x00\x12\x11\n" +
 	"\rGROUPING_CODE\x10\x01\x12\x11\n" +
 	"\rGROUPING_NAME\x10\x02\x12\x14\n" +
-	"\x10GROUPING_ACCOUNT\x10\x032\x92\a\n" +
+	"\x10GROUPING_ACCOUNT\x10\x032\xf4\a\n" +
 	"\aBilling\x12M\n" +
 	"\fOpenAccounts\x12 .farthing.v1.OpenAccountsRequest\x1a\x1b.farthing.v1.AccountResults\x12Q\n" +
 	"\x0eUpdateAccounts\x12\".farthing.v1.UpdateAccountsRequest\x1a\x1b.farthing.v1.AccountResults\x12]\n" +
-	"\x12CreateTransactions\x12&.farthing.v1.CreateTransactionsRequest\x1a\x1f.farthing.v1.TransactionResults\x12K\n" +
+	"\x12CreateTransactions\x12&.farthing.v1.CreateTransactionsRequest\x1a\x1f.farthing.v1.TransactionResults\x12`\n" +
+	"\x18CreateTransactionsStream\x12 .farthing.v1.TransactionsRequest\x1a\x1e.farthing.v1.TransactionsReply(\x010\x01\x12K\n" +
 	"\x0fGetTransactions\x12\x17.farthing.v1.GetRequest\x1a\x1f.farthing.v1.TransactionResults\x12@\n" +
 	"\vGetAccounts\x12\x17.farthing.v1.GetRequest\x1a\x18.farthing.v1.AccountPage\x12B\n" +
 	"\fGetTransfers\x12\x17.farthing.v1.GetRequest\x1a\x19.farthing.v1.TransferPage\x12J\n" +
@@ -3646,7 +3876,7 @@ func file_farthing_v1_billing_proto_rawDescGZIP() []byte {
 }
 
 var file_farthing_v1_billing_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_farthing_v1_billing_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_farthing_v1_billing_proto_goTypes = []any{
 	(LegKind)(0),                      // 0: farthing.v1.LegKind
 	(OnShortfall)(0),                  // 1: farthing.v1.OnShortfall
@@ -3664,137 +3894,146 @@ var file_farthing_v1_billing_proto_goTypes = []any{
 	(*Leg)(nil),                       // 13: farthing.v1.Leg
 	(*Transaction)(nil),               // 14: farthing.v1.Transaction
 	(*CreateTransactionsRequest)(nil), // 15: farthing.v1.CreateTransactionsRequest
-	(*TransactionResult)(nil),         // 16: farthing.v1.TransactionResult
-	(*AccountBalance)(nil),            // 17: farthing.v1.AccountBalance
-	(*Draw)(nil),                      // 18: farthing.v1.Draw
-	(*GrantPart)(nil),                 // 19: farthing.v1.GrantPart
-	(*Movement)(nil),                  // 20: farthing.v1.Movement
-	(*SpendingLimit)(nil),             // 21: farthing.v1.SpendingLimit
-	(*TransactionResults)(nil),        // 22: farthing.v1.TransactionResults
-	(*Hold)(nil),                      // 23: farthing.v1.Hold
-	(*TransferView)(nil),              // 24: farthing.v1.TransferView
-	(*GetRequest)(nil),                // 25: farthing.v1.GetRequest
-	(*AccountPage)(nil),               // 26: farthing.v1.AccountPage
-	(*TransferPage)(nil),              // 27: farthing.v1.TransferPage
-	(*ListAccountsRequest)(nil),       // 28: farthing.v1.ListAccountsRequest
-	(*ListTransfersRequest)(nil),      // 29: farthing.v1.ListTransfersRequest
-	(*ListHoldsRequest)(nil),          // 30: farthing.v1.ListHoldsRequest
-	(*BalanceChange)(nil),             // 31: farthing.v1.BalanceChange
-	(*ListTotalsRequest)(nil),         // 32: farthing.v1.ListTotalsRequest
-	(*TotalsRow)(nil),                 // 33: farthing.v1.TotalsRow
-	(*TotalsPage)(nil),                // 34: farthing.v1.TotalsPage
-	(*PollEventsRequest)(nil),         // 35: farthing.v1.PollEventsRequest
-	(*BillingEvent)(nil),              // 36: farthing.v1.BillingEvent
-	(*EventPage)(nil),                 // 37: farthing.v1.EventPage
-	(*IdentifyRequest)(nil),           // 38: farthing.v1.IdentifyRequest
-	(*IdentifyReply)(nil),             // 39: farthing.v1.IdentifyReply
-	nil,                               // 40: farthing.v1.NewAccount.MetadataEntry
-	nil,                               // 41: farthing.v1.AccountUpdate.MetadataEntry
-	nil,                               // 42: farthing.v1.AccountView.MetadataEntry
-	nil,                               // 43: farthing.v1.Transaction.MetadataEntry
-	nil,                               // 44: farthing.v1.Transaction.QuantitiesEntry
-	nil,                               // 45: farthing.v1.TransferView.MetadataEntry
-	nil,                               // 46: farthing.v1.TransferView.QuantitiesEntry
-	nil,                               // 47: farthing.v1.ListAccountsRequest.MetadataEntry
-	nil,                               // 48: farthing.v1.ListTransfersRequest.MetadataEntry
-	(AccountFlag)(0),                  // 49: farthing.v1.AccountFlag
-	(*Refusal)(nil),                   // 50: farthing.v1.Refusal
-	(*Account)(nil),                   // 51: farthing.v1.Account
-	(*Transfer)(nil),                  // 52: farthing.v1.Transfer
-	(*Consistency)(nil),               // 53: farthing.v1.Consistency
-	(*AccountFilter)(nil),             // 54: farthing.v1.AccountFilter
-	(*PageRequest)(nil),               // 55: farthing.v1.PageRequest
-	(*TransferFilter)(nil),            // 56: farthing.v1.TransferFilter
-	(*BalanceAmounts)(nil),            // 57: farthing.v1.BalanceAmounts
+	(*TransactionsRequest)(nil),       // 16: farthing.v1.TransactionsRequest
+	(*RelayedCaller)(nil),             // 17: farthing.v1.RelayedCaller
+	(*TransactionsReply)(nil),         // 18: farthing.v1.TransactionsReply
+	(*TransactionResult)(nil),         // 19: farthing.v1.TransactionResult
+	(*AccountBalance)(nil),            // 20: farthing.v1.AccountBalance
+	(*Draw)(nil),                      // 21: farthing.v1.Draw
+	(*GrantPart)(nil),                 // 22: farthing.v1.GrantPart
+	(*Movement)(nil),                  // 23: farthing.v1.Movement
+	(*SpendingLimit)(nil),             // 24: farthing.v1.SpendingLimit
+	(*TransactionResults)(nil),        // 25: farthing.v1.TransactionResults
+	(*Hold)(nil),                      // 26: farthing.v1.Hold
+	(*TransferView)(nil),              // 27: farthing.v1.TransferView
+	(*GetRequest)(nil),                // 28: farthing.v1.GetRequest
+	(*AccountPage)(nil),               // 29: farthing.v1.AccountPage
+	(*TransferPage)(nil),              // 30: farthing.v1.TransferPage
+	(*ListAccountsRequest)(nil),       // 31: farthing.v1.ListAccountsRequest
+	(*ListTransfersRequest)(nil),      // 32: farthing.v1.ListTransfersRequest
+	(*ListHoldsRequest)(nil),          // 33: farthing.v1.ListHoldsRequest
+	(*BalanceChange)(nil),             // 34: farthing.v1.BalanceChange
+	(*ListTotalsRequest)(nil),         // 35: farthing.v1.ListTotalsRequest
+	(*TotalsRow)(nil),                 // 36: farthing.v1.TotalsRow
+	(*TotalsPage)(nil),                // 37: farthing.v1.TotalsPage
+	(*PollEventsRequest)(nil),         // 38: farthing.v1.PollEventsRequest
+	(*BillingEvent)(nil),              // 39: farthing.v1.BillingEvent
+	(*EventPage)(nil),                 // 40: farthing.v1.EventPage
+	(*IdentifyRequest)(nil),           // 41: farthing.v1.IdentifyRequest
+	(*IdentifyReply)(nil),             // 42: farthing.v1.IdentifyReply
+	nil,                               // 43: farthing.v1.NewAccount.MetadataEntry
+	nil,                               // 44: farthing.v1.AccountUpdate.MetadataEntry
+	nil,                               // 45: farthing.v1.AccountView.MetadataEntry
+	nil,                               // 46: farthing.v1.Transaction.MetadataEntry
+	nil,                               // 47: farthing.v1.Transaction.QuantitiesEntry
+	nil,                               // 48: farthing.v1.TransferView.MetadataEntry
+	nil,                               // 49: farthing.v1.TransferView.QuantitiesEntry
+	nil,                               // 50: farthing.v1.ListAccountsRequest.MetadataEntry
+	nil,                               // 51: farthing.v1.ListTransfersRequest.MetadataEntry
+	(AccountFlag)(0),                  // 52: farthing.v1.AccountFlag
+	(*Refusal)(nil),                   // 53: farthing.v1.Refusal
+	(*Account)(nil),                   // 54: farthing.v1.Account
+	(*Transfer)(nil),                  // 55: farthing.v1.Transfer
+	(*Consistency)(nil),               // 56: farthing.v1.Consistency
+	(*AccountFilter)(nil),             // 57: farthing.v1.AccountFilter
+	(*PageRequest)(nil),               // 58: farthing.v1.PageRequest
+	(*TransferFilter)(nil),            // 59: farthing.v1.TransferFilter
+	(*BalanceAmounts)(nil),            // 60: farthing.v1.BalanceAmounts
 }
 var file_farthing_v1_billing_proto_depIdxs = []int32{
-	49, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
-	40, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
+	52, // 0: farthing.v1.NewAccount.flags:type_name -> farthing.v1.AccountFlag
+	43, // 1: farthing.v1.NewAccount.metadata:type_name -> farthing.v1.NewAccount.MetadataEntry
 	4,  // 2: farthing.v1.OpenAccountsRequest.accounts:type_name -> farthing.v1.NewAccount
-	41, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
+	44, // 3: farthing.v1.AccountUpdate.metadata:type_name -> farthing.v1.AccountUpdate.MetadataEntry
 	6,  // 4: farthing.v1.UpdateAccountsRequest.updates:type_name -> farthing.v1.AccountUpdate
-	50, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
+	53, // 5: farthing.v1.AccountResult.refusal:type_name -> farthing.v1.Refusal
 	10, // 6: farthing.v1.AccountResult.account:type_name -> farthing.v1.AccountView
 	8,  // 7: farthing.v1.AccountResults.results:type_name -> farthing.v1.AccountResult
-	51, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
-	42, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
+	54, // 8: farthing.v1.AccountView.account:type_name -> farthing.v1.Account
+	45, // 9: farthing.v1.AccountView.metadata:type_name -> farthing.v1.AccountView.MetadataEntry
 	0,  // 10: farthing.v1.Leg.kind:type_name -> farthing.v1.LegKind
 	11, // 11: farthing.v1.Leg.risk_decline:type_name -> farthing.v1.RiskDecline
 	1,  // 12: farthing.v1.Leg.on_shortfall:type_name -> farthing.v1.OnShortfall
 	12, // 13: farthing.v1.Leg.shares:type_name -> farthing.v1.Share
 	13, // 14: farthing.v1.Transaction.legs:type_name -> farthing.v1.Leg
-	43, // 15: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
-	44, // 16: farthing.v1.Transaction.quantities:type_name -> farthing.v1.Transaction.QuantitiesEntry
+	46, // 15: farthing.v1.Transaction.metadata:type_name -> farthing.v1.Transaction.MetadataEntry
+	47, // 16: farthing.v1.Transaction.quantities:type_name -> farthing.v1.Transaction.QuantitiesEntry
 	14, // 17: farthing.v1.CreateTransactionsRequest.transactions:type_name -> farthing.v1.Transaction
-	50, // 18: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
-	52, // 19: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
-	17, // 20: farthing.v1.TransactionResult.balances:type_name -> farthing.v1.AccountBalance
-	20, // 21: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
-	21, // 22: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
-	19, // 23: farthing.v1.Draw.grants:type_name -> farthing.v1.GrantPart
-	18, // 24: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
-	16, // 25: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
-	2,  // 26: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
-	52, // 27: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
-	0,  // 28: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
-	45, // 29: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
-	23, // 30: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
-	18, // 31: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
-	46, // 32: farthing.v1.TransferView.quantities:type_name -> farthing.v1.TransferView.QuantitiesEntry
-	53, // 33: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
-	10, // 34: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
-	24, // 35: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
-	54, // 36: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
-	47, // 37: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
-	55, // 38: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
-	53, // 39: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
-	56, // 40: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
-	48, // 41: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
-	55, // 42: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
-	53, // 43: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
-	55, // 44: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
-	53, // 45: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
-	24, // 46: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
-	57, // 47: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
-	3,  // 48: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
-	55, // 49: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
-	53, // 50: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
-	57, // 51: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
-	33, // 52: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
-	24, // 53: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
-	24, // 54: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
-	10, // 55: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
-	10, // 56: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
-	36, // 57: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
-	5,  // 58: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
-	7,  // 59: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
-	15, // 60: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
-	25, // 61: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
-	25, // 62: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
-	25, // 63: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
-	28, // 64: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
-	29, // 65: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
-	30, // 66: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
-	32, // 67: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
-	35, // 68: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
-	38, // 69: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
-	9,  // 70: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
-	9,  // 71: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
-	22, // 72: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
-	22, // 73: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
-	26, // 74: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
-	27, // 75: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
-	26, // 76: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
-	27, // 77: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
-	27, // 78: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
-	34, // 79: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
-	37, // 80: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
-	39, // 81: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
-	70, // [70:82] is the sub-list for method output_type
-	58, // [58:70] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	14, // 18: farthing.v1.TransactionsRequest.transactions:type_name -> farthing.v1.Transaction
+	17, // 19: farthing.v1.TransactionsRequest.callers:type_name -> farthing.v1.RelayedCaller
+	19, // 20: farthing.v1.TransactionsReply.results:type_name -> farthing.v1.TransactionResult
+	53, // 21: farthing.v1.TransactionsReply.refusal:type_name -> farthing.v1.Refusal
+	53, // 22: farthing.v1.TransactionResult.refusal:type_name -> farthing.v1.Refusal
+	55, // 23: farthing.v1.TransactionResult.transfers:type_name -> farthing.v1.Transfer
+	20, // 24: farthing.v1.TransactionResult.balances:type_name -> farthing.v1.AccountBalance
+	23, // 25: farthing.v1.TransactionResult.movements:type_name -> farthing.v1.Movement
+	24, // 26: farthing.v1.TransactionResult.exceeded_limit:type_name -> farthing.v1.SpendingLimit
+	22, // 27: farthing.v1.Draw.grants:type_name -> farthing.v1.GrantPart
+	21, // 28: farthing.v1.Movement.draw:type_name -> farthing.v1.Draw
+	19, // 29: farthing.v1.TransactionResults.results:type_name -> farthing.v1.TransactionResult
+	2,  // 30: farthing.v1.Hold.state:type_name -> farthing.v1.HoldState
+	55, // 31: farthing.v1.TransferView.transfer:type_name -> farthing.v1.Transfer
+	0,  // 32: farthing.v1.TransferView.kind:type_name -> farthing.v1.LegKind
+	48, // 33: farthing.v1.TransferView.metadata:type_name -> farthing.v1.TransferView.MetadataEntry
+	26, // 34: farthing.v1.TransferView.hold:type_name -> farthing.v1.Hold
+	21, // 35: farthing.v1.TransferView.draw:type_name -> farthing.v1.Draw
+	49, // 36: farthing.v1.TransferView.quantities:type_name -> farthing.v1.TransferView.QuantitiesEntry
+	56, // 37: farthing.v1.GetRequest.consistency:type_name -> farthing.v1.Consistency
+	10, // 38: farthing.v1.AccountPage.accounts:type_name -> farthing.v1.AccountView
+	27, // 39: farthing.v1.TransferPage.transfers:type_name -> farthing.v1.TransferView
+	57, // 40: farthing.v1.ListAccountsRequest.filter:type_name -> farthing.v1.AccountFilter
+	50, // 41: farthing.v1.ListAccountsRequest.metadata:type_name -> farthing.v1.ListAccountsRequest.MetadataEntry
+	58, // 42: farthing.v1.ListAccountsRequest.page:type_name -> farthing.v1.PageRequest
+	56, // 43: farthing.v1.ListAccountsRequest.consistency:type_name -> farthing.v1.Consistency
+	59, // 44: farthing.v1.ListTransfersRequest.filter:type_name -> farthing.v1.TransferFilter
+	51, // 45: farthing.v1.ListTransfersRequest.metadata:type_name -> farthing.v1.ListTransfersRequest.MetadataEntry
+	58, // 46: farthing.v1.ListTransfersRequest.page:type_name -> farthing.v1.PageRequest
+	56, // 47: farthing.v1.ListTransfersRequest.consistency:type_name -> farthing.v1.Consistency
+	58, // 48: farthing.v1.ListHoldsRequest.page:type_name -> farthing.v1.PageRequest
+	56, // 49: farthing.v1.ListHoldsRequest.consistency:type_name -> farthing.v1.Consistency
+	27, // 50: farthing.v1.BalanceChange.transfer:type_name -> farthing.v1.TransferView
+	60, // 51: farthing.v1.BalanceChange.balances:type_name -> farthing.v1.BalanceAmounts
+	3,  // 52: farthing.v1.ListTotalsRequest.group_by:type_name -> farthing.v1.Grouping
+	58, // 53: farthing.v1.ListTotalsRequest.page:type_name -> farthing.v1.PageRequest
+	56, // 54: farthing.v1.ListTotalsRequest.consistency:type_name -> farthing.v1.Consistency
+	60, // 55: farthing.v1.TotalsRow.totals:type_name -> farthing.v1.BalanceAmounts
+	36, // 56: farthing.v1.TotalsPage.rows:type_name -> farthing.v1.TotalsRow
+	27, // 57: farthing.v1.BillingEvent.transfer_created:type_name -> farthing.v1.TransferView
+	27, // 58: farthing.v1.BillingEvent.hold_expired:type_name -> farthing.v1.TransferView
+	10, // 59: farthing.v1.BillingEvent.account_created:type_name -> farthing.v1.AccountView
+	10, // 60: farthing.v1.BillingEvent.account_updated:type_name -> farthing.v1.AccountView
+	39, // 61: farthing.v1.EventPage.events:type_name -> farthing.v1.BillingEvent
+	5,  // 62: farthing.v1.Billing.OpenAccounts:input_type -> farthing.v1.OpenAccountsRequest
+	7,  // 63: farthing.v1.Billing.UpdateAccounts:input_type -> farthing.v1.UpdateAccountsRequest
+	15, // 64: farthing.v1.Billing.CreateTransactions:input_type -> farthing.v1.CreateTransactionsRequest
+	16, // 65: farthing.v1.Billing.CreateTransactionsStream:input_type -> farthing.v1.TransactionsRequest
+	28, // 66: farthing.v1.Billing.GetTransactions:input_type -> farthing.v1.GetRequest
+	28, // 67: farthing.v1.Billing.GetAccounts:input_type -> farthing.v1.GetRequest
+	28, // 68: farthing.v1.Billing.GetTransfers:input_type -> farthing.v1.GetRequest
+	31, // 69: farthing.v1.Billing.ListAccounts:input_type -> farthing.v1.ListAccountsRequest
+	32, // 70: farthing.v1.Billing.ListTransfers:input_type -> farthing.v1.ListTransfersRequest
+	33, // 71: farthing.v1.Billing.ListHolds:input_type -> farthing.v1.ListHoldsRequest
+	35, // 72: farthing.v1.Billing.ListTotals:input_type -> farthing.v1.ListTotalsRequest
+	38, // 73: farthing.v1.Billing.PollEvents:input_type -> farthing.v1.PollEventsRequest
+	41, // 74: farthing.v1.Billing.Identify:input_type -> farthing.v1.IdentifyRequest
+	9,  // 75: farthing.v1.Billing.OpenAccounts:output_type -> farthing.v1.AccountResults
+	9,  // 76: farthing.v1.Billing.UpdateAccounts:output_type -> farthing.v1.AccountResults
+	25, // 77: farthing.v1.Billing.CreateTransactions:output_type -> farthing.v1.TransactionResults
+	18, // 78: farthing.v1.Billing.CreateTransactionsStream:output_type -> farthing.v1.TransactionsReply
+	25, // 79: farthing.v1.Billing.GetTransactions:output_type -> farthing.v1.TransactionResults
+	29, // 80: farthing.v1.Billing.GetAccounts:output_type -> farthing.v1.AccountPage
+	30, // 81: farthing.v1.Billing.GetTransfers:output_type -> farthing.v1.TransferPage
+	29, // 82: farthing.v1.Billing.ListAccounts:output_type -> farthing.v1.AccountPage
+	30, // 83: farthing.v1.Billing.ListTransfers:output_type -> farthing.v1.TransferPage
+	30, // 84: farthing.v1.Billing.ListHolds:output_type -> farthing.v1.TransferPage
+	37, // 85: farthing.v1.Billing.ListTotals:output_type -> farthing.v1.TotalsPage
+	40, // 86: farthing.v1.Billing.PollEvents:output_type -> farthing.v1.EventPage
+	42, // 87: farthing.v1.Billing.Identify:output_type -> farthing.v1.IdentifyReply
+	75, // [75:88] is the sub-list for method output_type
+	62, // [62:75] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_billing_proto_init() }
@@ -3814,9 +4053,9 @@ func file_farthing_v1_billing_proto_init() {
 		(*Share_Amount)(nil),
 	}
 	file_farthing_v1_billing_proto_msgTypes[9].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[12].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[20].OneofWrappers = []any{}
-	file_farthing_v1_billing_proto_msgTypes[32].OneofWrappers = []any{
+	file_farthing_v1_billing_proto_msgTypes[15].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[23].OneofWrappers = []any{}
+	file_farthing_v1_billing_proto_msgTypes[35].OneofWrappers = []any{
 		(*BillingEvent_TransferCreated)(nil),
 		(*BillingEvent_HoldExpired)(nil),
 		(*BillingEvent_AccountCreated)(nil),
@@ -3828,7 +4067,7 @@ func file_farthing_v1_billing_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_billing_proto_rawDesc), len(file_farthing_v1_billing_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   45,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

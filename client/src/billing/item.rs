@@ -1,7 +1,11 @@
 //! What differs between the kinds of write.
 
+use super::load::Batch;
 use super::{AccountResult, TransactionResult, wire};
 use crate::Error;
+use crate::transport::failure::Failure;
+use crate::transport::node::Node;
+use crate::transport::transactions;
 
 const ACCOUNTS_MAX: usize = 1_000;
 
@@ -36,13 +40,21 @@ pub(super) trait Item: prost::Message + Default + Clone + Send + Sync + 'static 
     }
 
     fn results(reply: Self::Reply) -> Results<Self::Result>;
+
+    /// Sends a request once.
+    fn send(
+        node: &Node,
+        batch: Batch,
+    ) -> impl Future<Output = Result<Results<Self::Result>, Failure>> + Send {
+        async move { batch.call::<Self>(node).await.map(Self::results) }
+    }
 }
 
 impl Item for wire::Transaction {
     type Result = TransactionResult;
     type Reply = wire::TransactionResults;
 
-    const PATH: &'static str = "/farthing.v1.Billing/CreateTransactions";
+    const PATH: &'static str = transactions::PATH;
     const FIELD: &'static str = "transactions";
     const WEIGHT_MAX: usize = crate::ITEMS_MAX;
     const WEIGHT_UNIT: &'static str = "transactions and legs";
@@ -64,6 +76,14 @@ impl Item for wire::Transaction {
             results: reply.results,
             log_index: reply.log_index,
         }
+    }
+
+    async fn send(node: &Node, batch: Batch) -> Result<Results<Self::Result>, Failure> {
+        let reply = batch.into_transactions(Vec::new()).send(node).await?;
+        Ok(Results {
+            results: reply.results,
+            log_index: reply.log_index,
+        })
     }
 }
 

@@ -5,53 +5,66 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use tonic::client::Grpc;
-use tonic::codegen::http::uri::PathAndQuery;
-use tonic::transport::Channel;
-use tonic::{Request, Response, Status};
-use tonic_prost::ProstCodec;
+use tonic::{Request, Status};
 
 use super::check_limit;
 use super::item::{Item, Results};
+use super::wire::RelayedCaller;
 use crate::Error;
 use crate::batch::batcher::MERGED_BYTES_MAX;
 use crate::batch::{Load, Size, deadline_ms};
 use crate::transport::failure::Failure;
 use crate::transport::node::Node;
+use crate::transport::transactions::Encoded;
+use crate::transport::untyped;
 
 /// An item's tag and length prefix, at most.
 const FRAMING_BYTES: usize = 5;
 /// More than any valid item. A larger call is sent alone, so an oversized item cannot fail other calls.
 const JOINED_BYTES_MAX: usize = 64 << 10;
 
-/// The wire form of every write request, with its items already encoded.
-#[derive(prost::Message)]
+/// The items of a request, already encoded.
 pub(super) struct Batch {
-    #[prost(bytes = "bytes", repeated, tag = "1")]
     pub(super) items: Vec<Bytes>,
-    /// Only transactions have this field.
-    #[prost(bool, tag = "2")]
-    include_transfers: bool,
+    /// Only transactions have this option.
+    pub(super) include_transfers: bool,
+    pub(super) deadline_ms: u32,
 }
 
-/// Calls a method with a request that is not of its generated type.
-pub(super) async fn call<Q: prost::Message + 'static, R: prost::Message + Default + 'static>(
-    path: &'static str,
-    channel: Channel,
-    request: Request<Q>,
-) -> Result<Response<R>, Status> {
-    let mut client = Grpc::new(channel).max_decoding_message_size(super::RESPONSE_BYTES_MAX);
-    client
-        .ready()
-        .await
-        .map_err(|error| Status::unknown(format!("Service was not ready: {error}")))?;
-    client
-        .unary(
-            request,
-            PathAndQuery::from_static(path),
-            ProstCodec::default(),
-        )
-        .await
+/// The wire form of a unary write.
+#[derive(prost::Message)]
+struct Items {
+    #[prost(bytes = "bytes", repeated, tag = "1")]
+    items: Vec<Bytes>,
+}
+
+impl Batch {
+    pub(super) async fn call<I: Item>(self, node: &Node) -> Result<I::Reply, Failure> {
+        let mut request = Request::new(Items { items: self.items });
+        request.set_timeout(Duration::from_millis(self.deadline_ms.into()));
+        let sent = node.unary(request, |channel, request| async {
+            match request.get_ref().items.as_slice() {
+                [item] if I::WEIGHT_MAX == 1 => {
+                    let item = I::decode(item.clone())
+                        .map_err(|error| Status::internal(error.to_string()))?;
+                    untyped::call(I::PATH, channel, request.map(|_| item)).await
+                }
+                _ => untyped::call(I::PATH, channel, request).await,
+            }
+        });
+        sent.await
+    }
+
+    /// The request of a stream of transactions.
+    pub(super) fn into_transactions(self, callers: Vec<RelayedCaller>) -> Encoded {
+        Encoded {
+            transactions: self.items,
+            include_transfers: self.include_transfers,
+            callers,
+            deadline_ms: self.deadline_ms,
+            ..Encoded::default()
+        }
+    }
 }
 
 /// One caller's items, which fit in a request. They are encoded once for all attempts.
@@ -82,6 +95,7 @@ impl<I: Item> Write<I> {
             batch: Batch {
                 items: lengths.iter().map(|it| encoded.split_to(*it)).collect(),
                 include_transfers: include_transfers && I::FIELD == "transactions",
+                deadline_ms: 0,
             },
             size,
             only_ends: items.iter().all(I::only_ends),
@@ -93,23 +107,13 @@ impl<I: Item> Write<I> {
 impl<I: Item> Load for Write<I> {
     type Part = Self;
     type Answer = Results<I::Result>;
-    type Request = Request<Batch>;
+    type Request = Batch;
     type Reply = Results<I::Result>;
 
     const ITEMS_MAX: usize = I::WEIGHT_MAX;
 
     fn send(node: &Node, request: Self::Request) -> BoxFuture<'_, Result<Self::Reply, Failure>> {
-        Box::pin(node.unary(request, |channel, request| async {
-            let reply = match request.get_ref().items.as_slice() {
-                [item] if I::WEIGHT_MAX == 1 => {
-                    let item = I::decode(item.clone())
-                        .map_err(|error| Status::internal(error.to_string()))?;
-                    call(I::PATH, channel, request.map(|_| item)).await?
-                }
-                _ => call(I::PATH, channel, request).await?,
-            };
-            Ok(reply.map(I::results))
-        }))
+        Box::pin(I::send(node, request))
     }
 
     fn size(part: &Self) -> Size {
@@ -122,16 +126,15 @@ impl<I: Item> Load for Write<I> {
     }
 
     fn request(parts: &[&Self], remaining: Duration) -> Self::Request {
-        let mut request = Request::new(Batch {
+        Batch {
             items: parts
                 .iter()
                 .flat_map(|part| &part.batch.items)
                 .cloned()
                 .collect(),
             include_transfers: parts.iter().any(|part| part.batch.include_transfers),
-        });
-        request.set_timeout(Duration::from_millis(deadline_ms(remaining).into()));
-        request
+            deadline_ms: deadline_ms(remaining),
+        }
     }
 
     fn answers(parts: &[&Self], reply: Self::Reply) -> Result<Vec<Self::Answer>, String> {

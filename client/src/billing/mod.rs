@@ -39,11 +39,11 @@ mod transaction;
 mod wallet;
 mod write;
 
-use farthing_proto::limits::MESSAGE_BYTES_MAX;
 use farthing_proto::v1::billing_client::BillingClient;
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
+use crate::transport::untyped::RESPONSE_BYTES_MAX;
 use crate::unary::Repeat;
 use crate::{Client, Consistency, Error};
 
@@ -87,9 +87,6 @@ pub use transaction::{Leg, Transaction};
 pub use wallet::{CreditGrant, Period, SpendingLimit, WalletChange};
 pub(crate) use write::Queues;
 pub use write::{Applied, Decision, ItemResult};
-
-/// Enough for the largest response: 1,000 transactions of 64 transfers.
-const RESPONSE_BYTES_MAX: usize = 8 * MESSAGE_BYTES_MAX;
 
 /// The billing calls of a [`Client`]. Cheap to clone; it shares the client's connections, queues and deadline.
 #[derive(Debug, Clone)]

@@ -5,10 +5,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use futures::future::BoxFuture;
 use tokio::time::Instant;
-use tonic::Request;
 
 use super::item::Results;
 use super::{TransactionResult, wire};
@@ -19,6 +17,7 @@ use crate::batch::{Load, Size};
 use crate::transport::failure::Failure;
 use crate::transport::node::Node;
 use crate::transport::router::Router;
+use crate::transport::transactions::Encoded;
 use crate::{Error, Reason, Refused};
 
 type Write = super::load::Write<wire::Transaction>;
@@ -81,15 +80,6 @@ impl Relay {
     }
 }
 
-/// [`wire::RelayTransactionsRequest`] with its transactions already encoded.
-#[derive(prost::Message)]
-struct RelayedBatch {
-    #[prost(bytes = "bytes", repeated, tag = "1")]
-    transactions: Vec<Bytes>,
-    #[prost(message, repeated, tag = "2")]
-    callers: Vec<wire::RelayedCaller>,
-}
-
 struct Relayed {
     key: ApiKey,
     write: Arc<Write>,
@@ -102,16 +92,14 @@ fn writes<'a>(parts: &[&'a Relayed]) -> Vec<&'a Write> {
 impl Load for Relayed {
     type Part = Self;
     type Answer = Results<TransactionResult>;
-    type Request = Request<RelayedBatch>;
-    type Reply = wire::TransactionResults;
+    type Request = Encoded;
+    type Reply = wire::TransactionsReply;
 
     /// Keeps a request within the limit on callers.
     const ITEMS_MAX: usize = 1_000;
 
     fn send(node: &Node, request: Self::Request) -> BoxFuture<'_, Result<Self::Reply, Failure>> {
-        Box::pin(node.unary(request, |channel, request| {
-            super::load::call("/farthing.v1.Relay/RelayTransactions", channel, request)
-        }))
+        Box::pin(request.send(node))
     }
 
     fn size(part: &Self) -> Size {
@@ -135,10 +123,7 @@ impl Load for Relayed {
                 .map(|part| part.write.batch.items.len() as u32)
                 .sum(),
         });
-        Write::request(&writes(parts), remaining).map(|batch| RelayedBatch {
-            transactions: batch.items,
-            callers: callers.collect(),
-        })
+        Write::request(&writes(parts), remaining).into_transactions(callers.collect())
     }
 
     fn answers(parts: &[&Self], reply: Self::Reply) -> Result<Vec<Self::Answer>, String> {

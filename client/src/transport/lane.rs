@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use farthing_proto::error::Refused;
-use farthing_proto::v1::packed_client::PackedClient;
 use farthing_proto::v1::{LookupReply, LookupRequest, Refusal, SubmitReply, SubmitRequest};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
@@ -14,6 +13,7 @@ use tonic::transport::Channel;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::failure::Failure;
+use super::node::packed;
 
 /// Messages handed to the stream at most before the transport has taken them.
 const OUTGOING_MAX: usize = 4;
@@ -28,7 +28,7 @@ pub(crate) trait Exchange: Send + Sync + 'static {
     fn history_position(reply: &Self::Reply) -> &str;
     fn take_refusal(reply: &mut Self::Reply) -> Option<Refusal>;
     fn open(
-        client: PackedClient<Channel>,
+        channel: Channel,
         outgoing: Request<ReceiverStream<Self::Request>>,
     ) -> impl Future<Output = Result<Response<Streaming<Self::Reply>>, Status>> + Send;
 }
@@ -57,10 +57,10 @@ impl Exchange for Submits {
     }
 
     async fn open(
-        mut client: PackedClient<Channel>,
+        channel: Channel,
         outgoing: Request<ReceiverStream<SubmitRequest>>,
     ) -> Result<Response<Streaming<SubmitReply>>, Status> {
-        client.submit_stream(outgoing).await
+        packed(channel).submit_stream(outgoing).await
     }
 }
 
@@ -88,10 +88,10 @@ impl Exchange for Lookups {
     }
 
     async fn open(
-        mut client: PackedClient<Channel>,
+        channel: Channel,
         outgoing: Request<ReceiverStream<LookupRequest>>,
     ) -> Result<Response<Streaming<LookupReply>>, Status> {
-        client.lookup_stream(outgoing).await
+        packed(channel).lookup_stream(outgoing).await
     }
 }
 
@@ -122,7 +122,7 @@ impl<E: Exchange> Lane<E> {
     /// Opens the stream; `check` holds its answer's metadata to the cluster id.
     pub(crate) async fn open(
         address: &str,
-        client: PackedClient<Channel>,
+        channel: Channel,
         prepare: impl FnOnce(&mut Request<ReceiverStream<E::Request>>),
         check: impl FnOnce(&tonic::metadata::MetadataMap) -> Result<(), Failure>,
     ) -> Result<Self, Failure> {
@@ -131,7 +131,7 @@ impl<E: Exchange> Lane<E> {
         prepare(&mut request);
         // Nothing has been sent yet, whatever the status says.
         let response =
-            E::open(client, request).await.map_err(|status| {
+            E::open(channel, request).await.map_err(|status| {
                 match Failure::from_status(address, &status) {
                     Failure::Lost { address, message } => Failure::NotSent {
                         message: format!("{address}: {message}"),

@@ -13,3 +13,5 @@ pub(crate) mod node;
 mod rotation;
 pub(crate) mod router;
 mod tls_probe;
+pub(crate) mod transactions;
+pub(crate) mod untyped;

@@ -12,6 +12,7 @@ use tonic::{Request, Response, Status};
 use super::failure::Failure;
 use super::lane::{Exchange, Lane, Lookups, Submits};
 use super::router::ClusterIdentity;
+use super::transactions::{self, Transactions};
 use crate::config::Builder;
 
 /// Receive windows: a lookup's answer may be 1 MiB, and idle connections must not cost.
@@ -43,6 +44,7 @@ pub(crate) struct Connection {
     in_flight: AtomicUsize,
     submits: Mutex<Option<Arc<Lane<Submits>>>>,
     lookups: Mutex<Option<Arc<Lane<Lookups>>>>,
+    transactions: Mutex<Option<Arc<Lane<Transactions>>>>,
 }
 
 impl Connection {
@@ -56,6 +58,7 @@ impl Connection {
             in_flight: AtomicUsize::new(0),
             submits: Mutex::new(None),
             lookups: Mutex::new(None),
+            transactions: Mutex::new(None),
         })
     }
 }
@@ -87,6 +90,16 @@ impl OnConnection for Lookups {
 
     fn unary(channel: Channel, request: Request<Self::Request>) -> Sent<Self::Reply> {
         Box::pin(async move { packed(channel).lookup(request).await })
+    }
+}
+
+impl OnConnection for Transactions {
+    fn lane(connection: &Connection) -> &Mutex<Option<Arc<Lane<Self>>>> {
+        &connection.transactions
+    }
+
+    fn unary(channel: Channel, request: Request<Self::Request>) -> Sent<Self::Reply> {
+        Box::pin(transactions::unary(channel, request))
     }
 }
 
@@ -140,7 +153,13 @@ impl Node {
         }
         let connection = self.least_busy();
         let _busy = Busy::new(&connection.in_flight);
-        let lane = self.lane::<E>(connection).await?;
+        let lane = match self.lane::<E>(connection).await {
+            // The CLI and the gateway are installed with a node, while the leader may still run the release before.
+            Err(failure) if failure.is_unsupported() => {
+                return self.unary(Request::new(request), E::unary).await;
+            }
+            lane => lane?,
+        };
         let reply = lane.exchange(request).await?;
         self.identity.advance(E::history_position(&reply));
         Ok(reply)
@@ -184,7 +203,7 @@ impl Node {
         }
         let lane = Lane::open(
             &self.address,
-            packed(connection.channel.clone()),
+            connection.channel.clone(),
             |request| {
                 self.identity.stamp(request.metadata_mut());
                 self.stamp(request.metadata_mut());

@@ -20,6 +20,7 @@ mod ledgers;
 mod level;
 mod members;
 mod names;
+mod numbered;
 mod operators;
 mod own_records;
 mod packed;
@@ -41,9 +42,12 @@ use farthing_proto::v1;
 use tonic::service::interceptor::InterceptedService;
 use tonic::{Request, Status};
 
+/// So few items take less time than handing work to another thread.
+const BRIEF_ITEMS_MAX: usize = 64;
+
 /// Handing the worker's tasks to another thread costs more than the point reads of a small request, which are mostly cached.
 fn blocking<T>(items: usize, work: impl FnOnce() -> T) -> T {
-    if items <= 64 {
+    if items <= BRIEF_ITEMS_MAX {
         work()
     } else {
         tokio::task::block_in_place(work)
@@ -94,9 +98,7 @@ fn check_cluster(context: Context) -> impl Fn(Request<()>) -> Result<Request<()>
 
 macro_rules! service {
     ($server:path, $implementation:expr, $context:expr) => {{
-        let server = <$server>::new($implementation)
-            .max_decoding_message_size(MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(MESSAGE_BYTES_MAX);
+        let server = <$server>::new($implementation).max_decoding_message_size(MESSAGE_BYTES_MAX);
         InterceptedService::new(server, check_cluster($context.clone()))
     }};
 }

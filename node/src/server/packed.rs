@@ -4,41 +4,18 @@ use std::time::Instant;
 
 use farthing_ledger::{AccountId, SectionKind, TransferId};
 use farthing_proto::access::Verb;
-use farthing_proto::error::{Reason, Refused};
+use farthing_proto::error::Refused;
 use farthing_proto::packed::{LookupAnswer, check_lookup, check_request, write_results};
 use farthing_proto::v1;
 use farthing_proto::v1::packed_server::Packed;
-use futures::StreamExt;
-use futures::stream::BoxStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::access::{Access, visible_account, visible_transfer};
-use super::context::{Context, message_deadline, storage_failed, unary_deadline};
+use super::context::{Context, storage_failed, unary_deadline};
 use super::history::Check;
-use crate::listener::{Caller, Share};
+use super::numbered::{Replies, replies};
 use crate::server::access::Rights;
 use crate::storage::{Error, Found, Lead};
-
-/// Messages of one stream under way at once; the rest waits in the connection's window.
-const IN_FLIGHT_MAX: usize = 64;
-/// Messages of a stream that weigh less are let pass: counting them would cost more.
-const WEIGHED_BYTES_MIN: usize = 1 << 10;
-
-/// Weighs a message of a stream until it is answered: the call itself was answered when it began.
-fn weigh(caller: Option<&Caller>, bytes: usize) -> Result<Option<Share>, Refused> {
-    let Some(caller) = caller.filter(|_| bytes >= WEIGHED_BYTES_MIN) else {
-        return Ok(None);
-    };
-    let mut share = caller.held().share();
-    if share.set(bytes).is_err() {
-        let refused = Refused::new(
-            Reason::Overloaded,
-            "too many bytes of requests in flight on this connection",
-        );
-        return Err(refused.with_retry_after(super::HELD_RETRY_AFTER));
-    }
-    Ok(Some(share))
-}
 
 /// Streams are opened before anybody knows what they will carry, so each message is asked for.
 fn may_read(rights: &Rights) -> Option<String> {
@@ -171,42 +148,20 @@ impl Packed for Service {
         Ok(self.0.reply(reply))
     }
 
-    type SubmitStreamStream = BoxStream<'static, Result<v1::SubmitReply, Status>>;
+    type SubmitStreamStream = Replies<v1::SubmitReply>;
 
     async fn submit_stream(
         &self,
         request: Request<Streaming<v1::SubmitRequest>>,
     ) -> Result<Response<Self::SubmitStreamStream>, Status> {
-        let (service, access) = (self.clone(), Access::of(&request)?);
-        let caller = request.extensions().get::<Caller>().cloned();
-        let history = Check::of(&request)?;
-        let replies = request.into_inner().map(move |message| {
-            let (service, access, caller) = (service.clone(), access.clone(), caller.clone());
-            let history = history.clone();
+        let service = self.clone();
+        Ok(self.0.reply(replies(request, move |request, exchange| {
+            let service = service.clone();
             async move {
-                let request = message?;
-                let until = message_deadline(request.deadline_ms);
-                let bytes = request.sections.iter().map(|it| it.items.len()).sum();
-                let reply = match weigh(caller.as_ref(), bytes) {
-                    Ok(_held) => {
-                        Service::submit(&service, &access, &history, &request, until).await
-                    }
-                    Err(refused) => Err(refused),
-                };
-                let reply = reply.map(|reply| v1::SubmitReply {
-                    history_position: history.position().unwrap_or_default(),
-                    ..reply
-                });
-                Ok(reply.unwrap_or_else(|refused| v1::SubmitReply {
-                    request_number: request.request_number,
-                    refusal: Some(refused.into()),
-                    ..Default::default()
-                }))
+                let (access, history) = (&exchange.access, &exchange.history);
+                Service::submit(&service, access, history, &request, exchange.until).await
             }
-        });
-        Ok(self
-            .0
-            .reply(replies.buffer_unordered(IN_FLIGHT_MAX).boxed()))
+        })?))
     }
 
     async fn lookup(
@@ -220,41 +175,22 @@ impl Packed for Service {
             .reply(Service::lookup(self, &access, request.into_inner(), until).await?))
     }
 
-    type LookupStreamStream = BoxStream<'static, Result<v1::LookupReply, Status>>;
+    type LookupStreamStream = Replies<v1::LookupReply>;
 
     async fn lookup_stream(
         &self,
         request: Request<Streaming<v1::LookupRequest>>,
     ) -> Result<Response<Self::LookupStreamStream>, Status> {
-        let (service, access) = (self.clone(), Access::of(&request)?);
-        let caller = request.extensions().get::<Caller>().cloned();
-        let history = Check::of(&request)?;
-        let replies = request.into_inner().map(move |message| {
-            let (service, access, caller) = (service.clone(), access.clone(), caller.clone());
-            let history = history.clone();
+        let service = self.clone();
+        Ok(self.0.reply(replies(request, move |request, exchange| {
+            let service = service.clone();
             async move {
-                let request = message?;
                 let begun = Instant::now();
-                let request_number = request.request_number;
-                let until = message_deadline(request.deadline_ms);
-                let reply = match weigh(caller.as_ref(), request.ids.len()) {
-                    Ok(_held) => Service::lookup(&service, &access, request, until).await,
-                    Err(refused) => Err(refused),
-                };
-                access.answered(begun);
-                let reply = reply.map(|reply| v1::LookupReply {
-                    history_position: history.position().unwrap_or_default(),
-                    ..reply
-                });
-                Ok(reply.unwrap_or_else(|refused| v1::LookupReply {
-                    request_number,
-                    refusal: Some(refused.into()),
-                    ..Default::default()
-                }))
+                let reply =
+                    Service::lookup(&service, &exchange.access, request, exchange.until).await;
+                exchange.access.answered(begun);
+                reply
             }
-        });
-        Ok(self
-            .0
-            .reply(replies.buffer_unordered(IN_FLIGHT_MAX).boxed()))
+        })?))
     }
 }

@@ -102,7 +102,7 @@ pub fn register(registry: &mut Registry) {
     );
     registry.register(
         "calls",
-        "Client calls by outcome; a stream counts when it opens",
+        "Client calls by outcome; a stream counts when it opens, and each request on a stream of transactions counts as a call",
         TIMES.calls.clone(),
     );
 }

@@ -62,7 +62,11 @@ fn outcome(answer: &Response<Body>) -> &'static str {
     let Some(status) = answer.headers().get("grpc-status") else {
         return "OK";
     };
-    match Code::from_bytes(status.as_bytes()) {
+    code_name(Code::from_bytes(status.as_bytes()))
+}
+
+fn code_name(code: Code) -> &'static str {
+    match code {
         Code::Ok => "OK",
         Code::Cancelled => "CANCELLED",
         Code::Unknown => "UNKNOWN",
@@ -132,16 +136,35 @@ impl Access {
         let mut access = Self {
             call: rules::name(path),
             api_key: Some(api_key.into()),
+            is_key_checked: true,
             ..self.clone()
         };
-        let owner = access
-            .key_owner()
-            .await?
-            .ok_or_else(|| Refused::new(Reason::Unauthenticated, "an API key is required"))?;
-        // Only a stream needs to check its key again.
-        (access.who, access.api_key) = (super::Who::Known(owner.into()), None);
         let_in(&mut access, path).await?;
         Ok(access)
+    }
+
+    /// Serves one message of a stream as a call of `path`, with that call's checks and metrics.
+    pub(in crate::server) async fn into_call<T, F: Future<Output = Result<T, Refused>>>(
+        mut self,
+        path: &str,
+        traceparent: &str,
+        serve: impl FnOnce(Self) -> F,
+    ) -> Result<T, Refused> {
+        let call = rules::name(path);
+        (self.call, self.is_key_checked) = (call, true);
+        // It becomes a header if the call is forwarded.
+        let is_header =
+            !traceparent.is_empty() && traceparent.bytes().all(|byte| byte.is_ascii_graphic());
+        self.parent = is_header.then(|| traceparent.into());
+        let result = match let_in(&mut self, path).await {
+            Ok(_place) => serve(self).await,
+            Err(refused) => Err(refused),
+        };
+        let code = result
+            .as_ref()
+            .map_or_else(|refused| refused.code, |_| Code::Ok);
+        times::answered(call, code_name(code));
+        result
     }
 
     /// Tells of a question that came at a moment and is answered now: to traces, and to the slow log if it took long.

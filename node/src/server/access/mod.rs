@@ -71,6 +71,8 @@ pub(super) struct Access {
     may_forward: bool,
     /// Replaces the certificate as the identity of the call.
     api_key: Option<Arc<str>>,
+    /// The key was checked for this one request, which ends soon.
+    is_key_checked: bool,
 }
 
 impl Access {
@@ -95,6 +97,7 @@ impl Access {
             api_key: headers
                 .get(farthing_proto::api_key::METADATA)
                 .map(|it| it.to_str().unwrap_or_default().into()),
+            is_key_checked: false,
             may_forward: forwarded.is_none()
                 && !headers.contains_key(farthing_proto::metadata::NO_FORWARD),
         }
@@ -113,6 +116,7 @@ impl Access {
             parent: None,
             may_forward: false,
             api_key: None,
+            is_key_checked: false,
         }
     }
 
@@ -153,7 +157,7 @@ impl Access {
 
     async fn read(&self, newest: bool) -> Result<Arc<Rights>, Refused> {
         // Revoking a key also ends its streams.
-        if self.has_api_key() {
+        if self.has_api_key() && !self.is_key_checked {
             Box::pin(self.key_owner()).await?;
         }
         match &self.who {

@@ -56,6 +56,10 @@ const RULES: &[(&str, Needs)] = &[
         Needs::One(Verb::OpenAccounts),
     ),
     ("/farthing.v1.Billing/CreateTransactions", Needs::Payments),
+    (
+        "/farthing.v1.Billing/CreateTransactionsStream",
+        Needs::WhatItHolds,
+    ),
     ("/farthing.v1.Billing/GetTransactions", Needs::Payments),
     ("/farthing.v1.Billing/PollEvents", Needs::One(Verb::Follow)),
     ("/farthing.v1.Billing/GetAccounts", Needs::One(Verb::Read)),

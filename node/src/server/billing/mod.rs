@@ -27,6 +27,7 @@ mod risk;
 mod shares;
 mod streams;
 mod totals;
+mod transaction_stream;
 mod transactions;
 mod usage;
 mod views;
@@ -39,7 +40,7 @@ use farthing_proto::access::{Verb, id_source};
 use farthing_proto::error::Refused;
 use farthing_proto::v1;
 use farthing_proto::v1::billing_server::Billing;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response, Status, Streaming};
 
 pub(super) use self::books::Pacing;
 pub(super) use self::commit::set_up;
@@ -48,6 +49,7 @@ use self::views::Views;
 pub(super) use self::wallets::keep_sweeping;
 use super::access::Access;
 use super::context::{Context, deadline, storage_failed};
+use super::numbered::{Replies, replies};
 use crate::server::access::Rights;
 use crate::storage;
 
@@ -126,11 +128,13 @@ impl Call {
         })
     }
 
-    fn reply<T>(&self, result: Result<T, Failure>) -> Result<Response<T>, Status> {
+    fn result<T>(&self, result: Result<T, Failure>) -> Result<T, Refused> {
         self.rights.check_complete()?;
-        Ok(self
-            .context
-            .reply(result.map_err(|it| it.refused(&self.context))?))
+        result.map_err(|it| it.refused(&self.context))
+    }
+
+    fn reply<T>(&self, result: Result<T, Failure>) -> Result<Response<T>, Status> {
+        Ok(self.context.reply(self.result(result)?))
     }
 
     async fn read<T>(
@@ -186,6 +190,18 @@ impl Billing for Service {
         }
         let (call, request) = self.call(request).await?;
         call.reply(transactions::create(&call, &request).await)
+    }
+
+    type CreateTransactionsStreamStream = Replies<v1::TransactionsReply>;
+
+    async fn create_transactions_stream(
+        &self,
+        request: Request<Streaming<v1::TransactionsRequest>>,
+    ) -> Result<Response<Self::CreateTransactionsStreamStream>, Status> {
+        let context = self.0.clone();
+        Ok(self.0.reply(replies(request, move |request, exchange| {
+            transaction_stream::serve(context.clone(), request, exchange)
+        })?))
     }
 
     async fn get_transactions(

@@ -13,7 +13,7 @@ use crate::admission::Priority;
 use crate::server::forward;
 use crate::server::transfers::check_count;
 
-const PATH: &str = "/farthing.v1.Billing/CreateTransactions";
+pub(super) const PATH: &str = "/farthing.v1.Relay/RelayTransactions";
 
 #[tonic::async_trait]
 impl Relay for Service {
@@ -29,7 +29,7 @@ impl Relay for Service {
     }
 }
 
-async fn relay(
+pub(super) async fn relay(
     relay: &Call,
     request: v1::RelayTransactionsRequest,
 ) -> Result<v1::TransactionResults, Failure> {
@@ -106,7 +106,7 @@ async fn create(
 ) -> Result<v1::TransactionResults, Refused> {
     let call = Call::new(
         &relay.context,
-        relay.access.relayed(api_key, PATH).await?,
+        relay.access.relayed(api_key, transactions::PATH).await?,
         relay.until,
     )
     .await?;
@@ -114,7 +114,5 @@ async fn create(
         transactions,
         include_transfers: false,
     };
-    transactions::create(&call, &request)
-        .await
-        .map_err(|failure| failure.refused(&call.context))
+    call.result(transactions::create(&call, &request).await)
 }

@@ -14,6 +14,8 @@ use super::results::{Parts, finish};
 use super::wallets::terms;
 use super::{Call, Failure, Views, inherit, usage};
 
+pub(super) const PATH: &str = "/farthing.v1.Billing/CreateTransactions";
+
 pub(super) async fn create(
     call: &Call,
     request: &v1::CreateTransactionsRequest,

@@ -302,6 +302,44 @@ class CreateTransactionsRequest(_message.Message):
     include_transfers: bool
     def __init__(self, transactions: _Optional[_Iterable[_Union[Transaction, _Mapping]]] = ..., include_transfers: bool = ...) -> None: ...
 
+class TransactionsRequest(_message.Message):
+    __slots__ = ("transactions", "include_transfers", "callers", "request_number", "deadline_ms", "traceparent")
+    TRANSACTIONS_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_TRANSFERS_FIELD_NUMBER: _ClassVar[int]
+    CALLERS_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    DEADLINE_MS_FIELD_NUMBER: _ClassVar[int]
+    TRACEPARENT_FIELD_NUMBER: _ClassVar[int]
+    transactions: _containers.RepeatedCompositeFieldContainer[Transaction]
+    include_transfers: bool
+    callers: _containers.RepeatedCompositeFieldContainer[RelayedCaller]
+    request_number: int
+    deadline_ms: int
+    traceparent: str
+    def __init__(self, transactions: _Optional[_Iterable[_Union[Transaction, _Mapping]]] = ..., include_transfers: bool = ..., callers: _Optional[_Iterable[_Union[RelayedCaller, _Mapping]]] = ..., request_number: _Optional[int] = ..., deadline_ms: _Optional[int] = ..., traceparent: _Optional[str] = ...) -> None: ...
+
+class RelayedCaller(_message.Message):
+    __slots__ = ("api_key", "count")
+    API_KEY_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    api_key: str
+    count: int
+    def __init__(self, api_key: _Optional[str] = ..., count: _Optional[int] = ...) -> None: ...
+
+class TransactionsReply(_message.Message):
+    __slots__ = ("results", "log_index", "request_number", "refusal", "history_position")
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    LOG_INDEX_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    REFUSAL_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_POSITION_FIELD_NUMBER: _ClassVar[int]
+    results: _containers.RepeatedCompositeFieldContainer[TransactionResult]
+    log_index: int
+    request_number: int
+    refusal: _common_pb2.Refusal
+    history_position: str
+    def __init__(self, results: _Optional[_Iterable[_Union[TransactionResult, _Mapping]]] = ..., log_index: _Optional[int] = ..., request_number: _Optional[int] = ..., refusal: _Optional[_Union[_common_pb2.Refusal, _Mapping]] = ..., history_position: _Optional[str] = ...) -> None: ...
+
 class TransactionResult(_message.Message):
     __slots__ = ("status", "replayed", "refusal", "failed_leg", "timestamp", "transfer_ids", "transfers", "balances", "movements", "exceeded_limit", "is_edge_payment", "cause")
     STATUS_FIELD_NUMBER: _ClassVar[int]

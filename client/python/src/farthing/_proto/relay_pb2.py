@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from farthing._proto import billing_pb2 as farthing_dot_v1_dot_billing__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x66\x61rthing/v1/relay.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\"w\n\x18RelayTransactionsRequest\x12.\n\x0ctransactions\x18\x01 \x03(\x0b\x32\x18.farthing.v1.Transaction\x12+\n\x07\x63\x61llers\x18\x02 \x03(\x0b\x32\x1a.farthing.v1.RelayedCaller\"/\n\rRelayedCaller\x12\x0f\n\x07\x61pi_key\x18\x01 \x01(\t\x12\r\n\x05\x63ount\x18\x02 \x01(\r2d\n\x05Relay\x12[\n\x11RelayTransactions\x12%.farthing.v1.RelayTransactionsRequest\x1a\x1f.farthing.v1.TransactionResultsb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x66\x61rthing/v1/relay.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\"w\n\x18RelayTransactionsRequest\x12.\n\x0ctransactions\x18\x01 \x03(\x0b\x32\x18.farthing.v1.Transaction\x12+\n\x07\x63\x61llers\x18\x02 \x03(\x0b\x32\x1a.farthing.v1.RelayedCaller2d\n\x05Relay\x12[\n\x11RelayTransactions\x12%.farthing.v1.RelayTransactionsRequest\x1a\x1f.farthing.v1.TransactionResultsb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -34,8 +34,6 @@ if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
   _globals['_RELAYTRANSACTIONSREQUEST']._serialized_start=67
   _globals['_RELAYTRANSACTIONSREQUEST']._serialized_end=186
-  _globals['_RELAYEDCALLER']._serialized_start=188
-  _globals['_RELAYEDCALLER']._serialized_end=235
-  _globals['_RELAY']._serialized_start=237
-  _globals['_RELAY']._serialized_end=337
+  _globals['_RELAY']._serialized_start=188
+  _globals['_RELAY']._serialized_end=288
 # @@protoc_insertion_point(module_scope)

@@ -12,13 +12,5 @@ class RelayTransactionsRequest(_message.Message):
     TRANSACTIONS_FIELD_NUMBER: _ClassVar[int]
     CALLERS_FIELD_NUMBER: _ClassVar[int]
     transactions: _containers.RepeatedCompositeFieldContainer[_billing_pb2.Transaction]
-    callers: _containers.RepeatedCompositeFieldContainer[RelayedCaller]
-    def __init__(self, transactions: _Optional[_Iterable[_Union[_billing_pb2.Transaction, _Mapping]]] = ..., callers: _Optional[_Iterable[_Union[RelayedCaller, _Mapping]]] = ...) -> None: ...
-
-class RelayedCaller(_message.Message):
-    __slots__ = ("api_key", "count")
-    API_KEY_FIELD_NUMBER: _ClassVar[int]
-    COUNT_FIELD_NUMBER: _ClassVar[int]
-    api_key: str
-    count: int
-    def __init__(self, api_key: _Optional[str] = ..., count: _Optional[int] = ...) -> None: ...
+    callers: _containers.RepeatedCompositeFieldContainer[_billing_pb2.RelayedCaller]
+    def __init__(self, transactions: _Optional[_Iterable[_Union[_billing_pb2.Transaction, _Mapping]]] = ..., callers: _Optional[_Iterable[_Union[_billing_pb2.RelayedCaller, _Mapping]]] = ...) -> None: ...

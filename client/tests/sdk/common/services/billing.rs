@@ -4,9 +4,10 @@
 use farthing_proto::error::{FieldError, Reason, Refused};
 use farthing_proto::v1::billing_server::Billing;
 use farthing_proto::v1::*;
-use tonic::{Request, Response, Status};
+use futures::StreamExt as _;
+use tonic::{Request, Response, Status, Streaming};
 
-use super::Node;
+use super::{Node, Replies};
 use crate::common::Fault;
 
 fn result((index, key): (usize, String)) -> TransactionResult {
@@ -33,6 +34,26 @@ fn result((index, key): (usize, String)) -> TransactionResult {
 }
 
 impl Node {
+    fn transact_on_stream(
+        &self,
+        request: TransactionsRequest,
+    ) -> Result<TransactionsReply, Status> {
+        let mut reply = TransactionsReply {
+            request_number: request.request_number,
+            ..Default::default()
+        };
+        match self.transact(CreateTransactionsRequest {
+            transactions: request.transactions,
+            include_transfers: request.include_transfers,
+        }) {
+            Ok(served) => (reply.results, reply.log_index) = (served.results, served.log_index),
+            Err(status) => {
+                reply.refusal = Some(Refused::from_status(&status).ok_or(status)?.into())
+            }
+        }
+        Ok(reply)
+    }
+
     fn transact(&self, request: CreateTransactionsRequest) -> Result<TransactionResults, Status> {
         let mut shared = self.lock();
         self.leads(&shared)?;
@@ -69,6 +90,17 @@ macro_rules! service_with_empty_replies {
                 request: Request<CreateTransactionsRequest>,
             ) -> Result<Response<TransactionResults>, Status> {
                 Ok(self.answer(self.transact(self.admit(request)?)?))
+            }
+
+            type CreateTransactionsStreamStream = Replies<TransactionsReply>;
+
+            async fn create_transactions_stream(
+                &self,
+                request: Request<Streaming<TransactionsRequest>>,
+            ) -> Result<Response<Self::CreateTransactionsStreamStream>, Status> {
+                let node = self.clone();
+                let replies = self.admit(request)?.map(move |request| node.transact_on_stream(request?));
+                Ok(self.answer(Box::pin(replies) as Self::CreateTransactionsStreamStream))
             }
 
             $(async fn $call(&self, request: Request<$request>) -> Result<Response<$reply>, Status> {
