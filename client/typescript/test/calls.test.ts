@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatId, Payment, type TransferFlag } from "../src/index.js";
 import { Answer, AuthoriseReply } from "../src/wire/farthing/edge/v1/edge.js";
-import { AccountPage, EventPage, PollEventsRequest, TransactionResults } from "../src/wire/farthing/v1/billing.js";
+import { AccountPage, EventPage, PollEventsRequest } from "../src/wire/farthing/v1/billing.js";
 import { Comparison } from "../src/wire/farthing/v1/common.js";
 import { LookupReply } from "../src/wire/farthing/v1/packed.js";
 import { LookupRecordsReply } from "../src/wire/farthing/v1/records.js";
@@ -101,15 +101,13 @@ test("a wrong cluster and a missing certificate have their own errors", async (t
 });
 
 test("transact tells declines, conflicts, refusals and refused retries apart", async (t) => {
-  const { client, serve } = await start(t);
+  const { client, serveTransactions } = await start(t);
   const refusal = { results: [{ status: "refused", refusal: { reason: "PERMISSION_DENIED" } }] };
-  serve(
-    "v1.Billing/CreateTransactions",
-    TransactionResults,
+  serveTransactions(
     { results: [{ status: "exceeds_credits" }] },
     { results: [{ status: "key_conflict" }] },
     refusal,
-    statusError("OUTCOME_UNKNOWN"),
+    { refusal: { reason: "OUTCOME_UNKNOWN" } },
     refusal,
   );
   for (const error of [

@@ -17,11 +17,11 @@ import { start } from "./node.js";
 const item = { id: 10n ** 31n, units: ALL };
 
 test("every kind of result serialises", async (t) => {
-  const { client, address, serve } = await start(t, () => [{}, { status: 1 }]);
+  const { client, address, serve, serveTransactions } = await start(t, () => [{}, { status: 1 }]);
   const transfer = { transfer: { amount: "1" }, hold: {} };
   const packed = packTransfers([item]).bytes;
   const accepted = { answer: Answer.ACCEPTED };
-  serve("v1.Billing/CreateTransactions", billing.TransactionResults, {
+  serveTransactions({
     results: [{ status: "exceeds_credits", exceededLimit: {} }],
   });
   serve("v1.Billing/OpenAccounts", billing.AccountResults, { results: [{ status: "ok", account: { account: {} } }] });

@@ -5,7 +5,6 @@ import { type TestContext, test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
 import { type AppliedTransaction, type ClientOptions, FarthingError, type MeteredCall } from "../src/index.js";
 import { Meter } from "../src/meter.js";
-import { CreateTransactionsRequest, TransactionResults } from "../src/wire/farthing/v1/billing.js";
 import { start } from "./node.js";
 
 const terms = { key: "call", debitAccount: "wallet", creditAccount: "revenue", estimate: "1" };
@@ -13,9 +12,9 @@ const OK = { results: [{ status: "ok", transferIds: ["id"] }] };
 const REFUSED = { results: [{ status: "refused", refusal: { reason: "PERMISSION_DENIED" } }] };
 
 async function connect(t: TestContext, second: object = OK, options: Partial<ClientOptions> = {}) {
-  const { client, serve } = await start(t, undefined, options);
-  const requests = serve("v1.Billing/CreateTransactions", TransactionResults, OK, second);
-  return { client, sent: () => requests.flatMap((bytes) => CreateTransactionsRequest.decode(bytes).transactions) };
+  const { client, serveTransactions } = await start(t, undefined, options);
+  const requests = serveTransactions(OK, second);
+  return { client, sent: () => requests.flatMap(({ transactions }) => transactions) };
 }
 
 test("only the hold has a nonce, and a charge after the end is refused", async (t) => {

@@ -9,6 +9,7 @@ import { asBuffer } from "../src/transport/connection.js";
 import { timeouts } from "../src/transport/timeouts.js";
 import type { Codec } from "../src/transport/transport.js";
 import { Role, StatusReply } from "../src/wire/farthing/v1/admin.js";
+import { TransactionsReply, TransactionsRequest } from "../src/wire/farthing/v1/billing.js";
 import { type DeepPartial, SubmitReply, SubmitRequest } from "../src/wire/farthing/v1/packed.js";
 import { ErrorInfo, Status } from "../src/wire/status.js";
 
@@ -19,6 +20,7 @@ timeouts.attemptMs = timeouts.probeMs = timeouts.lookupMs = PATIENCE_MS;
 type Row = { status?: number; comparison?: number; ageMs?: number };
 /** Results, the reason of a refusal, a status that ends the stream, or no response. */
 type Reply = Row[] | string | Error | undefined;
+type TransactionStream = grpc.ServerDuplexStream<TransactionsRequest, DeepPartial<TransactionsReply>>;
 
 export function statusError(reason: string): Error {
   const value = ErrorInfo.encode({ reason, domain: "farthing" }).finish();
@@ -43,7 +45,7 @@ export async function start(
 ) {
   const server = new grpc.Server();
   const submitted: bigint[][] = [];
-  /** The metadata of each unary call. */
+  /** The metadata of each unary call and stream of transactions. */
   const headers: Record<string, unknown>[] = [];
 
   /** Responds to a unary method with each reply in turn, repeating the last. Returns the requests. */
@@ -60,6 +62,31 @@ export async function start(
       else respond(null, type.encode(type.create(reply as DeepPartial<T>)).finish());
     };
     server.register(`/farthing.${name}`, handle, asBuffer, asBuffer, "unary");
+    return requests;
+  }
+
+  /** Passes each stream of transactions to `handle`, which must accept or refuse it. */
+  function serveStream(handle: (stream: TransactionStream) => void): void {
+    const encode = (reply: DeepPartial<TransactionsReply>) =>
+      asBuffer(TransactionsReply.encode(TransactionsReply.create(reply)).finish());
+    const open = (stream: TransactionStream) => {
+      headers.push(stream.metadata.getMap());
+      handle(stream);
+    };
+    server.register("/farthing.v1.Billing/CreateTransactionsStream", open, encode, TransactionsRequest.decode, "bidi");
+  }
+
+  /** Responds to transactions with each reply in turn, repeating the last. An error ends the stream. Returns the requests. */
+  function serveTransactions(...replies: (DeepPartial<TransactionsReply> | Error)[]): TransactionsRequest[] {
+    const requests: TransactionsRequest[] = [];
+    serveStream((stream) => {
+      stream.sendMetadata(new grpc.Metadata());
+      stream.on("data", (request: TransactionsRequest) => {
+        const reply = replies[Math.min(requests.push(request), replies.length) - 1];
+        if (reply instanceof Error) stream.emit("error", reply);
+        else stream.write({ ...reply, requestNumber: request.requestNumber });
+      });
+    });
     return requests;
   }
 
@@ -86,5 +113,5 @@ export async function start(
     client.close();
     server.forceShutdown();
   });
-  return { client, address, submitted, headers, serve };
+  return { client, address, submitted, headers, serve, serveStream, serveTransactions };
 }

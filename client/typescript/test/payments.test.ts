@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { transactions } from "../src/billing/requests.js";
 import { formatId, type TransactionInput } from "../src/index.js";
-import { LegKind, TransactionResults } from "../src/wire/farthing/v1/billing.js";
+import { LegKind } from "../src/wire/farthing/v1/billing.js";
 import { FindTransactionsRequest, FoundPayments } from "../src/wire/farthing/v1/books.js";
 import { start } from "./node.js";
 
@@ -25,8 +25,8 @@ test("a share has exactly one size, as a decimal string", () => {
 });
 
 test("a decline's error has its cause", async (t) => {
-  const { client, serve } = await start(t);
-  serve("v1.Billing/CreateTransactions", TransactionResults, {
+  const { client, serveTransactions } = await start(t);
+  serveTransactions({
     results: [{ status: "exceeds_credits", cause: "limit" }],
   });
   const legs = [{ debitAccount: "a", creditAccount: "b", amount: "1" }];

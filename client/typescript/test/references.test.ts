@@ -28,12 +28,17 @@ after(async () => {
 function connect(t: TestContext) {
   const client = new Client({ endpoints, identity, deadlineMs: PATIENCE_MS });
   t.after(() => client.close());
-  const { mock } = t.mock.method(Connection.prototype, "unary");
-  const sent = () => {
-    const names = mock.calls.map((call) => call.arguments[0]?.split("/").pop());
-    mock.resetCalls();
-    return names.filter((name) => name !== "Status");
-  };
+  const names: (string | undefined)[] = [];
+  const { unary, transact } = Connection.prototype;
+  t.mock.method(Connection.prototype, "unary", function (this: Connection, ...call: Parameters<typeof unary>) {
+    names.push(call[0].split("/").pop());
+    return unary.apply(this, call);
+  });
+  t.mock.method(Connection.prototype, "transact", function (this: Connection, ...call: Parameters<typeof transact>) {
+    names.push("CreateTransactionsStream");
+    return transact.apply(this, call);
+  });
+  const sent = () => names.splice(0).filter((name) => name !== "Status");
   return { client, sent };
 }
 
@@ -153,11 +158,11 @@ test("writes take a currency, and share one lookup", async (t) => {
   const { client, sent } = connect(t);
   await client.transact(charge("by-number", 978));
   await client.openAccounts([{ name: "by-number", ledger: 978 }]);
-  assert.deepEqual(sent(), ["CreateTransactions", "OpenAccounts"]);
+  assert.deepEqual(sent(), ["CreateTransactionsStream", "OpenAccounts"]);
   await Promise.all(Array.from({ length: 100 }, (_, index) => client.transact(charge(`burst-${index}`, "EUR"))));
-  assert.deepEqual(sent(), ["LookupLedgers", "CreateTransactions"]);
+  assert.deepEqual(sent(), ["LookupLedgers", "CreateTransactionsStream"]);
   assert.ok((await client.transact(charge("by-number", "EUR"))).replayed);
-  assert.deepEqual(sent(), ["CreateTransactions"]);
+  assert.deepEqual(sent(), ["CreateTransactionsStream"]);
   await assert.rejects(client.transact(charge("other-ledger", "USD")), { kind: "declined" });
 
   const items = ["USD", 978, "EUR"].map((ledger, index) => Object.freeze({ name: `mixed:${index}`, ledger }));

@@ -7,7 +7,7 @@ import { isLoopback } from "../src/transport/credentials.js";
 import { changes } from "../src/wallets/methods.js";
 import { Answer } from "../src/wire/farthing/edge/v1/edge.js";
 import { ObserveReply, PayReply } from "../src/wire/farthing/edge/v1/risk.js";
-import { AccountPage, EventPage, TransactionResults } from "../src/wire/farthing/v1/billing.js";
+import { AccountPage, EventPage } from "../src/wire/farthing/v1/billing.js";
 import { ImportTransfersReply } from "../src/wire/farthing/v1/imports.js";
 import { API_KEY, start, statusError } from "./node.js";
 
@@ -41,18 +41,19 @@ test("return ends an iterator that is waiting for an event", async (t) => {
 });
 
 test("a shared request carries a sampled trace, and later ones do not inherit it", async (t) => {
-  const { client, serve, headers } = await start(t);
-  serve(
-    "v1.Billing/CreateTransactions",
-    TransactionResults,
+  const { client, serveTransactions, headers } = await start(t);
+  const requests = serveTransactions(
     { results: Array(3).fill({ status: "ok" }) },
     { results: [{ status: "key_conflict" }] },
   );
   const traces = ["00", "01\n", "01"].map((flags) => `00-${"a".repeat(32)}-${"b".repeat(16)}-${flags}`);
   await Promise.all(traces.map((traceparent) => client.transact(transaction, { traceparent })));
-  assert.ok(headers.some(({ traceparent }) => traceparent === traces[2]));
   await assert.rejects(client.transact(transaction), KeyConflictError);
-  assert.equal(headers.at(-1)?.traceparent, undefined);
+  assert.deepEqual(
+    requests.map(({ traceparent }) => traceparent),
+    [traces[2], ""],
+  );
+  assert.ok(headers.every(({ traceparent }) => traceparent === undefined));
 });
 
 test("secrets stay out of logs and errors", async (t) => {

@@ -6,8 +6,9 @@ import { serialisable } from "../json.js";
 import { flagsOf } from "../ledger/methods.js";
 import { nameOf } from "../ledger/outcomes.js";
 import { ACCOUNT_FLAGS, TRANSFER_FLAGS } from "../ledger/packed.js";
+import type { Method } from "../transport/batcher.js";
 import { lost } from "../transport/failure.js";
-import { type Codec, type Unary, unary } from "../transport/transport.js";
+import { type Codec, sendUnary, type Unary, unary } from "../transport/transport.js";
 import type { Draw } from "../wallets/types.js";
 import * as wire from "../wire/farthing/v1/billing.js";
 import { DecodedEventPage, PollDecodedEventsRequest } from "../wire/farthing/v1/decoded.js";
@@ -116,16 +117,15 @@ function event({ sequence, timestamp, ...body }: wire.BillingEvent): types.Billi
 type Results<Item> = { results: Item[]; logIndex: bigint };
 
 export function write<Request, Item extends Pick<wire.TransactionResult, "status" | "refusal">, Result>(
-  name: string,
   request: Codec<Request>,
-  reply: Codec<Results<Item>>,
+  send: Method<Results<Item>, unknown>["send"],
   convert: (item: Item, logIndex: bigint) => Result,
   references: (request: Request) => string[],
 ): Unary<Request, Results<Item>, Result[]> {
   return {
     request,
     async send(connection, bytes, count, timeoutMs, headers) {
-      const decoded = reply.decode(await connection.unary(`/farthing.v1.${name}`, bytes, timeoutMs, headers));
+      const decoded = await send(connection, bytes, count, timeoutMs, headers);
       counted(decoded.results, count);
       return decoded;
     },
@@ -143,25 +143,22 @@ export function write<Request, Item extends Pick<wire.TransactionResult, "status
 }
 
 export const openAccounts = write(
-  "Billing/OpenAccounts",
   wire.OpenAccountsRequest,
-  wire.AccountResults,
+  sendUnary("Billing/OpenAccounts", wire.AccountResults),
   accountResult,
   ({ accounts }) => accounts.map(({ name, id }) => name || id),
 );
 
 export const updateAccounts = write(
-  "Billing/UpdateAccounts",
   wire.UpdateAccountsRequest,
-  wire.AccountResults,
+  sendUnary("Billing/UpdateAccounts", wire.AccountResults),
   accountResult,
   ({ updates }) => updates.map(({ key }) => key),
 );
 
 export const createTransactions = write(
-  "Billing/CreateTransactions",
   wire.CreateTransactionsRequest,
-  wire.TransactionResults,
+  (connection, bytes, _, timeoutMs, headers) => connection.transact(bytes, timeoutMs, headers?.traceparent),
   transactionResult,
   ({ transactions }) => transactions.map(({ key }) => key),
 );

@@ -6,7 +6,7 @@ import { choice, ledger, message } from "../checks.js";
 import { reference, uuid } from "../ids.js";
 import { serialisable } from "../json.js";
 import type { PayoutStatus, PayoutView } from "../payouts/types.js";
-import { unary } from "../transport/transport.js";
+import { sendUnary, unary } from "../transport/transport.js";
 import { TransactionResults } from "../wire/farthing/v1/billing.js";
 import * as wire from "../wire/farthing/v1/lifecycle.js";
 
@@ -20,17 +20,15 @@ export const refund = message(wire.TransactionRefund, { originalId: uuid, metada
 export const payoutQuery = message(wire.ListPayoutsRequest, { account: reference, ledger });
 
 export const changeAccountState = write(
-  "Lifecycle/ChangeAccountState",
   wire.AccountStateChange,
-  TransactionResults,
+  sendUnary("Lifecycle/ChangeAccountState", TransactionResults),
   transactionResult,
   ({ key }) => [key],
 );
 
 export const refundTransaction = write(
-  "Lifecycle/RefundTransaction",
   wire.TransactionRefund,
-  TransactionResults,
+  sendUnary("Lifecycle/RefundTransaction", TransactionResults),
   transactionResult,
   ({ key }) => [key],
 );

@@ -6,7 +6,7 @@ import { BATCH_MAX } from "../billing/requests.js";
 import { choice, counted, ledger, listOf, message } from "../checks.js";
 import { reference, uuid } from "../ids.js";
 import { serialisable } from "../json.js";
-import { unary } from "../transport/transport.js";
+import { sendUnary, unary } from "../transport/transport.js";
 import { GetRequest } from "../wire/farthing/v1/billing.js";
 import { ListStreamsRequest } from "../wire/farthing/v1/lifecycle.js";
 import * as wire from "../wire/farthing/v1/streams.js";
@@ -38,9 +38,8 @@ function streamResult({ exceededLimit, ...result }: wire.StreamResult, logIndex:
 }
 
 export const change = write(
-  "Streams/ChangeStreams",
   wire.ChangeStreamsRequest,
-  wire.StreamResults,
+  sendUnary("Streams/ChangeStreams", wire.StreamResults),
   streamResult,
   (request) => request.changes.map(({ key }) => key),
 );

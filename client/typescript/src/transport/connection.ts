@@ -1,14 +1,13 @@
 import * as grpc from "@grpc/grpc-js";
+import { TransactionsReply, TransactionsRequest } from "../wire/farthing/v1/billing.js";
 import { type Section, SubmitReply, SubmitRequest } from "../wire/farthing/v1/packed.js";
-import { Failure, fromStatus, lost, refused } from "./failure.js";
+import { type Failure, fromStatus, lost } from "./failure.js";
+import { Lane, type NumberedReply } from "./lane.js";
 import { timeouts } from "./timeouts.js";
 
-/** An open stream keeps the process running, so an idle one is closed. */
-const STREAM_IDLE_MS = 1000;
 const LAST_SEEN = "farthing-last-seen";
 
 export type Headers = Record<string, string>;
-type Stream = grpc.ClientDuplexStream<Uint8Array, SubmitReply>;
 
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -22,10 +21,8 @@ export function isAddress(address: string): boolean {
 /** One HTTP/2 connection. Its methods make a single attempt and reject with a `Failure`. */
 export class Connection {
   readonly #calls = new Set<grpc.ClientUnaryCall>();
-  readonly #waiting = new Map<number, (reply: SubmitReply | Failure) => void>();
-  #stream: Stream | undefined;
-  #idle: NodeJS.Timeout | undefined;
-  #requestNumber = 0;
+  readonly #submits: Lane<SubmitReply>;
+  readonly #transactions: Lane<TransactionsReply>;
   #retired = false;
   #verifying = false;
 
@@ -35,7 +32,10 @@ export class Connection {
     private readonly client: grpc.Client,
     private readonly metadata: grpc.Metadata,
     private readonly onClose: () => void,
-  ) {}
+  ) {
+    this.#submits = this.#lane("/farthing.v1.Packed/SubmitStream", SubmitReply.decode);
+    this.#transactions = this.#lane("/farthing.v1.Billing/CreateTransactionsStream", TransactionsReply.decode);
+  }
 
   get isReady(): boolean {
     return !this.#retired && this.client.getChannel().getConnectivityState(false) === grpc.connectivityState.READY;
@@ -78,26 +78,16 @@ export class Connection {
   }
 
   submit(section: Section, deadlineMs: number): Promise<SubmitReply> {
-    return new Promise((resolve, reject) => {
-      this.#stream ??= this.#openStream();
-      const number = ++this.#requestNumber;
-      const finish = (reply: SubmitReply | Failure) => {
-        clearTimeout(timer);
-        this.#waiting.delete(number);
-        this.#idle?.refresh();
-        this.#closeIfDrained();
-        if (reply instanceof Failure) reject(reply);
-        else if (reply.refusal) reject(refused(reply.refusal));
-        else resolve(reply);
-      };
-      const timer = setTimeout(
-        () => finish(lost(`${this.address}: no response in ${timeouts.attemptMs} ms`)),
-        timeouts.attemptMs,
-      );
-      this.#waiting.set(number, finish);
-      this.#stream.write(
-        SubmitRequest.encode({ requestNumber: BigInt(number), sections: [section], deadlineMs }).finish(),
-      );
+    return this.#submits.exchange((requestNumber) =>
+      SubmitRequest.encode({ requestNumber, sections: [section], deadlineMs }).finish(),
+    );
+  }
+
+  /** Sends an encoded `CreateTransactionsRequest`. Appending the stream's fields makes it a `TransactionsRequest`. */
+  transact(request: Uint8Array, deadlineMs: number, traceparent = ""): Promise<TransactionsReply> {
+    return this.#transactions.exchange((requestNumber) => {
+      const fields = { transactions: [], includeTransfers: false, callers: [], requestNumber, deadlineMs, traceparent };
+      return Buffer.concat([request, TransactionsRequest.encode(fields).finish()]);
     });
   }
 
@@ -109,7 +99,7 @@ export class Connection {
 
   close(): void {
     for (const call of this.#calls) call.cancel();
-    this.#endStream(lost("the connection was closed"));
+    for (const lane of [this.#submits, this.#transactions]) lane.end(lost("the connection was closed"));
     this.client.close();
     this.onClose();
   }
@@ -122,42 +112,15 @@ export class Connection {
   }
 
   #closeIfDrained(): void {
-    if (this.#retired && this.#calls.size + this.#waiting.size === 0) this.close();
+    if (this.#retired && this.#calls.size + this.#submits.inFlight + this.#transactions.inFlight === 0) this.close();
   }
 
-  #openStream(): Stream {
-    const path = "/farthing.v1.Packed/SubmitStream";
-    const stream = this.client.makeBidiStreamRequest(
-      path,
-      asBuffer,
-      (bytes) => SubmitReply.decode(bytes),
-      this.metadata,
-    );
-    let accepted = false;
-    const end = (failure: Failure) => {
-      // Once the server reads requests, the stream's status says nothing about any one of them.
-      if (this.#stream === stream) this.#endStream(accepted ? lost(failure.message) : failure);
-    };
-    stream.on("metadata", () => {
-      accepted = true;
+  #lane<Reply extends NumberedReply>(path: string, decode: (bytes: Uint8Array) => Reply): Lane<Reply> {
+    return new Lane({
+      address: this.address,
+      open: () => this.client.makeBidiStreamRequest(path, asBuffer, decode, this.metadata),
+      onPosition: (position) => this.#advance(position),
+      onFinish: () => this.#closeIfDrained(),
     });
-    stream.on("data", (reply: SubmitReply) => {
-      this.#advance(reply.historyPosition);
-      this.#waiting.get(Number(reply.requestNumber))?.(reply);
-    });
-    stream.on("error", (error: grpc.ServiceError) =>
-      end(error.metadata ? fromStatus(this.address, error) : lost(error.message)),
-    );
-    stream.on("end", () => end(lost(`${this.address}: the stream ended`)));
-    this.#idle = setTimeout(() => this.#waiting.size === 0 && end(lost("the stream was idle")), STREAM_IDLE_MS);
-    return stream;
-  }
-
-  #endStream(failure: Failure): void {
-    const stream = this.#stream;
-    clearTimeout(this.#idle);
-    this.#stream = this.#idle = undefined;
-    stream?.cancel();
-    for (const finish of this.#waiting.values()) finish(failure);
   }
 }

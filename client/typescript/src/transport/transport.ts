@@ -17,17 +17,26 @@ export interface Unary<Request, Reply, Result> extends Method<Reply, Result> {
   request: Codec<Request>;
 }
 
+export function sendUnary<Reply>(
+  name: string,
+  reply: Codec<Reply>,
+  protoPackage = "farthing.v1",
+): Method<Reply, unknown>["send"] {
+  const path = `/${protoPackage}.${name}`;
+  return async (connection, bytes, _, timeoutMs, headers) =>
+    reply.decode(await connection.unary(path, bytes, timeoutMs, headers));
+}
+
 export function unary<Request, Reply, Result>(
   name: string,
   request: Codec<Request>,
   reply: Codec<Reply>,
   read: (reply: Reply, count: number) => Result,
-  protoPackage = "farthing.v1",
+  protoPackage?: string,
 ): Unary<Request, Reply, Result> {
   return {
     request,
-    send: async (connection, bytes, _, timeoutMs, headers) =>
-      reply.decode(await connection.unary(`/${protoPackage}.${name}`, bytes, timeoutMs, headers)),
+    send: sendUnary(name, reply, protoPackage),
     read: (decoded, _, { part }) => read(decoded, part.count),
   };
 }

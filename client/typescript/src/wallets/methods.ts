@@ -7,7 +7,7 @@ import { bigInteger, instant, integer, listOf, message, object } from "../checks
 import { invalid } from "../errors.js";
 import { reference, uuid } from "../ids.js";
 import { serialisable } from "../json.js";
-import { unary } from "../transport/transport.js";
+import { sendUnary, unary } from "../transport/transport.js";
 import { TransactionResults } from "../wire/farthing/v1/billing.js";
 import * as wire from "../wire/farthing/v1/wallets.js";
 import { zonedTime } from "./anchor.js";
@@ -77,9 +77,8 @@ export const changes = listOf((value, field) => {
 }, BATCH_MAX);
 
 export const change = write(
-  "Wallets/ChangeWallets",
   wire.ChangeWalletsRequest,
-  TransactionResults,
+  sendUnary("Wallets/ChangeWallets", TransactionResults),
   transactionResult,
   (request) => request.changes.map(({ key }) => key),
 );
