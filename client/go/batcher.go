@@ -48,6 +48,8 @@ type ticket[R any] struct {
 type batcher[R any] struct {
 	client *Client
 	send   func(ctx context.Context, node *route, data []byte) ([]R, *failure)
+	// prepare is optional. It runs before the tickets are claimed, so a call that ends meanwhile is not in doubt.
+	prepare func(node *route) *failure
 
 	mu       sync.Mutex
 	queue    list.List
@@ -164,6 +166,12 @@ func (b *batcher[R]) take() (tickets []*ticket[R], size int) {
 func (b *batcher[R]) deliver(tickets []*ticket[R], size int) {
 	router := b.client.router
 	node, f := router.acquire(router.lifetime)
+	if f == nil {
+		defer node.users.Done()
+		if b.prepare != nil {
+			f = b.prepare(node)
+		}
+	}
 	if f != nil {
 		for _, t := range tickets {
 			t.failure = f
@@ -171,7 +179,6 @@ func (b *batcher[R]) deliver(tickets []*ticket[R], size int) {
 		}
 		return
 	}
-	defer node.users.Done()
 
 	var trace traceParent
 	now := time.Now()

@@ -114,7 +114,7 @@ func NewClient(options Options) (*Client, error) {
 	r.lifetime = c.lifetime
 	c.accounts = c.packedBatcher(wire.SectionKind_SECTION_KIND_ACCOUNTS)
 	c.transfers = c.packedBatcher(wire.SectionKind_SECTION_KIND_TRANSFERS)
-	c.transactions = &batcher[TransactionResult]{client: c, send: c.sendTransactions}
+	c.transactions = &batcher[TransactionResult]{client: c, send: c.sendTransactions, prepare: r.awaitLane}
 	return c, nil
 }
 

@@ -10,20 +10,20 @@ import (
 )
 
 func TestDoubtIsSticky(t *testing.T) {
-	ok := &wire.TransactionResults{Results: []*wire.TransactionResult{{Status: "ok"}}}
-	declined := &wire.TransactionResults{Results: []*wire.TransactionResult{{Status: "exceeds_credits"}}}
-	denied := &wire.TransactionResults{Results: []*wire.TransactionResult{{Status: "refused", Refusal: &wire.Refusal{Reason: "PERMISSION_DENIED"}}}}
+	ok := &wire.TransactionsReply{Results: []*wire.TransactionResult{{Status: "ok"}}}
+	declined := &wire.TransactionsReply{Results: []*wire.TransactionResult{{Status: "exceeds_credits"}}}
+	denied := &wire.TransactionsReply{Results: []*wire.TransactionResult{{Status: "refused", Refusal: &wire.Refusal{Reason: "PERMISSION_DENIED"}}}}
 	for name, row := range map[string]struct {
 		replies []any
 		want    error
 	}{
 		"lost, then applied":       {[]any{errLost, ok}, nil},
 		"lost, then declined":      {[]any{errLost, declined}, ErrDeclined},
-		"lost, then call refused":  {[]any{errLost, refused("OVERLOADED"), refused("PERMISSION_DENIED")}, ErrUnknownOutcome},
+		"lost, then call refused":  {[]any{errLost, &wire.Refusal{Reason: "OVERLOADED"}, &wire.Refusal{Reason: "PERMISSION_DENIED"}}, ErrUnknownOutcome},
 		"lost, then item refused":  {[]any{errLost, denied}, ErrUnknownOutcome},
-		"overloaded, then refused": {[]any{refused("OVERLOADED"), denied}, ErrRefused},
-		"reason of a newer node":   {[]any{refused("NEW_REASON")}, ErrUnknownOutcome},
-		"result missing":           {[]any{&wire.TransactionResults{}}, ErrUnknownOutcome},
+		"overloaded, then refused": {[]any{&wire.Refusal{Reason: "OVERLOADED"}, denied}, ErrRefused},
+		"reason of a newer node":   {[]any{&wire.Refusal{Reason: "NEW_REASON"}}, ErrUnknownOutcome},
+		"result missing":           {[]any{&wire.TransactionsReply{}}, ErrUnknownOutcome},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, c := start(t, Options{})
@@ -34,7 +34,7 @@ func TestDoubtIsSticky(t *testing.T) {
 			}()
 			distinct := map[string]bool{}
 			for _, reply := range row.replies {
-				e := s.next("CreateTransactions")
+				e := s.next(streamMethod)
 				distinct[string(e.data)] = true
 				e.reply <- reply
 			}

@@ -124,6 +124,11 @@ func (c *connection) invoke(ctx context.Context, method string, request, reply p
 	case sent:
 		return classify(c.address, err)
 	}
+	return c.notConnected(err)
+}
+
+// notConnected explains why gRPC could not start a call.
+func (c *connection) notConnected(err error) *failure {
 	message := c.address + ": " + status.Convert(err).Message()
 	if c.identity != nil {
 		message += c.identity.hint()

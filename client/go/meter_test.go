@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"farthing.internal/farthing.git/client/go/wire"
-	"google.golang.org/protobuf/proto"
 )
 
 var testMeter = Meter{Key: "k", Debit: "wallet", Credit: "revenue", Estimate: MustDecimal("1")}
@@ -15,12 +14,10 @@ var testMeter = Meter{Key: "k", Debit: "wallet", Credit: "revenue", Estimate: Mu
 // decide gives the next transaction a status, and returns it.
 func (s *server) decide(key, status string) *wire.Transaction {
 	s.t.Helper()
-	e := s.next("CreateTransactions")
-	var request wire.CreateTransactionsRequest
-	is(s.t, proto.Unmarshal(e.data, &request), nil)
-	equal(s.t, request.Transactions[0].Key, key)
-	e.reply <- &wire.TransactionResults{Results: []*wire.TransactionResult{{Status: status}}}
-	return request.Transactions[0]
+	e := s.next(streamMethod)
+	equal(s.t, e.message.Transactions[0].Key, key)
+	e.reply <- &wire.TransactionsReply{Results: []*wire.TransactionResult{{Status: status}}}
+	return e.message.Transactions[0]
 }
 
 func meter(ctx context.Context, t *testing.T, c *Client, m Meter, work func(*Call) error) func() error {

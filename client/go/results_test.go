@@ -37,7 +37,7 @@ func TestLegOptionsReplaceTheCreditAccountAndAmount(t *testing.T) {
 	s, c := start(t, Options{})
 	go c.Transact(t.Context(), Transaction{Legs: []Leg{{Credit: "a", Amount: MustDecimal("2"), PayeeControls: true, RiskDecline: "risk_denied"}}})
 	leg := &wire.Leg{ControllingPayee: "a", RiskDecline: &wire.RiskDecline{Status: "risk_denied", Amount: "2"}}
-	sent(t, s.next("CreateTransactions"), &wire.CreateTransactionsRequest{Transactions: []*wire.Transaction{{Legs: []*wire.Leg{leg}}}})
+	sent(t, s.next(streamMethod), &wire.TransactionsRequest{Transactions: []*wire.Transaction{{Legs: []*wire.Leg{leg}}}})
 }
 
 func TestAmbiguousWalletChangesAreNotSent(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"farthing.internal/farthing.git/client/go/wire"
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -110,6 +111,16 @@ func classify(address string, err error) *failure {
 	}
 	f := refusal(reason, address+": "+s.Message(), s.Code())
 	f.retryAfter, f.Violations = retryAfter, violations
+	return f
+}
+
+// classifyRefusal interprets a refusal on a stream like the gRPC error that it stands for.
+func classifyRefusal(address string, refused *wire.Refusal) *failure {
+	f := refusal(refused.Reason, address+": "+refused.Message, codes.Code(refused.Code))
+	f.retryAfter = time.Duration(refused.RetryAfterMs) * time.Millisecond
+	for _, v := range refused.Violations {
+		f.Violations = append(f.Violations, Violation{v.Field, v.Description})
+	}
 	return f
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"farthing.internal/farthing.git/client/go/wire"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
@@ -39,6 +40,9 @@ type router struct {
 type route struct {
 	*connection
 	users sync.WaitGroup
+
+	laneMu sync.Mutex
+	lane   *lane // Nil before the first transaction.
 }
 
 // acquire returns the node to use. The caller must call its users.Done.
@@ -149,11 +153,37 @@ func (r *router) withMetadata(ctx context.Context) context.Context {
 func (r *router) send(ctx context.Context, node *route, method string, request, reply proto.Message) *failure {
 	var headers metadata.MD
 	f := node.invoke(r.withMetadata(ctx), "/farthing.v1."+method, request, reply, grpc.Header(&headers))
+	return r.record(node, f, headers.Get("farthing-history")...)
+}
+
+// laneTo returns the stream of an acquired node, and replaces one that has ended.
+func (r *router) laneTo(node *route) *lane {
+	node.laneMu.Lock()
+	defer node.laneMu.Unlock()
+	if node.lane == nil || node.lane.hasEnded() {
+		node.lane = openLane(r.withMetadata(node.lifetime), node.connection)
+	}
+	return node.lane
+}
+
+// awaitLane waits until an acquired node has accepted the stream.
+func (r *router) awaitLane(node *route) *failure {
+	return r.record(node, r.laneTo(node).ready())
+}
+
+// exchange makes one attempt on the stream of an acquired node.
+func (r *router) exchange(ctx context.Context, node *route, request *wire.TransactionsRequest) (*wire.TransactionsReply, *failure) {
+	reply, f := r.laneTo(node).exchange(ctx, request)
+	return reply, r.record(node, f, reply.GetHistoryPosition())
+}
+
+// record updates the history position or the route after an attempt, and returns its failure.
+func (r *router) record(node *route, f *failure, positions ...string) *failure {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case f == nil:
-		for _, position := range headers.Get("farthing-history") {
+		for _, position := range positions {
 			r.position = max(r.position, position)
 		}
 	case r.current != node:

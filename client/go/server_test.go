@@ -6,6 +6,7 @@ import (
 	"net"
 	"path"
 	"reflect"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 )
@@ -26,7 +28,12 @@ func init() {
 	connectTimeout, probeTimeout, attemptTimeout, refusalLookupTimeout = patience, patience, patience, patience
 }
 
-var errLost = status.Error(codes.Unavailable, "connection reset")
+const streamMethod = "CreateTransactionsStream"
+
+var (
+	errLost = status.Error(codes.Unavailable, "connection reset")
+	errEnd  = errors.New("end the stream with the status OK")
+)
 
 // exchange is a request that waits for the test to send a message or an error.
 type exchange struct {
@@ -35,6 +42,7 @@ type exchange struct {
 	reply   chan any
 	headers metadata.MD
 	peer    string
+	message *wire.TransactionsRequest // On a stream. Then data has only its transactions.
 }
 
 // server is a leader and an edge whose responses the test supplies.
@@ -42,6 +50,9 @@ type server struct {
 	t        *testing.T
 	address  string
 	requests chan exchange
+
+	streams     atomic.Int32 // How many it has accepted.
+	unsupported atomic.Bool  // It refuses streams.
 }
 
 func start(t *testing.T, options Options) (*server, *Client) {
@@ -59,14 +70,17 @@ func start(t *testing.T, options Options) (*server, *Client) {
 }
 
 func (s *server) handle(_ any, stream grpc.ServerStream) error {
+	method, _ := grpc.MethodFromServerStream(stream)
+	if method == transactionsStream {
+		return s.handleStream(stream)
+	}
 	var request emptypb.Empty
 	if err := stream.RecvMsg(&request); err != nil {
 		return err
 	}
-	method, _ := grpc.MethodFromServerStream(stream)
 	headers, _ := metadata.FromIncomingContext(stream.Context())
 	caller, _ := peer.FromContext(stream.Context())
-	e := exchange{path.Base(method), request.ProtoReflect().GetUnknown(), make(chan any, 1), headers, caller.Addr.String()}
+	e := exchange{path.Base(method), request.ProtoReflect().GetUnknown(), make(chan any, 1), headers, caller.Addr.String(), nil}
 	if e.method == "Status" {
 		return stream.SendMsg(&wire.StatusReply{ClusterId: ID{1}.String(), Role: wire.Role_ROLE_LEADER, LeaderId: 1})
 	}
@@ -83,6 +97,83 @@ func (s *server) handle(_ any, stream grpc.ServerStream) error {
 	case <-stream.Context().Done():
 		return context.Canceled
 	}
+}
+
+// handleStream sends the test's replies and refusals as they come. An error ends the stream.
+func (s *server) handleStream(stream grpc.ServerStream) error {
+	if s.unsupported.Load() {
+		return refused("UNSUPPORTED")
+	}
+	s.streams.Add(1)
+	if err := stream.SendHeader(nil); err != nil {
+		return err
+	}
+	ctx, replies := stream.Context(), make(chan any, 64)
+	headers, _ := metadata.FromIncomingContext(ctx)
+	go func() {
+		for {
+			var raw emptypb.Empty
+			if stream.RecvMsg(&raw) != nil {
+				return
+			}
+			data := raw.ProtoReflect().GetUnknown()
+			e := exchange{method: streamMethod, data: transactionBytes(data), reply: make(chan any, 1), headers: headers, message: new(wire.TransactionsRequest)}
+			if err := proto.Unmarshal(data, e.message); err != nil {
+				s.t.Error(err)
+			}
+			s.requests <- e
+			go e.forward(ctx, replies)
+		}
+	}()
+	for {
+		select {
+		case reply := <-replies:
+			if reply == errEnd {
+				return nil
+			}
+			if err, ok := reply.(error); ok {
+				return err
+			}
+			if err := stream.SendMsg(reply); err != nil {
+				return err
+			}
+		case <-ctx.Done():
+			return context.Canceled
+		}
+	}
+}
+
+// forward gives the test's replies the number of their request.
+func (e exchange) forward(ctx context.Context, replies chan<- any) {
+	for {
+		select {
+		case reply := <-e.reply:
+			switch reply := reply.(type) {
+			case *wire.Refusal:
+				replies <- &wire.TransactionsReply{RequestNumber: e.message.RequestNumber, Refusal: reply}
+			case *wire.TransactionsReply:
+				numbered := proto.CloneOf(reply)
+				numbered.RequestNumber = e.message.RequestNumber
+				replies <- numbered
+			default:
+				replies <- reply
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// transactionBytes drops the fields that differ between attempts.
+func transactionBytes(request []byte) (data []byte) {
+	for len(request) > 0 {
+		number, _, size := protowire.ConsumeField(request)
+		if number == 1 {
+			data = append(data, request[:size]...)
+		}
+		request = request[size:]
+	}
+	return data
 }
 
 func (s *server) next(method string) exchange {

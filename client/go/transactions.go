@@ -151,7 +151,7 @@ func (c *Client) CreateTransactions(ctx context.Context, transactions ...Transac
 	if err := checkLimit("transactions and legs", items, maxItems); err != nil {
 		return nil, err
 	}
-	data, err := encode(&wire.CreateTransactionsRequest{Transactions: convert(transactions, Transaction.toWire)})
+	data, err := encode(&wire.TransactionsRequest{Transactions: convert(transactions, Transaction.toWire)})
 	if err != nil {
 		return nil, err
 	}
@@ -214,11 +214,14 @@ func (s Share) toWire() *wire.Share {
 }
 
 func (c *Client) sendTransactions(ctx context.Context, node *route, data []byte) ([]TransactionResult, *failure) {
-	var reply wire.TransactionResults
-	if f := c.router.send(ctx, node, "Billing/CreateTransactions", encoded(data), &reply); f != nil {
+	request := new(wire.TransactionsRequest)
+	// The transactions are already encoded, and unknown fields are marshalled unchanged.
+	request.ProtoReflect().SetUnknown(data)
+	reply, f := c.router.exchange(ctx, node, request)
+	if f != nil {
 		return nil, f
 	}
-	results, err := transactionResults(&reply)
+	results, err := transactionResults(&wire.TransactionResults{Results: reply.Results, LogIndex: reply.LogIndex})
 	if err != nil {
 		return nil, malformed()
 	}
