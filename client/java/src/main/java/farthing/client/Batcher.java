@@ -6,7 +6,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * Combines concurrent calls into requests. Each call retries for itself, and so keeps its own
@@ -31,14 +30,18 @@ final class Batcher<R> {
    */
   record Part(byte[] data, int results, int items, boolean alone) {}
 
+  interface Encoder<R> {
+    Route.Message<List<R>> encode(byte[] data, String traceparent);
+  }
+
   private final Route route;
-  private final Function<byte[], Connection.Request<List<R>>> encoder;
+  private final Encoder<R> encoder;
   private final Set<Entry<?>> queue = new LinkedHashSet<>();
   private long queuedWeight;
   private int inFlight;
   private boolean scheduled;
 
-  Batcher(Route route, Function<byte[], Connection.Request<List<R>>> encoder) {
+  Batcher(Route route, Encoder<R> encoder) {
     this.route = route;
     this.encoder = encoder;
   }
@@ -104,7 +107,7 @@ final class Batcher<R> {
     }
     inFlight++;
     route.send(
-        encoder.apply(data.array()).withTraceparent(traceparent),
+        encoder.encode(data.array(), traceparent),
         timeoutNanos,
         results -> deliver(batch, results),
         failure -> fail(batch, failure));

@@ -43,7 +43,8 @@ final class Connection {
 
   /** An encoded request. Every attempt sends the same bytes. */
   record Request<R>(
-      String method, byte[] body, Reader<R> reader, boolean inDoubt, String traceparent) {
+      String method, byte[] body, Reader<R> reader, boolean inDoubt, String traceparent)
+      implements Route.Message<R> {
     Request(String method, byte[] body, Reader<R> reader) {
       this(method, body, reader, false, "");
     }
@@ -56,12 +57,24 @@ final class Connection {
     Request<R> withTraceparent(String value) {
       return new Request<>(method, body, reader, inDoubt, value);
     }
+
+    @Override
+    public void sendOn(
+        Connection connection,
+        String clusterId,
+        History history,
+        long timeoutNanos,
+        Consumer<R> succeeded,
+        Consumer<Failure> failed) {
+      connection.send(this, clusterId, history, timeoutNanos, succeeded, failed);
+    }
   }
 
   final Address address;
   private final Loop loop;
   private final Identity identity;
   private final ManagedChannel channel;
+  private TransactionStream transactions;
 
   /** How long connecting took, which is at least two round trips. */
   long handshakeNanos;
@@ -142,7 +155,10 @@ final class Connection {
           }
         };
     return MethodDescriptor.newBuilder(bytes, bytes)
-        .setType(MethodDescriptor.MethodType.UNARY)
+        .setType(
+            name.equals(TransactionStream.METHOD)
+                ? MethodDescriptor.MethodType.BIDI_STREAMING
+                : MethodDescriptor.MethodType.UNARY)
         .setFullMethodName(name)
         .build();
   }
@@ -160,14 +176,7 @@ final class Connection {
         CallOptions.DEFAULT
             .withDeadlineAfter(Math.min(timeoutNanos, Timeouts.attemptNanos), TimeUnit.NANOSECONDS)
             .withStreamTracerFactory(tracer);
-    var headers = new Metadata();
-    if (!clusterId.isEmpty()) {
-      headers.put(CLUSTER_ID, clusterId);
-    }
-    history.addTo(headers);
-    if (!identity.apiKey.isEmpty()) {
-      headers.put(API_KEY, identity.apiKey);
-    }
+    Metadata headers = headers(clusterId, history);
     if (!request.traceparent.isEmpty()) {
       headers.put(TRACEPARENT, request.traceparent);
     }
@@ -214,6 +223,28 @@ final class Connection {
     call.halfClose();
   }
 
+  /** Returns the stream of transactions, which is opened at first use and again after it ends. */
+  TransactionStream transactions(String clusterId, History history) {
+    if (transactions == null || transactions.ended()) {
+      var call = channel.newCall(method(TransactionStream.METHOD), CallOptions.DEFAULT);
+      transactions = new TransactionStream(loop, this, history, call);
+      call.start(transactions, headers(clusterId, history));
+    }
+    return transactions;
+  }
+
+  private Metadata headers(String clusterId, History history) {
+    var headers = new Metadata();
+    if (!clusterId.isEmpty()) {
+      headers.put(CLUSTER_ID, clusterId);
+    }
+    history.addTo(headers);
+    if (!identity.apiKey.isEmpty()) {
+      headers.put(API_KEY, identity.apiKey);
+    }
+    return headers;
+  }
+
   /** Lets requests in flight finish, because ending them would put them in doubt. */
   void retire() {
     channel.shutdown();
@@ -233,9 +264,11 @@ final class Connection {
   }
 
   private Failure failedToSend(Status status, long timeoutNanos) {
-    if (callerTimedOut(status, timeoutNanos)) {
-      return Failure.TIMED_OUT;
-    }
+    return callerTimedOut(status, timeoutNanos) ? Failure.TIMED_OUT : unreachable(status);
+  }
+
+  /** Explains why a request was not sent. */
+  Failure unreachable(Status status) {
     boolean accepted =
         causes(status)
             .noneMatch(
@@ -256,7 +289,7 @@ final class Connection {
         && timeoutNanos < Timeouts.attemptNanos;
   }
 
-  private String describe(Status status) {
+  String describe(Status status) {
     return address
         + ": "
         + causes(status)

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import farthing.client.FarthingException.Kind;
+import farthing.v1.Common.Refusal;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
@@ -36,6 +37,10 @@ record Failure(
     return of(Kind.NOT_REACHABLE, message, Effect.RETRY, Effect.RECONNECT);
   }
 
+  static Failure lost(String message) {
+    return unreachable(message).with(Effect.DOUBT);
+  }
+
   static Failure malformed(Throwable cause) {
     return of(Kind.REFUSED, "malformed response: " + cause, Effect.DOUBT);
   }
@@ -61,7 +66,7 @@ record Failure(
               of(Kind.REFUSED, message, Effect.RECONNECT);
           default ->
               isTransient(reason, code)
-                  ? unreachable(message).with(Effect.DOUBT)
+                  ? lost(message)
                   : of(Kind.REFUSED, message, Effect.DOUBT, Effect.RECONNECT);
         };
     return new Failure(failure.kind, reason, message, failure.effects, 0);
@@ -93,8 +98,18 @@ record Failure(
     } catch (InvalidProtocolBufferException | RuntimeException error) {
       return malformed(error);
     }
-    Failure failure = refusal(reason, message, status.getCode());
-    return new Failure(failure.kind, reason, message, failure.effects, retryAfterNanos);
+    return refusal(reason, message, status.getCode()).withRetryAfter(retryAfterNanos);
+  }
+
+  /** Interprets the refusal of a request on a stream. */
+  static Failure from(String message, Refusal refusal) {
+    Duration delay = Duration.ofMillis(Integer.toUnsignedLong(refusal.getRetryAfterMs()));
+    return refusal(refusal.getReason(), message, Status.fromCodeValue(refusal.getCode()).getCode())
+        .withRetryAfter(delay.toNanos());
+  }
+
+  private Failure withRetryAfter(long nanos) {
+    return new Failure(kind, reason, message, effects, nanos);
   }
 
   boolean has(Effect effect) {

@@ -22,7 +22,10 @@ final class History {
   }
 
   void advance(Metadata response) {
-    String current = response.get(CURRENT);
+    advance(response.get(CURRENT));
+  }
+
+  void advance(String current) {
     if (current != null && current.compareTo(position) > 0) {
       position = current;
     }

@@ -39,7 +39,9 @@ final class PackedWriter {
 
   private PackedWriter(Route route, SectionKind kind, IntFunction<String> statusName) {
     this.statusName = statusName;
-    batcher = new Batcher<>(route, data -> encode(kind, data));
+    batcher =
+        new Batcher<>(
+            route, (data, traceparent) -> encode(kind, data).withTraceparent(traceparent));
   }
 
   static PackedWriter accounts(Route route) {

@@ -6,6 +6,18 @@ import java.util.function.Consumer;
 
 /** Keeps one connection for all calls to a cluster or an edge. It runs on the {@link Loop}. */
 abstract class Route {
+  /** A request that is sent as a unary call or on a stream. */
+  interface Message<R> {
+    /** Makes one attempt. The cluster id is empty if unknown. */
+    void sendOn(
+        Connection connection,
+        String clusterId,
+        History history,
+        long timeoutNanos,
+        Consumer<R> succeeded,
+        Consumer<Failure> failed);
+  }
+
   private record Waiter(Runnable ready, Consumer<Failure> failed) {}
 
   final Loop loop;
@@ -50,13 +62,10 @@ abstract class Route {
   }
 
   final <R> void send(
-      Connection.Request<R> request,
-      long timeoutNanos,
-      Consumer<R> succeeded,
-      Consumer<Failure> failed) {
+      Message<R> message, long timeoutNanos, Consumer<R> succeeded, Consumer<Failure> failed) {
     Connection used = current;
-    used.send(
-        request,
+    message.sendOn(
+        used,
         clusterId,
         history,
         timeoutNanos,

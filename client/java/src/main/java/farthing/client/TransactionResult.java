@@ -1,6 +1,7 @@
 package farthing.client;
 
 import com.google.gson.annotations.JsonAdapter;
+import farthing.v1.BillingOuterClass;
 import farthing.v1.BillingOuterClass.TransactionResults;
 import java.util.List;
 import java.util.Optional;
@@ -75,8 +76,13 @@ public record TransactionResult(
   }
 
   static List<TransactionResult> from(TransactionResults reply) {
+    return from(reply.getResultsList(), reply.getLogIndex());
+  }
+
+  static List<TransactionResult> from(
+      List<BillingOuterClass.TransactionResult> results, long logIndex) {
     return Decode.each(
-        reply.getResultsList(),
+        results,
         wire ->
             new TransactionResult(
                 Decode.status(wire.getStatus()),
@@ -85,7 +91,7 @@ public record TransactionResult(
                 wire.hasFailedLeg() ? OptionalInt.of(wire.getFailedLeg()) : OptionalInt.empty(),
                 Decode.each(wire.getTransferIdsList(), UUID::fromString),
                 wire.getTimestamp(),
-                reply.getLogIndex(),
+                logIndex,
                 Decode.each(wire.getBalancesList(), AccountBalance::from),
                 Decode.each(wire.getMovementsList(), Movement::from),
                 wire.hasExceededLimit()

@@ -2,9 +2,9 @@ package farthing.client;
 
 import com.google.protobuf.MessageLite;
 import farthing.v1.BillingOuterClass.AccountResults;
-import farthing.v1.BillingOuterClass.CreateTransactionsRequest;
 import farthing.v1.BillingOuterClass.OpenAccountsRequest;
 import farthing.v1.BillingOuterClass.TransactionResults;
+import farthing.v1.BillingOuterClass.TransactionsRequest;
 import farthing.v1.BillingOuterClass.UpdateAccountsRequest;
 import farthing.v1.LedgersOuterClass.CreateLedgerResult;
 import farthing.v1.LedgersOuterClass.CreateLedgerStatus;
@@ -29,14 +29,7 @@ final class Writes {
     this.route = route;
     accounts = PackedWriter.accounts(route);
     transfers = PackedWriter.transfers(route);
-    transactions =
-        new Batcher<>(
-            route,
-            data ->
-                new Connection.Request<>(
-                    "farthing.v1.Billing/CreateTransactions",
-                    data,
-                    response -> TransactionResult.from(TransactionResults.parseFrom(response))));
+    transactions = new Batcher<>(route, TransactionStream.Request::new);
   }
 
   CompletableFuture<List<Outcome>> createLedgers(List<Ledger> given, Options options) {
@@ -78,7 +71,7 @@ final class Writes {
 
   CompletableFuture<List<TransactionResult>> createTransactions(
       List<Transaction> given, Options options) {
-    var builder = CreateTransactionsRequest.newBuilder();
+    var builder = TransactionsRequest.newBuilder();
     int items = 0;
     for (Transaction transaction : given) {
       items++;

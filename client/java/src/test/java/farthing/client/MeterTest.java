@@ -9,8 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import farthing.v1.BillingOuterClass;
-import farthing.v1.BillingOuterClass.CreateTransactionsRequest;
-import farthing.v1.BillingOuterClass.TransactionResults;
+import farthing.v1.BillingOuterClass.TransactionsReply;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.List;
@@ -31,11 +30,11 @@ class MeterTest extends ServerFixture {
 
   /** Gives every transaction of the next request a status. */
   private List<BillingOuterClass.Transaction> decideAll(String status) throws Exception {
-    var exchange = server.next("CreateTransactions");
-    var sent = CreateTransactionsRequest.parseFrom(exchange.body()).getTransactionsList();
-    var reply = TransactionResults.newBuilder();
+    var exchange = server.next("CreateTransactionsStream");
+    var sent = exchange.transactions().getTransactionsList();
+    var reply = TransactionsReply.newBuilder();
     sent.forEach(transaction -> reply.addResultsBuilder().setStatus(status));
-    exchange.reply(reply);
+    exchange.replyOnStream(reply);
     return sent;
   }
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.Gson;
 import farthing.client.FarthingException.Kind;
-import farthing.v1.BillingOuterClass.TransactionResults;
+import farthing.v1.BillingOuterClass.TransactionsReply;
 import farthing.v1.BooksOuterClass.FindTransactionsRequest;
 import farthing.v1.BooksOuterClass.FoundPayments;
 import java.math.BigDecimal;
@@ -46,9 +46,9 @@ class PaymentsTest extends ServerFixture {
   void aDeclineHasItsCause() throws Exception {
     var result =
         client.transact(Transaction.of("k", Leg.transfer("wallet", "revenue", BigDecimal.ONE)));
-    var reply = TransactionResults.newBuilder();
+    var reply = TransactionsReply.newBuilder();
     reply.addResultsBuilder().setStatus("exceeds_credits").setCause("limit");
-    server.next("CreateTransactions").reply(reply);
+    server.next("CreateTransactionsStream").replyOnStream(reply);
     assertEquals("limit", assertFails(Kind.DECLINED, result).declineCause());
   }
 }

@@ -8,10 +8,13 @@ import com.google.protobuf.MessageLite;
 import com.google.rpc.ErrorInfo;
 import farthing.v1.AdminOuterClass.Role;
 import farthing.v1.AdminOuterClass.StatusReply;
+import farthing.v1.BillingOuterClass.TransactionsReply;
+import farthing.v1.BillingOuterClass.TransactionsRequest;
 import farthing.v1.PackedOuterClass.SubmitReply;
 import farthing.v1.PackedOuterClass.SubmitRequest;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
@@ -26,6 +29,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
 
 /** A node or edge on loopback. It passes probes, and leaves every other response to the test. */
 final class ScriptedServer implements AutoCloseable {
@@ -40,6 +44,15 @@ final class ScriptedServer implements AutoCloseable {
       call.sendHeaders(new Metadata());
       call.sendMessage(message.build().toByteArray());
       call.close(Status.OK, new Metadata());
+    }
+
+    TransactionsRequest transactions() throws IOException {
+      return TransactionsRequest.parseFrom(body);
+    }
+
+    void replyOnStream(TransactionsReply.Builder reply) throws IOException {
+      call.sendMessage(
+          reply.setRequestNumber(transactions().getRequestNumber()).build().toByteArray());
     }
 
     void results(int... statuses) {
@@ -73,6 +86,9 @@ final class ScriptedServer implements AutoCloseable {
   private final BlockingQueue<Exchange> requests = new LinkedBlockingQueue<>();
   private final Server server;
 
+  /** Handles the opening of a stream. */
+  volatile Consumer<Exchange> onStream = ScriptedServer::accept;
+
   ScriptedServer() {
     var registry =
         new HandlerRegistry() {
@@ -94,7 +110,11 @@ final class ScriptedServer implements AutoCloseable {
   }
 
   private ServerCall.Listener<byte[]> listen(ServerCall<byte[], byte[]> call, Metadata headers) {
-    call.request(2);
+    if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
+      call.request(2);
+    } else {
+      onStream.accept(new Exchange(call, headers, new byte[0]));
+    }
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(byte[] body) {
@@ -110,6 +130,11 @@ final class ScriptedServer implements AutoCloseable {
         }
       }
     };
+  }
+
+  static void accept(Exchange opening) {
+    opening.call.sendHeaders(new Metadata());
+    opening.call.request(Integer.MAX_VALUE);
   }
 
   String address() {
