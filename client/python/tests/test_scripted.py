@@ -3,23 +3,28 @@
 import asyncio
 import inspect
 import struct
+import sys
+import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
+from functools import partial
 from typing import Any
 
 import farthing as f
 import grpc
 import pytest
-from farthing._failure import Failure
+from farthing import _duplex, _stream
 from farthing._proto import admin_pb2, edge_pb2, ledgers_pb2, lifecycle_pb2, packed_pb2
 from farthing._proto import billing_pb2 as pb
-from farthing._stream import Stream, _before_fork
+from google.rpc import error_details_pb2, status_pb2
 
 LOST = None
 SILENT, ENDED = object(), object()
 CREATED = packed_pb2.SubmitReply(results=[struct.pack("<QII", 1, 0, 0)])
+OK = pb.TransactionsReply(results=[{"status": "ok"}])
+DENIED = pb.TransactionsReply(refusal={"reason": "PERMISSION_DENIED", "message": "no right"})
 ID = f.ids.format_id(7)
 
 
@@ -27,21 +32,28 @@ class Server(grpc.GenericRpcHandler):
     def __init__(self) -> None:
         self.script: list[Any] = []
         self.requests: list[bytes] = []
-        self.submitted: list[packed_pb2.SubmitRequest] = []
-        self.refuses_streams = False
+        self.submitted: list[Any] = []
+        self.streams: list[Any] = []
+        self.stream_refusal = ""
 
-    def stream(self, requests: Iterator[bytes], context: Any) -> Iterator[bytes]:
-        if self.refuses_streams:
-            context.abort(grpc.StatusCode.PERMISSION_DENIED, "no streams")
+    def stream(self, path: str, requests: Iterator[bytes], context: Any) -> Iterator[bytes]:
+        if self.stream_refusal:
+            status = status_pb2.Status(message="no streams")
+            status.details.add().Pack(error_details_pb2.ErrorInfo(domain="farthing", reason=self.stream_refusal))
+            context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
+            context.abort(grpc.StatusCode.UNIMPLEMENTED, status.message)
+        self.streams.append(context)
         context.send_initial_metadata([("farthing-cluster-id", ID)])
-        for request in map(packed_pb2.SubmitRequest.FromString, requests):
+        for request in map(_stream.REQUESTS[path].FromString, requests):
             self.submitted.append(request)
-            if (reply := self.script.pop(0)) is LOST:
+            if callable(reply := self.script.pop(0)):
+                reply = reply()
+            if reply is LOST:
                 context.abort(grpc.StatusCode.UNAVAILABLE, "lost")
             if reply is ENDED:
                 return
             if reply is not SILENT:
-                number = packed_pb2.SubmitReply(request_number=request.request_number)
+                number = type(reply)(request_number=request.request_number)
                 yield number.SerializeToString() + reply.SerializeToString()
 
     def service(self, details: Any) -> Any:
@@ -55,7 +67,7 @@ class Server(grpc.GenericRpcHandler):
             return reply.SerializeToString()
 
         if details.method.endswith("Stream"):
-            return grpc.stream_stream_rpc_method_handler(self.stream)
+            return grpc.stream_stream_rpc_method_handler(partial(self.stream, details.method))
         return grpc.unary_unary_rpc_method_handler(handle)
 
 
@@ -86,14 +98,14 @@ def server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> I
 
 def test_a_refusal_is_certain_only_without_a_lost_response(server: Server) -> None:
     refusal = {"reason": "INVALID_FIELD", "violations": [{"field": "transactions[9].key"}]}
-    refused = pb.TransactionResults(results=[{"status": "refused", "refusal": refusal}])
-    declined = pb.TransactionResults(results=[{"status": "exceeds_credits", "failed_leg": 0}])
+    refused = pb.TransactionsReply(results=[{"status": "refused", "refusal": refusal}])
+    declined = pb.TransactionsReply(results=[{"status": "exceeds_credits", "failed_leg": 0}])
     server.script = [refused, LOST, refused, LOST, declined]
     for kind, text in [(f.Refused, "; key"), (f.UnknownOutcome, "same keys"), (f.Declined, "leg 0: exceeds_credits")]:
         with pytest.raises(kind, match=text):
             done(server.client.transact("key", f.Leg.refund(7, Decimal(0))))
-    [request] = set(server.requests)
-    [leg] = pb.CreateTransactionsRequest.FromString(request).transactions[0].legs
+    [transaction] = {it.transactions[0].SerializeToString() for it in server.submitted}
+    [leg] = pb.Transaction.FromString(transaction).legs
     assert leg == pb.Leg(kind=pb.LEG_KIND_REFUND, original_id=ID, amount="0")
 
 
@@ -193,31 +205,142 @@ def test_a_broken_stream_leaves_doubt_and_the_same_items_are_resent(server: Serv
     assert len({it.sections[0].items for it in server.submitted}) == 1
 
 
-def test_a_stream_that_does_not_open_leaves_no_doubt(server: Server) -> None:
-    server.refuses_streams = True
-    with pytest.raises(f.Refused, match="no streams"):
-        submit(server)
-
-
-def test_a_silent_stream_ends_at_the_deadline(server: Server) -> None:
-    server.script = [SILENT]
-    with grpc.insecure_channel(server.address) as channel, ThreadPoolExecutor() as pool:
-        stream = Stream(server.address, channel, (), time.monotonic() + 60)
-        response = pool.submit(stream.submit, b"")
-        while server.script and not response.done():
-            time.sleep(0.01)
-        stream.claim(time.monotonic())
-        with pytest.raises(Failure, match="timed out") as raised:
-            response.result(30)
-        assert not raised.value.nothing_happened and not stream.claim(time.monotonic() + 60)
-
-
 def test_idle_streams_end_before_a_fork_without_causing_doubt(server: Server) -> None:
     submit(server, CREATED)
-    _before_fork()
+    _stream._before_fork()
     with pytest.raises(f.Refused):
         submit(server, packed_pb2.SubmitReply(refusal={"reason": "PERMISSION_DENIED"}))
     assert [it.request_number for it in server.submitted] == [1, 1]
+
+
+@pytest.fixture(params=["direct", "public"])
+def node(request: pytest.FixtureRequest, server: Server, monkeypatch: pytest.MonkeyPatch) -> Server:
+    """A server whose client has found the leader, with each kind of gRPC call."""
+    if request.param == "direct":
+        monkeypatch.delattr(_duplex, "_Public")
+    else:
+        monkeypatch.setattr(_duplex, "_Direct", lambda channel, *_: channel.no_such_binding)
+    server.script.append(pb.IdentifyReply())
+    done(server.client.identify())
+    return server
+
+
+def transact(server: Server, *script: Any, **options: Any) -> f.TransactionResult:
+    server.script += script
+    return done(server.client.transact("key", f.Leg.void(7), **options))
+
+
+def until(condition: Any) -> None:
+    deadline = time.monotonic() + 30
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.005)
+
+
+def test_a_refused_transaction_leaves_its_stream_open(node: Server) -> None:
+    traceparent = f"00-{'1' * 32}-{'2' * 16}-01"
+    with f.trace(traceparent):
+        assert transact(node, pb.TransactionsReply(refusal={"reason": "OVERLOADED"}), OK)
+    with pytest.raises(f.Refused, match="no right"):
+        transact(node, DENIED)
+    sent = [(it.request_number, it.traceparent) for it in node.submitted]
+    assert sent == [(1, traceparent), (2, traceparent), (3, "")]
+    [stream] = node.streams
+    assert "traceparent" not in dict(stream.invocation_metadata())
+
+
+def test_a_lone_caller_needs_no_sender_thread(node: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr("farthing._batcher.in_thread")
+    assert transact(node, OK) and transact(node, OK)
+
+
+def test_replies_out_of_order_reach_their_callers(node: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("farthing._batcher._SLOW_S", 0)
+    overtaken = threading.Event()
+    with ThreadPoolExecutor() as pool:
+        first = pool.submit(transact, node, lambda: overtaken.wait(30) and DENIED)
+        until(lambda: node.submitted and not node.script)
+        assert transact(node, OK) and not first.done()
+        overtaken.set()
+        assert isinstance(first.exception(30), f.Refused)
+
+
+def test_a_stream_that_ends_with_a_transaction_in_flight_leaves_doubt(node: Server) -> None:
+    for fault in (LOST, ENDED, pb.TransactionsReply(request_number=99, results=OK.results)):
+        assert transact(node, fault, OK)
+        with pytest.raises(f.UnknownOutcome):
+            transact(node, fault, DENIED)
+
+
+def test_a_node_without_the_stream_refuses_without_doubt(node: Server) -> None:
+    node.stream_refusal = "UNSUPPORTED"
+    for call in (transact, submit):
+        with pytest.raises(f.Refused, match="no streams") as raised:
+            call(node)
+        assert raised.value.reason == "UNSUPPORTED"
+
+
+def test_a_timeout_ends_a_silent_stream(node: Server) -> None:
+    transact(node, OK)
+    with pytest.raises(f.UnknownOutcome, match="timed out"):
+        transact(node, SILENT, deadline_s=0.5)
+    until(lambda: not node.streams[0].is_active())
+    assert transact(node, OK)
+
+
+def test_an_idle_stream_that_ends_leaves_no_doubt(node: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    streams = getattr(node.client, "_calls", node.client)._router.channels._streams._streams
+    transact(node, OK)
+    monkeypatch.setattr(_stream, "_IDLE_S", 0.02)
+    # The server ends the first stream, and the client the second.
+    node.streams[0].cancel()
+    for _ in range(2):
+        until(lambda: not streams)
+        with pytest.raises(f.Refused):
+            transact(node, DENIED)
+
+
+def test_close_ends_a_transaction_in_flight(node: Server) -> None:
+    with ThreadPoolExecutor() as pool:
+        call = pool.submit(transact, node, SILENT)
+        until(lambda: node.submitted)
+        done(node.client.close())
+        assert isinstance(call.exception(30), f.UnknownOutcome)
+
+
+@pytest.mark.parametrize("server", [f.Client], indirect=True)
+def test_an_interrupted_write_blocks_no_other_thread(node: Server) -> None:
+    def interrupt(frame: Any, *_: Any) -> None:
+        if frame.f_code is threading.Condition.__exit__.__code__:
+            raise KeyboardInterrupt
+
+    transact(node, OK)
+    # The interrupted request may or may not reach the server.
+    node.script += [OK, OK]
+    sys.settrace(interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        node.client.transact("key", f.Leg.void(7))
+    until(lambda: not node.streams[0].is_active())
+    other = threading.Thread(target=transact, args=[node], daemon=True)
+    other.start()
+    other.join(10)
+    assert not other.is_alive() and len(node.streams) == 2
+    node.script.clear()
+
+
+def test_a_cancelled_transaction_delays_no_other(node: Server) -> None:
+    async def scenario() -> None:
+        async with f.AsyncClient(node.address, deadline_s=30) as client:
+            await client.transact("first", f.Leg.void(7))
+            cancelled = asyncio.create_task(client.transact("cancelled", f.Leg.void(7)))
+            await asyncio.to_thread(until, lambda: len(node.script) == 1)
+            queued = asyncio.create_task(client.transact("queued", f.Leg.void(7)))
+            await asyncio.sleep(0)
+            cancelled.cancel()
+            assert await queued
+
+    node.script += [OK, SILENT, OK]
+    asyncio.run(scenario())
 
 
 def test_an_empty_page_counts_only_from_a_node_with_a_quorum(server: Server) -> None:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from . import errors
+from . import _stream, errors
 from ._failure import ARCHIVE_REASONS, Failure, lost, unsent
 from ._headers import TRACEPARENT, merged
 from ._router import Router
@@ -65,7 +65,10 @@ class _Call:
 
 
 class Batcher:
-    """A bounded queue for one method. Its sender threads start on demand and end when idle."""
+    """A bounded queue for one method. Its sender threads start on demand and end when idle.
+
+    A lone caller of a stream sends its own request, because handing it to a thread costs more than building it.
+    """
 
     def __init__(self, router: Router, waiter: Waiter, method: Method, bytes_max: int) -> None:
         self._router, self._waiter, self._method, self._bytes_max = router, waiter, method, bytes_max
@@ -74,11 +77,22 @@ class Batcher:
         self._queue: deque[_Call] = deque()
         self._bytes = self._senders = self._in_flight = 0
         self._sent_at = -math.inf
+        self._is_stream = f"/farthing.v1.{method.name}" in _stream.REQUESTS
+        self._is_caller_sending = False
+        # After a shared request its callers return together, and the first must not leave without the others.
+        self._was_shared = False
 
     async def attempt(self, part: Part, deadline: float) -> tuple[Any, Any]:
         """The part's own results and the shared response. Raises Failure."""
         if deadline <= time.monotonic():
             raise unsent(errors.DeadlineExceeded("timed out before the request was sent"))
+        if self._is_stream and (address := self._router.known_leader()) and self._claim_if_idle():
+            try:
+                return await self._send(self._waiter, address, part.data, part.count, deadline)
+            finally:
+                with self._lock:
+                    self._is_caller_sending = False
+                    self._wake_sender()
         call = _Call(part, deadline, self._waiter.signal(), 1 if part.alone else ITEMS_MAX, TRACEPARENT.get())
         with self._lock:
             if self._bytes and self._bytes + len(part.data) > self._bytes_max:
@@ -103,6 +117,13 @@ class Batcher:
                 call.result = failure
         self._waiter.wake([call.signal for call in calls])
 
+    def _claim_if_idle(self) -> bool:
+        with self._lock:
+            if self._queue or self._in_flight or self._is_caller_sending or self._was_shared:
+                return False
+            self._is_caller_sending, self._sent_at = True, time.monotonic()
+            return True
+
     def _abandon(self, call: _Call) -> tuple[Any, Any] | Failure:
         """Ends a call that timed out or was cancelled. Senders skip calls that have a result."""
         with self._lock:
@@ -113,7 +134,7 @@ class Batcher:
 
     def _is_due(self) -> bool:
         return bool(self._queue) and (
-            not self._in_flight
+            not (self._in_flight or self._is_caller_sending)
             or self._queue[0].calls_max < ITEMS_MAX
             or self._bytes >= _MANY_BYTES
             or time.monotonic() > self._sent_at + _SLOW_S
@@ -142,7 +163,7 @@ class Batcher:
                 self.fail_queued(error if isinstance(error, Failure) else unsent(errors.NotReachable(repr(error))))
                 continue
             if calls := self._take():
-                self._finish(calls, self._send(address, calls))
+                self._finish(calls, self._send_shared(address, calls))
 
     def _take(self) -> list[_Call]:
         calls: list[_Call] = []
@@ -159,23 +180,32 @@ class Batcher:
                     calls.append(call)
                 self._bytes -= len(self._queue.popleft().part.data)
             self._in_flight += bool(calls)
+            self._was_shared = len(calls) > 1
             self._sent_at = time.monotonic()
             self._wake_sender()
         return calls
 
-    def _send(self, address: str, calls: list[_Call]) -> tuple[Any, Any] | Failure:
-        method, deadline = self._method, max(call.deadline for call in calls)
+    def _send_shared(self, address: str, calls: list[_Call]) -> tuple[Any, Any] | Failure:
         TRACEPARENT.set(merged([call.traceparent for call in calls if call.traceparent]))
+        data, count = b"".join([call.part.data for call in calls]), sum(call.part.count for call in calls)
         try:
-            request = method.request(b"".join([call.part.data for call in calls]))
-            reply = run(self._router.attempt(BLOCKING, address, method.name, request, method.reply, deadline))
-            results = method.results(reply)
+            return run(self._send(BLOCKING, address, data, count, max(call.deadline for call in calls)))
         except Failure as failure:
             return failure
+
+    async def _send(self, waiter: Waiter, address: str, data: bytes, count: int, deadline: float) -> tuple[Any, Any]:
+        method = self._method
+        try:
+            reply = await self._router.attempt(
+                waiter, address, method.name, method.request(data), method.reply, deadline
+            )
+            results = method.results(reply)
+        except Failure:
+            raise
         except Exception as error:
-            return lost(f"{address}: invalid response: {error!r}")
-        if len(results) != sum(call.part.count for call in calls):
-            return lost(f"{address}: the results do not match the items")
+            raise lost(f"{address}: invalid response: {error!r}") from None
+        if len(results) != count:
+            raise lost(f"{address}: the results do not match the items")
         return results, reply
 
     def _finish(self, calls: list[_Call], result: tuple[Any, Any] | Failure) -> None:

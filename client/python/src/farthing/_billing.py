@@ -31,7 +31,7 @@ R = TypeVar("R", bound=Result)
 
 _OPEN = Method("Billing/OpenAccounts", pb.AccountResults, attrgetter("results"), weight_max=1000)
 _UPDATE = Method("Billing/UpdateAccounts", pb.AccountResults, attrgetter("results"), weight_max=1000)
-_CREATE = Method("Billing/CreateTransactions", pb.TransactionResults, attrgetter("results"))
+_CREATE = Method("Billing/CreateTransactionsStream", pb.TransactionsReply, attrgetter("results"))
 _TRANSFERS = Method("Billing/GetTransfers", pb.TransferPage, attrgetter("transfers"), weight_max=1000)
 
 
@@ -153,7 +153,7 @@ class BillingCalls(References):
         part = Part(request.SerializeToString(), len(keys), weight, method.weight_max == 1)
         check_size("bytes", len(part.data), BYTES_MAX)
         (messages, reply), in_doubt = await self._batched(method, part, self._until(deadline_s), unknown)
-        results = [convert(it, reply.log_index) for it in messages]
+        results = [convert(it, reply.log_index) for it in messages[:]]
         for result in results:
             # For example, a permission was withdrawn after the first attempt had been applied.
             if in_doubt and result.refusal and result.refusal.reason not in ARCHIVE_REASONS:

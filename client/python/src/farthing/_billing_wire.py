@@ -77,9 +77,13 @@ def view(kind: type[T], message: Any, **given: Any) -> T:
             given[name] = None
         else:
             given[name] = read(getattr(message, name)) if read else getattr(message, name)
-    # The constructor of a frozen dataclass sets each field with a call, which takes longer than reading them.
+    return _filled(kind, given)
+
+
+def _filled(kind: type[T], fields: dict[str, Any]) -> T:
+    """The constructor of a frozen dataclass sets each field with a call, which takes longer than reading them."""
     value = object.__new__(kind)
-    value.__dict__.update(given)
+    value.__dict__.update(fields)
     return value
 
 
@@ -106,7 +110,7 @@ def _reader(annotation: Any, field: Any) -> Reader | None:
     if origin:
         inner = _reader(arguments[0], field) or (lambda value: value)
         if NoneType not in arguments:
-            return lambda values: [inner(value) for value in values]
+            return lambda values: [inner(value) for value in values[:]]
         return inner if field.message_type else lambda value: inner(value) if value else None
     if field.message_type:
         return transfer_view if annotation is TransferView else partial(view, annotation)
@@ -163,7 +167,9 @@ def _add_leg(it: Leg, transaction: pb.Transaction, numbers: Mapping[str, int]) -
     if it.original_id != "":
         leg.settle = it.kind == "settle"
         if isinstance(it.original_id, ByKey):
-            leg.MergeFrom(pb.Leg(original_key=it.original_id.key, original_index=it.original_id.index))
+            leg.original_key = it.original_id.key
+            if it.original_id.index is not None:
+                leg.original_index = it.original_id.index
         else:
             leg.original_id = reference(it.original_id)
     if it.code or it.timeout_s or it.ledger:
@@ -211,9 +217,9 @@ def transaction_to(
 
 def transactions_to(
     items: Iterable[Transaction], numbers: Mapping[str, int] = _NO_CURRENCIES
-) -> pb.CreateTransactionsRequest:
+) -> pb.TransactionsRequest:
     # Built in place, because protobuf copies a message that is passed to its parent.
-    request = pb.CreateTransactionsRequest()
+    request = pb.TransactionsRequest()
     add = request.transactions.add
     for it in items:
         transaction_to(it, add, numbers)
@@ -233,28 +239,27 @@ def refusal(result: Any) -> errors.Refused | None:
 
 
 def transaction_result(it: pb.TransactionResult, log_index: int) -> TransactionResult:
-    transfer_ids = [_wire.id_from(text) for text in it.transfer_ids]
     status, refused, failed_leg, limit = it.status, None, None, None
     if status != "ok":
         refused = refusal(it)
         failed_leg = it.failed_leg if it.HasField("failed_leg") else None
         limit = view(SpendingLimit, it.exceeded_limit) if it.HasField("exceeded_limit") else None
-    balances = [view(AccountBalance, row) for row in it.balances] if it.balances else ()
-    movements = [view(Movement, row) for row in it.movements] if it.movements else ()
-    return TransactionResult(
-        status,
-        it.replayed,
-        refused,
-        log_index,
-        transfer_ids,
-        failed_leg,
-        it.timestamp,
-        balances,
-        movements,
-        limit,
-        it.is_edge_payment,
-        it.cause,
-    )
+    # A repeated field has no iterator of its own, so a loop over it ends with an exception. A slice is faster.
+    fields = {
+        "status": status,
+        "replayed": it.replayed,
+        "refusal": refused,
+        "log_index": log_index,
+        "transfer_ids": [_wire.id_from(text) for text in it.transfer_ids[:]],
+        "failed_leg": failed_leg,
+        "timestamp": it.timestamp,
+        "balances": [view(AccountBalance, row) for row in it.balances[:]] if it.balances else (),
+        "movements": [view(Movement, row) for row in it.movements[:]] if it.movements else (),
+        "exceeded_limit": limit,
+        "is_edge_payment": it.is_edge_payment,
+        "cause": it.cause,
+    }
+    return _filled(TransactionResult, fields)
 
 
 def account_result(it: pb.AccountResult, log_index: int) -> AccountResult:

@@ -12,12 +12,14 @@ import grpc
 
 from . import _process, _stream, errors
 from ._failure import Failure, failure_of, lost, unsent
-from ._headers import TRACEPARENT, is_loopback
+from ._headers import TRACEPARENT, Metadata, is_loopback
 from ._identity import Identity, Stamp
 from ._waiting import Waiter
 
 # How long one attempt may wait for its response before the leader is looked for again.
 _ATTEMPT_TIMEOUT_S = 5.0
+# Checking the certificate files takes three system calls, so requests on a busy stream share a check.
+_STREAM_IDENTITY_AGE_S = 0.1
 _OPTIONS = [
     ("grpc.max_receive_message_length", 64 << 20),
     ("grpc.max_send_message_length", 8 << 20),
@@ -50,7 +52,7 @@ class Channels:
         self._channels: dict[str, tuple[Stamp | None, grpc.Channel]] = {}
         # When the first attempt began that has timed out since the last response.
         self._silent_since: weakref.WeakKeyDictionary[grpc.Channel, float] = weakref.WeakKeyDictionary()
-        self._of_thread = threading.local()
+        self._streams = _stream.Streams()
 
     def close(self) -> None:
         with self._lock:
@@ -66,10 +68,11 @@ class Channels:
         request: bytes,
         reply: Any,
         deadline: float,
-        metadata: tuple[tuple[str, str], ...] = (),
+        metadata: Metadata = (),
     ) -> tuple[Any, dict[str, Any]]:
         """The response and its metadata. Raises Failure."""
-        left = min(deadline - time.monotonic(), _ATTEMPT_TIMEOUT_S)
+        begun = time.monotonic()
+        left = min(deadline - begun, _ATTEMPT_TIMEOUT_S)
         if left <= 0:
             raise unsent(errors.DeadlineExceeded("timed out before the request was sent"), retryable=False)
         if self._api_key:
@@ -77,11 +80,17 @@ class Channels:
                 refusal = errors.Refused("UNAUTHENTICATED", f"{address}: an API key requires TLS, so pass an identity")
                 raise unsent(refusal, retryable=False)
             metadata += (("farthing-api-key", self._api_key),)
-        call, begun, channel = object(), time.monotonic(), self._channel(address)
-        _process.in_flight[call] = os.getpid()
+        is_stream = path in _stream.REQUESTS
+        channel = self._channel(address, _STREAM_IDENTITY_AGE_S if is_stream else 0.0)
         is_silent = False
         try:
-            return await self._send(waiter, address, channel, path, request, reply, left, metadata)
+            if is_stream:
+                until = begun + left
+                return await self._streams.exchange(waiter, address, channel, path, request, reply, until, metadata)
+            return await _unary(waiter, address, channel, path, request, reply, left, metadata)
+        except ValueError as error:
+            # gRPC raises this when another thread closes the channel.
+            raise lost(f"{address}: {error}") from None
         except Failure as failure:
             if isinstance(failure.error, errors.NotReachable):
                 now = time.monotonic()
@@ -93,8 +102,7 @@ class Channels:
                     failure.error = errors.NotReachable(f"{failure.error} ({hint})")
             raise
         finally:
-            del _process.in_flight[call]
-            if not is_silent:
+            if not is_silent and self._silent_since:
                 self._silent_since.pop(channel, None)
 
     def _forget(self, address: str, channel: grpc.Channel) -> None:
@@ -103,41 +111,8 @@ class Channels:
             if address in self._channels and self._channels[address][1] is channel:
                 del self._channels[address]
 
-    async def _send(
-        self,
-        waiter: Waiter,
-        address: str,
-        channel: grpc.Channel,
-        path: str,
-        request: bytes,
-        reply: Any,
-        left: float,
-        metadata: Any,
-    ) -> tuple[Any, dict[str, Any]]:
-        try:
-            if path == _stream.PATH:
-                stream = self._stream(address, channel, metadata, time.monotonic() + left)
-                return stream.submit(request), stream.headers
-            if traceparent := TRACEPARENT.get():
-                metadata += (("traceparent", traceparent),)
-            method: Any = channel.unary_unary(path, response_deserializer=reply.FromString)
-            response, context = await waiter.rpc(method, request, timeout=left, metadata=metadata)
-        except grpc.RpcError as error:
-            raise failure_of(address, error) from None
-        except ValueError as error:
-            # gRPC raises this when another thread closes the channel.
-            raise lost(f"{address}: {error}") from None
-        return response, dict(context.initial_metadata() or ())
-
-    def _stream(self, address: str, channel: grpc.Channel, metadata: Any, deadline: float) -> _stream.Stream:
-        """Each of the batcher's sender threads has its own stream. One that is replaced ends when it is idle."""
-        stream: _stream.Stream | None = getattr(self._of_thread, "stream", None)
-        if stream is None or stream.key != _stream.key(channel, metadata) or not stream.claim(deadline):
-            stream = self._of_thread.stream = _stream.Stream(address, channel, metadata, deadline)
-        return stream
-
-    def _channel(self, address: str) -> grpc.Channel:
-        stamp, credentials = self.identity.credentials() if self.identity else (None, None)
+    def _channel(self, address: str, identity_age_max_s: float) -> grpc.Channel:
+        stamp, credentials = self.identity.credentials(identity_age_max_s) if self.identity else (None, None)
         with self._lock:
             known = self._channels.get(address)
             if known is not None and known[0] == stamp:
@@ -153,6 +128,29 @@ class Channels:
             # One with an earlier certificate ends with the last call that uses it.
             self._channels[address] = (stamp, channel)
             return channel
+
+
+async def _unary(
+    waiter: Waiter,
+    address: str,
+    channel: grpc.Channel,
+    path: str,
+    request: bytes,
+    reply: Any,
+    left: float,
+    metadata: Metadata,
+) -> tuple[Any, dict[str, Any]]:
+    if traceparent := TRACEPARENT.get():
+        metadata += (("traceparent", traceparent),)
+    _process.in_flight[call := object()] = os.getpid()
+    try:
+        method: Any = channel.unary_unary(path, response_deserializer=reply.FromString)
+        response, context = await waiter.rpc(method, request, timeout=left, metadata=metadata)
+    except grpc.RpcError as error:
+        raise failure_of(address, error) from None
+    finally:
+        del _process.in_flight[call]
+    return response, dict(context.initial_metadata() or ())
 
 
 def host_and_port(text: str) -> str:

@@ -9,6 +9,8 @@ from collections.abc import Iterator
 from contextvars import ContextVar
 from urllib.parse import urlsplit
 
+Metadata = tuple[tuple[str, str], ...]
+
 LAST_SEEN = "farthing-last-seen"
 TRACEPARENT: ContextVar[str] = ContextVar("farthing.traceparent", default="")
 

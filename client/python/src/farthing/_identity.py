@@ -6,6 +6,7 @@ import logging
 import os
 import pathlib
 import ssl
+import time
 from dataclasses import astuple, dataclass, field
 from urllib.parse import urlsplit
 
@@ -50,9 +51,13 @@ class Identity:
                 f"{name}: {error}; `farthing cert client NAME` creates an identity"
             ) from error
         self._current = stamp, credentials
+        self._checked_at = time.monotonic()
 
-    def credentials(self) -> tuple[Stamp, grpc.ChannelCredentials]:
+    def credentials(self, age_max_s: float = 0.0) -> tuple[Stamp, grpc.ChannelCredentials]:
         """What to connect with now, and a stamp that changes with it. Unusable files leave the earlier ones in use."""
+        if (now := time.monotonic()) - self._checked_at < age_max_s:
+            return self._current
+        self._checked_at = now
         try:
             stamp = self._look()
             if stamp not in (self._current[0], self._rejected):

@@ -6,6 +6,7 @@ import math
 import threading
 import time
 from concurrent.futures import FIRST_COMPLETED, Future, wait
+from functools import lru_cache
 from typing import Any
 
 from . import errors, ids
@@ -24,6 +25,8 @@ _DETOUR_S = 10.0
 _STATUS_TIMEOUT_S = 1.0
 # The same, once a node of the right cluster says that it leads.
 _CONTRADICTION_TIMEOUT_S = 0.25
+# Every attempt converts the same cluster id.
+_format_id, _parse_id = lru_cache(16)(ids.format_id), lru_cache(16)(ids.parse_id)
 
 
 class Router:
@@ -50,7 +53,7 @@ class Router:
         self, waiter: Waiter, address: str, method: str, request: bytes, reply: Any, deadline: float
     ) -> Any:
         """One attempt at one node. Raises Failure."""
-        metadata = [(_CLUSTER_ID, ids.format_id(self._cluster_id))] if self._cluster_id is not None else []
+        metadata = [(_CLUSTER_ID, _format_id(self._cluster_id))] if self._cluster_id is not None else []
         if self._detour_until is None:
             metadata.append(("farthing-no-forward", "1"))
         if self._position:
@@ -79,7 +82,7 @@ class Router:
     def _hold(self, address: str, told: str | None) -> None:
         if told is None:
             return
-        found = ids.parse_id(told)
+        found = _parse_id(told)
         with self._lock:
             if self._cluster_id is None:
                 self._cluster_id = found
@@ -117,13 +120,21 @@ class Router:
                 self._leader = None
                 self._hint = (host_and_port(failure.leader), address) if failure.leader and address else None
 
+    def known_leader(self) -> str | None:
+        """The same as `leader`, or None if that needs a search."""
+        with self._lock:
+            if self._leader is not None and self._detour_until is not None and self._detour_until < time.monotonic():
+                self._detour_until = time.monotonic() + _DETOUR_S
+                in_thread(self._end_detour, self._leader)
+            return self._leader
+
     async def leader(self, waiter: Waiter, deadline: float) -> str:
         """The leader, or a node that forwards to it. Concurrent callers share one search. Raises Failure."""
+        if leader := self.known_leader():
+            return leader
         with self._lock:
+            # A search may have ended meanwhile.
             if self._leader is not None:
-                if self._detour_until is not None and self._detour_until < time.monotonic():
-                    self._detour_until = time.monotonic() + _DETOUR_S
-                    in_thread(self._end_detour, self._leader)
                 return self._leader
             if self._search is None or self._search.done():
                 self._search = in_thread(self._find_leader)

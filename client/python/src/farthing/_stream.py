@@ -1,119 +1,193 @@
-"""Packed.SubmitStream, with a deadline for each request."""
+"""Streams of transfers or transactions, with a number and a deadline for each request."""
 
 from __future__ import annotations
 
+import contextlib
 import math
 import os
-import queue
 import threading
 import time
 from typing import Any
 
 import grpc
 
-from . import _process
-from ._failure import failure_of, lost, refusal_of
-from ._headers import LAST_SEEN
-from ._proto import packed_pb2
-from ._waiting import in_thread
+from . import _duplex, _process, errors
+from ._failure import Failure, failure_of, lost, refusal_of, unsent
+from ._headers import LAST_SEEN, TRACEPARENT, Metadata
+from ._proto import billing_pb2, packed_pb2
+from ._waiting import Waiter, in_thread
 
-PATH = "/farthing.v1.Packed/SubmitStream"
-_IDLE_S = 2.0
-_WATCH_S = 0.1
+_TRANSACTIONS = "/farthing.v1.Billing/CreateTransactionsStream"
+REQUESTS: dict[str, Any] = {
+    "/farthing.v1.Packed/SubmitStream": packed_pb2.SubmitRequest,
+    _TRANSACTIONS: billing_pb2.TransactionsRequest,
+}
+"""The request type of each stream, by path."""
+
+# A stream outlasts the work between a typical hold and its settlement, because opening one costs a round trip.
+_IDLE_S = 30.0
 _FORK_WAIT_S = 1.0
 _open: set[Stream] = set()
 
 
-def key(channel: grpc.Channel, metadata: Any) -> tuple[grpc.Channel, list[tuple[str, str]]]:
-    """What requests must have in common to share a stream. A node's history cannot change while a stream is open."""
-    return channel, [pair for pair in metadata if pair[0] != LAST_SEEN]
+class Streams:
+    """The open streams of a client. It opens another only if all that fit are busy. Any thread may use it."""
+
+    def __init__(self) -> None:
+        self._streams: set[Stream] = set()
+
+    async def exchange(
+        self,
+        waiter: Waiter,
+        address: str,
+        channel: grpc.Channel,
+        path: str,
+        request: bytes,
+        reply: Any,
+        deadline: float,
+        metadata: Metadata,
+    ) -> tuple[Any, dict[str, Any]]:
+        """The reply, and the metadata of its stream. Raises Failure."""
+        # A node's history cannot change while a stream is open.
+        key = channel, path, [pair for pair in metadata if pair[0] != LAST_SEEN]
+        stream = None
+        try:
+            for candidate in self._streams.copy():
+                if candidate.key == key and candidate.claim():
+                    stream = candidate
+                    break
+            else:
+                stream = Stream(address, key, _duplex.start(channel, path, metadata), self._streams)
+                await stream.open(waiter, deadline)
+            response = await stream.exchange(waiter, path, request, reply, deadline)
+        except BaseException as error:
+            _duplex.release_locks(error)
+            # Also after a cancellation. The stream may be silent, or may yet deliver this request's reply.
+            if stream:
+                stream.close()
+            raise
+        stream.release()
+        if response.HasField("refusal"):
+            raise refusal_of(address, response.refusal)
+        return response, stream.headers
 
 
 class Stream:
-    """Carries one request at a time, so a timeout affects no other. The thread that opened or claimed it may submit."""
+    """Carries one request at a time, so a timeout affects no other. The call that opened or claimed it may send."""
 
-    def __init__(self, address: str, channel: grpc.Channel, metadata: Any, deadline: float) -> None:
-        self._address, self.key = address, key(channel, metadata)
+    def __init__(self, address: str, key: object, call: _duplex.Duplex, pool: set[Stream]) -> None:
+        self._address, self.key, self._call, self._pool = address, key, call, pool
+        self.headers: dict[str, Any] = {}
         self._lock = threading.Lock()
-        self._deadline, self._number, self._idle = deadline, 0, False
-        self._requests: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
-        method: Any = channel.stream_stream(PATH, response_deserializer=packed_pb2.SubmitReply.FromString)
-        self._call = method(iter(self._requests.get, None), metadata=metadata)
+        self._number = 0
+        self._idle_since: float | None = None
+        self._waiting: tuple[Waiter, Any] | None = None
+        self._reply: bytes | None = None
+        self._status: Any = None
         self._ended = threading.Event()
-        self._poller: threading.Thread | None = None
+
+    async def open(self, waiter: Waiter, deadline: float) -> None:
+        """Waits until the node accepts the stream. No request has been sent, so a failure leaves no doubt."""
+        self._waiting = waiter, (signal := waiter.signal())
         _process.in_flight[self] = os.getpid()
-        if not self._call.add_callback(self._on_end):
-            del _process.in_flight[self]
-        _open.add(self)
         try:
-            in_thread(self._watch)
-        except RuntimeError:
-            _open.discard(self)
-            self._close()
-            raise
-        self.headers = dict(self._call.initial_metadata() or ())
-        # A node always sends its cluster id. gRPC reports a failure as empty headers, and `code` waits for the status.
-        if not self.headers or self._call.done():
-            self._call.code()
-            failure = failure_of(address, self._call)
-            failure.nothing_happened = True
-            raise failure
+            in_thread(self._read)
+        except RuntimeError as error:
+            self.close()
+            self._read()
+            raise unsent(errors.NotReachable(f"{self._address}: {error}")) from None
+        await waiter.wait(signal, deadline)
+        if self._status is not None:
+            failure = failure_of(self._address, self._status)
+        elif not self.headers:
+            failure = lost(f"{self._address}: timed out opening a stream")
+        else:
+            return
+        failure.nothing_happened = True
+        raise failure
 
-    def claim(self, deadline: float) -> bool:
-        """Keeps an idle stream open for another request. False if it has ended."""
-        with self._lock:
-            self._deadline, self._idle = deadline, False
-            return not self._call.done()
-
-    def submit(self, request: bytes) -> packed_pb2.SubmitReply:
-        """Blocks until the response arrives. Raises Failure."""
+    async def exchange(self, waiter: Waiter, path: str, request: bytes, reply: Any, deadline: float) -> Any:
         self._number += 1
-        left_ms = max(1, math.ceil((self._deadline - time.monotonic()) * 1000))
-        envelope = packed_pb2.SubmitRequest(request_number=self._number, deadline_ms=left_ms)
-        self._requests.put(request + envelope.SerializeToString())
-        try:
-            reply: packed_pb2.SubmitReply | None = next(self._call, None)
-        except grpc.RpcError as error:
-            # The status is about the stream. Whatever it says, the request may have been applied.
-            cause = "timed out waiting for the response" if self._call.cancelled() else error.details()
-            raise lost(f"{self._address}: {cause}") from None
-        if reply is None or reply.request_number != self._number:
-            self._close()
+        left_ms = max(1, math.ceil((deadline - time.monotonic()) * 1000))
+        envelope = REQUESTS[path](request_number=self._number, deadline_ms=left_ms)
+        if (traceparent := TRACEPARENT.get()) and path == _TRANSACTIONS:
+            envelope.traceparent = traceparent
+        self._reply, self._waiting = None, (waiter, signal := waiter.signal())
+        if not self._call.send(request + envelope.SerializeToString()):
+            raise unsent(errors.NotReachable(f"{self._address}: the stream ended before the request was sent"))
+        await waiter.wait(signal, deadline)
+        data, self._reply = self._reply, None
+        if data is None:
+            raise self._no_reply()
+        response = reply.FromString(data)
+        if response.request_number != self._number:
             raise lost(f"{self._address}: the stream has no response to the request")
-        self._deadline, self._idle = time.monotonic() + _IDLE_S, True
-        if reply.HasField("refusal"):
-            raise refusal_of(self._address, reply.refusal)
-        return reply
+        return response
 
-    def close_if_idle(self) -> bool:
+    def claim(self) -> bool:
+        """Takes an idle stream for a request. False if it is busy or has ended."""
         with self._lock:
-            if idle := self._idle:
-                self._close()
-            return idle
+            idle_since, self._idle_since = self._idle_since, None
+            return idle_since is not None and self._status is None
+
+    def release(self) -> None:
+        self._idle_since = time.monotonic()
+
+    def close(self) -> None:
+        self._call.cancel()
+
+    def close_if_idle(self, seconds: float = 0.0) -> bool:
+        with self._lock:
+            if self._idle_since is None or time.monotonic() - self._idle_since < seconds:
+                return False
+            self._idle_since = None
+        self.close()
+        return True
 
     def join(self, deadline: float) -> None:
-        """Waits for the thread on which gRPC polls a channel while it has calls."""
-        if self._ended.wait(deadline - time.monotonic()) and self._poller:
-            self._poller.join(deadline - time.monotonic())
+        if self._ended.wait(deadline - time.monotonic()):
+            self._call.join(deadline)
 
-    def _on_end(self) -> None:
-        self._poller = threading.current_thread()
-        del _process.in_flight[self]
-        self._ended.set()
+    def _no_reply(self) -> Failure:
+        if self._status is None:
+            return lost(f"{self._address}: timed out waiting for the response")
+        # The status is about the stream. Whatever it says, the request may have been applied.
+        return lost(f"{self._address}: {self._status.details() or 'the stream ended without a response'}")
 
-    def _watch(self) -> None:
-        """Ends a stream that is late or idle. Callers time out by themselves, so this need not be punctual."""
-        while not self._call.done():
-            with self._lock:
-                if time.monotonic() > self._deadline:
-                    self._close()
-            time.sleep(_WATCH_S)
-        self._close()
-        _open.discard(self)
+    def _read(self) -> None:
+        self._pool.add(self)
+        _open.add(self)
+        # If no thread can start, the stream stays open while it is idle.
+        with contextlib.suppress(RuntimeError):
+            in_thread(self._close_when_idle)
+        try:
+            self._status = self._call.read(self._on_headers, self._on_reply)
+        finally:
+            self._pool.discard(self)
+            _open.discard(self)
+            del _process.in_flight[self]
+            self._ended.set()
+            self._wake()
 
-    def _close(self) -> None:
-        self._call.cancel()
-        self._requests.put(None)
+    def _on_headers(self, headers: Any) -> None:
+        # A node always sends its cluster id. gRPC reports a failure as empty headers, and the status follows.
+        if headers:
+            self.headers = dict(headers)
+            self._wake()
+
+    def _on_reply(self, reply: bytes) -> None:
+        self._reply = reply
+        self._wake()
+
+    def _wake(self) -> None:
+        with self._lock:
+            waiting, self._waiting = self._waiting, None
+        if waiting:
+            waiting[0].wake([waiting[1]])
+
+    def _close_when_idle(self) -> None:
+        while not self._ended.wait(_IDLE_S / 4):
+            self.close_if_idle(_IDLE_S)
 
 
 def _before_fork() -> None:

@@ -65,10 +65,15 @@ class _Asyncio:
 
     def wake(self, signals: list[Any]) -> None:
         # Waking a loop is a system call, so it is done once per batch.
-        for loop in {signal.get_loop() for signal in signals}:
-            # A loop that was closed has no callers left.
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(_resolve, [signal for signal in signals if signal.get_loop() is loop])
+        by_loop: dict[asyncio.AbstractEventLoop, list[Any]] = {}
+        for signal in signals:
+            by_loop.setdefault(signal.get_loop(), []).append(signal)
+        for loop, futures in by_loop.items():
+            try:
+                loop.call_soon_threadsafe(_resolve, futures)
+            except RuntimeError:
+                # A loop that was closed has no callers left.
+                pass
 
     async def wait(self, signal: Any, deadline: float) -> None:
         timer = signal.get_loop().call_later(deadline - time.monotonic(), _resolve, [signal])
