@@ -3,7 +3,6 @@
 import asyncio
 import inspect
 import struct
-import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -15,7 +14,7 @@ from typing import Any
 import farthing as f
 import grpc
 import pytest
-from farthing import _duplex, _stream
+from farthing import _stream
 from farthing._proto import admin_pb2, edge_pb2, ledgers_pb2, lifecycle_pb2, packed_pb2
 from farthing._proto import billing_pb2 as pb
 from google.rpc import error_details_pb2, status_pb2
@@ -213,13 +212,9 @@ def test_idle_streams_end_before_a_fork_without_causing_doubt(server: Server) ->
     assert [it.request_number for it in server.submitted] == [1, 1]
 
 
-@pytest.fixture(params=["direct", "public"])
-def node(request: pytest.FixtureRequest, server: Server, monkeypatch: pytest.MonkeyPatch) -> Server:
-    """A server whose client has found the leader, with each kind of gRPC call."""
-    if request.param == "direct":
-        monkeypatch.delattr(_duplex, "_Public")
-    else:
-        monkeypatch.setattr(_duplex, "_Direct", lambda channel, *_: channel.no_such_binding)
+@pytest.fixture
+def node(server: Server) -> Server:
+    """A server whose client has found the leader."""
     server.script.append(pb.IdentifyReply())
     done(server.client.identify())
     return server
@@ -272,12 +267,17 @@ def test_a_stream_that_ends_with_a_transaction_in_flight_leaves_doubt(node: Serv
             transact(node, fault, DENIED)
 
 
-def test_a_node_without_the_stream_refuses_without_doubt(node: Server) -> None:
-    node.stream_refusal = "UNSUPPORTED"
+def test_a_stream_that_does_not_open_leaves_no_doubt(node: Server) -> None:
+    node.stream_refusal = "UNAUTHENTICATED"
     for call in (transact, submit):
-        with pytest.raises(f.Refused, match="no streams") as raised:
+        with pytest.raises(f.Refused, match="no streams"):
             call(node)
-        assert raised.value.reason == "UNSUPPORTED"
+
+
+def test_a_node_without_the_stream_gets_unary_calls(node: Server) -> None:
+    node.stream_refusal = "UNSUPPORTED"
+    assert transact(node, pb.TransactionResults(results=OK.results))
+    assert pb.CreateTransactionsRequest.FromString(node.requests[-1]).transactions[0].key == "key"
 
 
 def test_a_timeout_ends_a_silent_stream(node: Server) -> None:
@@ -306,26 +306,6 @@ def test_close_ends_a_transaction_in_flight(node: Server) -> None:
         until(lambda: node.submitted)
         done(node.client.close())
         assert isinstance(call.exception(30), f.UnknownOutcome)
-
-
-@pytest.mark.parametrize("server", [f.Client], indirect=True)
-def test_an_interrupted_write_blocks_no_other_thread(node: Server) -> None:
-    def interrupt(frame: Any, *_: Any) -> None:
-        if frame.f_code is threading.Condition.__exit__.__code__:
-            raise KeyboardInterrupt
-
-    transact(node, OK)
-    # The interrupted request may or may not reach the server.
-    node.script += [OK, OK]
-    sys.settrace(interrupt)
-    with pytest.raises(KeyboardInterrupt):
-        node.client.transact("key", f.Leg.void(7))
-    until(lambda: not node.streams[0].is_active())
-    other = threading.Thread(target=transact, args=[node], daemon=True)
-    other.start()
-    other.join(10)
-    assert not other.is_alive() and len(node.streams) == 2
-    node.script.clear()
 
 
 def test_a_cancelled_transaction_delays_no_other(node: Server) -> None:

@@ -32,13 +32,9 @@ def prepare() -> None:
             "this process was forked during a call, which needs grpcio 1.80: "
             "upgrade it, fork before the first call, or use multiprocessing's spawn method"
         )
-    if has_gevent():
-        _use_gevent()
-
-
-def has_gevent() -> bool:
     monkey = sys.modules.get("gevent.monkey")
-    return bool(monkey and monkey.is_module_patched("threading"))
+    if monkey and monkey.is_module_patched("threading"):
+        _use_gevent()
 
 
 @functools.cache

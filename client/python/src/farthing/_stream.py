@@ -11,16 +11,17 @@ from typing import Any
 
 import grpc
 
-from . import _duplex, _process, errors
+from . import _process, errors
+from ._duplex import Duplex
 from ._failure import Failure, failure_of, lost, refusal_of, unsent
 from ._headers import LAST_SEEN, TRACEPARENT, Metadata
 from ._proto import billing_pb2, packed_pb2
 from ._waiting import Waiter, in_thread
 
-_TRANSACTIONS = "/farthing.v1.Billing/CreateTransactionsStream"
+TRANSACTIONS = "/farthing.v1.Billing/CreateTransactionsStream"
 REQUESTS: dict[str, Any] = {
     "/farthing.v1.Packed/SubmitStream": packed_pb2.SubmitRequest,
-    _TRANSACTIONS: billing_pb2.TransactionsRequest,
+    TRANSACTIONS: billing_pb2.TransactionsRequest,
 }
 """The request type of each stream, by path."""
 
@@ -57,11 +58,10 @@ class Streams:
                     stream = candidate
                     break
             else:
-                stream = Stream(address, key, _duplex.start(channel, path, metadata), self._streams)
+                stream = Stream(address, key, Duplex(channel, path, metadata), self._streams)
                 await stream.open(waiter, deadline)
             response = await stream.exchange(waiter, path, request, reply, deadline)
-        except BaseException as error:
-            _duplex.release_locks(error)
+        except BaseException:
             # Also after a cancellation. The stream may be silent, or may yet deliver this request's reply.
             if stream:
                 stream.close()
@@ -75,7 +75,7 @@ class Streams:
 class Stream:
     """Carries one request at a time, so a timeout affects no other. The call that opened or claimed it may send."""
 
-    def __init__(self, address: str, key: object, call: _duplex.Duplex, pool: set[Stream]) -> None:
+    def __init__(self, address: str, key: object, call: Duplex, pool: set[Stream]) -> None:
         self._address, self.key, self._call, self._pool = address, key, call, pool
         self.headers: dict[str, Any] = {}
         self._lock = threading.Lock()
@@ -110,7 +110,7 @@ class Stream:
         self._number += 1
         left_ms = max(1, math.ceil((deadline - time.monotonic()) * 1000))
         envelope = REQUESTS[path](request_number=self._number, deadline_ms=left_ms)
-        if (traceparent := TRACEPARENT.get()) and path == _TRANSACTIONS:
+        if (traceparent := TRACEPARENT.get()) and path == TRANSACTIONS:
             envelope.traceparent = traceparent
         self._reply, self._waiting = None, (waiter, signal := waiter.signal())
         if not self._call.send(request + envelope.SerializeToString()):
