@@ -14,13 +14,13 @@ use std::time::Instant;
 use farthing_ledger::entry::REQUEST_ITEMS_MAX;
 use farthing_ledger::id_index::IdIndex;
 use farthing_ledger::{
-    Account, AccountId, Applier, Clock, EntryBuilder, EntryReader, Keys, Ledger, MemoryState,
-    NamespaceTotals, Pending, Record, RecordKey, RequestBuilder, Seen, Transfer, TransferFlags,
-    TransferId, View, round_one,
+    Account, AccountId, Applier, Clock, DecodedEntry, EntryBuilder, EntryReader, Keys, Ledger,
+    MemoryState, NamespaceTotals, Pending, Record, RecordKey, RequestBuilder, Seen, Transfer,
+    TransferFlags, TransferId, View,
 };
 use farthing_testkit::Random;
 
-/// What a node has in hand when it applies an entry: the answers to the rounds and nothing else. Looking them up is
+/// What a node has in hand when it applies an entry: the answers to its keys. Looking them up is
 /// the state's work and not part of the figures.
 struct Prefetched<'a> {
     state: &'a MemoryState,
@@ -125,7 +125,7 @@ fn accounts(state: &mut MemoryState, applier: &mut Applier, count: u64) {
             .unwrap();
         let bytes = builder.finish();
         let applied = applier
-            .apply(state, &EntryReader::new(&bytes).unwrap())
+            .apply(state, DecodedEntry::new(&EntryReader::new(&bytes).unwrap()))
             .unwrap();
         state.absorb(&applied.changes);
     }
@@ -206,11 +206,12 @@ fn measure(name: &str, shape: Shape, account_count: u64, entries: usize) {
         let reader = EntryReader::new(black_box(&bytes)).unwrap();
         timed(&mut check, start);
         let start = Instant::now();
-        let keys = round_one(&reader, &state.clock());
+        let decoded = DecodedEntry::new(&reader);
+        let keys = decoded.keys(&state.clock());
         timed(&mut gather, start);
         let view = Prefetched::new(&state, &keys);
         let start = Instant::now();
-        let applied = applier.apply(&view, &reader).unwrap();
+        let applied = applier.apply(&view, decoded).unwrap();
         timed(&mut apply, start);
         let start = Instant::now();
         state.absorb(&applied.changes);
@@ -221,7 +222,7 @@ fn measure(name: &str, shape: Shape, account_count: u64, entries: usize) {
         format!("{:6.0} {:6.0}", times[0], times[times.len() / 2])
     };
     println!(
-        "{name:28} apply {}   reader {}   round one {}   absorb in memory {}",
+        "{name:28} apply {}   reader {}   keys {}   absorb in memory {}",
         figures(apply),
         figures(check),
         figures(gather),

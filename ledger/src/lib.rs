@@ -89,10 +89,7 @@ pub use record::{
 };
 pub use result::{ItemResult, RequestResults};
 pub use setting::{FEATURE_LEVEL_FIRST, FEATURE_LEVEL_MAX, SETTING_FEATURE_LEVEL, Setting};
-pub use state::{
-    Applied, Applier, Broken, Clock, Due, Keys, Seen, View, WalletReads, apply, round_one,
-    round_two,
-};
+pub use state::{Applied, Applier, Broken, Clock, DecodedEntry, Due, Keys, Seen, View, apply};
 pub use status::{
     CreateAccountStatus, CreateLedgerStatus, CreateTransferStatus, SettingStatus, WriteRecordStatus,
 };

@@ -374,6 +374,7 @@ fn sized_storage(config: &Config, resources: &Resources) -> storage::Config {
         background_write_bytes_per_s: resources.background_bytes_per_s as u64,
         id_filter_bytes: resources.id_filter_bytes(),
         name_cache_bytes: resources.name_cache_bytes(),
+        row_cache_bytes: resources.row_cache_bytes(),
         read_threads: resources.worker_threads,
         ..storage_config(config)
     }

@@ -137,16 +137,14 @@ impl<'a> Command<'a> {
         }
     }
 
-    fn read(item: &RecordItem<'a>, is_outline: bool) -> Option<(Self, Options)> {
+    fn read(item: &RecordItem<'a>) -> Option<(Self, Options)> {
         let bytes = &mut &item.value[..];
         let command = match item.reserved {
             1 => Field::take(bytes).map(Self::Setup),
             2 => Field::take(bytes).map(Self::Open),
             3 => Field::take(bytes).map(Self::Update),
-            4 if is_outline => legacy::Transaction::take_outline(bytes).map(Self::Legacy),
             4 => Field::take(bytes).map(Self::Legacy),
             5 => Field::take(bytes).map(Self::Stream),
-            6 if is_outline => Transaction::take_outline(bytes).map(Self::Transaction),
             6 => Field::take(bytes).map(Self::Transaction),
             7 => Field::take(bytes).map(Self::Import),
             8 => Field::take(bytes).map(Self::Wallet),
@@ -201,18 +199,6 @@ pub struct Decoded<'a> {
 
 /// The commands of a request, with their options.
 pub fn decode<'a>(request: &Request<'a>) -> impl Iterator<Item = Decoded<'a>> + use<'a> {
-    read_all(request, false)
-}
-
-/// Enough of each command to name the rows that it reads: transactions have no text.
-pub(crate) fn outlines<'a>(request: &Request<'a>) -> impl Iterator<Item = Decoded<'a>> + use<'a> {
-    read_all(request, true)
-}
-
-fn read_all<'a>(
-    request: &Request<'a>,
-    is_outline: bool,
-) -> impl Iterator<Item = Decoded<'a>> + use<'a> {
     let section = request.sections().next().filter(|_| request.is_billing());
     let mut items: Option<Records<'a>> = section.map(|it| it.records());
     std::iter::from_fn(move || {
@@ -224,7 +210,7 @@ fn read_all<'a>(
         {
             (last, count) = (next, count + 1);
         }
-        let (command, options) = Command::read(&first, is_outline)
+        let (command, options) = Command::read(&first)
             .filter(|(command, options)| command.item_count() == count && command.is_valid(options))
             .unzip();
         Some(Decoded {
@@ -244,6 +230,6 @@ pub fn has_unknown_command(request: &Request<'_>) -> bool {
             .flat_map(|section| section.records())
             .any(|item| {
                 std::mem::replace(&mut is_first, !item.flags.contains(RecordFlags::LINKED))
-                    && Command::read(&item, false).is_none()
+                    && Command::read(&item).is_none()
             })
 }

@@ -84,11 +84,6 @@ fn put_length(length: usize, out: &mut Vec<u8>) {
     u16::try_from(length).unwrap_or(u16::MAX).put(out);
 }
 
-pub(super) fn skip_text(bytes: &mut &[u8]) -> Option<()> {
-    let length = usize::from(u16::take(bytes)?);
-    bytes.split_off(..length).map(drop)
-}
-
 impl<'a> Field<'a> for &'a str {
     fn put(&self, out: &mut Vec<u8>) {
         put_length(self.len(), out);

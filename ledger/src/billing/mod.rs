@@ -17,7 +17,6 @@ mod transaction;
 mod usage;
 pub mod wallet;
 
-pub(crate) use command::outlines;
 pub use command::{
     Command, Decoded, Name, OpenAccount, UpdateAccount, commands, decode, has_unknown_command,
 };

@@ -1,6 +1,6 @@
 //! The commands that book transfers under a key or an id.
 
-use super::encoding::{Field, layout};
+use super::encoding::layout;
 use super::wallet::{SPENDERS_MAX, is_spender};
 use super::{
     Intent, KEY_BYTES_MAX, LEGS_MAX, Leg, Notes, Planned, QUANTIFIED_TRANSFERS_MAX, Usage,
@@ -33,21 +33,7 @@ pub struct Transaction<'a> {
 }
 layout!(Transaction<'a>: id, fingerprint, declined, spenders, legs, key, notes; usage);
 
-impl<'a> Transaction<'a> {
-    /// Decodes it without key, notes and usage, which cost the most.
-    pub(super) fn take_outline(bytes: &mut &'a [u8]) -> Option<Self> {
-        let ((id, fingerprint), (declined, (spenders, legs))) = Field::take(bytes)?;
-        *bytes = &[];
-        Some(Self {
-            id,
-            fingerprint,
-            declined,
-            spenders,
-            legs,
-            ..Self::default()
-        })
-    }
-
+impl Transaction<'_> {
     /// Visits the transfers of all legs in order.
     pub fn plan(&self, mut visit: impl FnMut(Planned)) {
         self.legs.iter().for_each(|leg| leg.plan(&mut visit));

@@ -1,8 +1,7 @@
 //! The state machine as one pure function: [`apply`] takes what a [`View`] answers and one entry, and returns the
 //! results and the changes. One file per command; this file walks requests, sections and chains.
 //!
-//! Reads happen before: [`round_one`] names the keys that stand in the entry, [`round_two`] those that follow from
-//! the answers. Writes happen after: the caller keeps [`Applied::changes`] and answers from [`Applied::results`].
+//! [`DecodedEntry::keys`] tells a view what to read beforehand. Writes happen after: the caller keeps [`Applied::changes`] and answers from [`Applied::results`].
 //!
 //! Every item takes one nanosecond of the clock, refused or not (a pulse: one for each transfer it expires, at least
 //! one), so requests that share an entry get the results they would have had alone.
@@ -34,9 +33,8 @@ mod write_record;
 
 pub use broken::Broken;
 pub use clock::Clock;
-pub use keys::{Due, Keys, round_one, round_two};
+pub use keys::{DecodedEntry, Due, Keys};
 pub use view::{Seen, View};
-pub use wallet::WalletReads;
 
 use crate::TIMESTAMP_MAX;
 use crate::changes::Changes;
@@ -60,7 +58,7 @@ pub struct Applied {
 /// # Errors
 /// When an invariant of the state is broken; nothing is changed, and the node must stop.
 pub fn apply(view: &impl View, entry: &EntryReader<'_>) -> Result<Applied, Broken> {
-    Applier::new().apply(view, entry)
+    Applier::new().apply(view, DecodedEntry::new(entry))
 }
 
 /// [`apply`] with tables that are kept from entry to entry. They hold no state: an applier may be used for any view.
@@ -87,7 +85,12 @@ impl Applier {
     ///
     /// # Errors
     /// When an invariant of the state is broken; nothing is changed, and the node must stop.
-    pub fn apply<V: View>(&mut self, view: &V, entry: &EntryReader<'_>) -> Result<Applied, Broken> {
+    pub fn apply<V: View>(
+        &mut self,
+        view: &V,
+        decoded: DecodedEntry<'_>,
+    ) -> Result<Applied, Broken> {
+        let entry = decoded.entry;
         let transfers = entry
             .requests()
             .flat_map(|request| request.sections())
@@ -99,18 +102,14 @@ impl Applier {
         let first = keys::first_timestamp(entry, &before);
         let mut overlay = Overlay::new(view, &mut self.places, transfers.sum(), first);
         overlay.clock.timestamp = first.saturating_sub(1);
-        let due = entry
-            .requests()
-            .any(|request| request.pulse_count() != 0)
-            .then(|| Due::of(entry, &before))
-            .flatten();
+        let due = decoded.due(&before);
         let mut results = Vec::with_capacity(entry.request_count());
-        for request in entry.requests() {
+        for (request, commands) in entry.requests().zip(decoded.commands) {
             let sequence = overlay.clock.sequence;
             let principal = str::from_utf8(request.principal()).unwrap_or_default();
             overlay.funded_only = request.funded_only().collect();
             results.push(match request.is_billing() {
-                true => billing::apply(&mut overlay, &request, principal)?,
+                true => billing::apply(&mut overlay, commands, principal)?,
                 false => Walk::new(&mut overlay, principal, due).request(&request)?,
             });
             billing::holds::record_placers(&mut overlay, sequence, principal, request.is_billing());

@@ -24,8 +24,7 @@ pub enum Seen {
     },
 }
 
-/// The state before an entry. [`super::apply`] asks only for what [`super::round_one`], [`super::round_two`] and [`super::WalletReads`] have
-/// announced, so an implementation can gather everything beforehand and answer from memory.
+/// The state before an entry. [`super::Keys`] says which of its answers can be gathered beforehand.
 ///
 /// All answers must belong to one state: the one after the entry before this one.
 pub trait View {
@@ -34,8 +33,7 @@ pub trait View {
     /// The account of an id.
     fn account(&self, id: AccountId) -> Option<Account>;
 
-    /// These accounts may be asked for in a moment: a view may bring them into the processor's cache. Only a hint; no
-    /// round need have named them.
+    /// These accounts may be asked for in a moment: a view may bring them into the processor's cache. Only a hint.
     fn warm_accounts(&self, _ids: &[AccountId]) {}
     /// What is known of a transfer id.
     fn transfer(&self, id: TransferId) -> Option<Seen>;

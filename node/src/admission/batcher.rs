@@ -224,6 +224,7 @@ pub(super) fn settle(result: Result<Committed, consensus::Error>, answers: Answe
                     Some(results) => Ok(Answer {
                         log_index: committed.outcome.log_index,
                         results: results.clone(),
+                        outcome: Arc::clone(&committed.outcome),
                         queued: waiting.queued,
                         committed: took,
                     }),

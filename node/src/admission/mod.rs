@@ -95,6 +95,8 @@ pub struct Answer {
     pub log_index: u64,
     /// Its results.
     pub results: RequestResults,
+    /// That of the whole entry.
+    pub outcome: std::sync::Arc<crate::state::Outcome>,
     /// How long it waited for that entry to be made.
     pub queued: Duration,
     /// How long the entry took to be on a majority and applied here.

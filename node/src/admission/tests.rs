@@ -58,6 +58,7 @@ fn answered_by_count(entry: &Bytes) -> Committed {
     Committed {
         term: 1,
         outcome: Arc::new(Outcome {
+            changes: Default::default(),
             log_index: 7,
             results: results.collect(),
             begun: Instant::now(),

@@ -90,6 +90,10 @@ impl Resources {
         (self.memory_bytes / 64).max(12 * MIB)
     }
 
+    pub(crate) fn row_cache_bytes(&self) -> usize {
+        self.memory_bytes / 64
+    }
+
     pub(super) fn default_admission_bytes(&self) -> usize {
         (self.memory_bytes / 32).min(64 * MIB)
     }
@@ -103,8 +107,11 @@ impl Resources {
         // Code, stacks, compaction buffers and allocator fragmentation.
         let reserve = (64 * MIB + self.memory_bytes / 16).max(160 * MIB);
         // Three windows, and the sort buffers of one flush.
-        let used =
-            reserve + 4 * self.window_bytes() + self.log_tail_bytes() + self.id_filter_bytes();
+        let used = reserve
+            + 4 * self.window_bytes()
+            + self.log_tail_bytes()
+            + self.id_filter_bytes()
+            + self.row_cache_bytes();
         let left = self
             .memory_bytes
             .saturating_sub(used)

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use farthing_ledger::billing::{BillingStatus, has_unknown_command};
-use farthing_ledger::{Applied, Applier, EntryBuilder, EntryReader, RequestResults};
+use farthing_ledger::{Applied, Applier, DecodedEntry, EntryBuilder, EntryReader};
 
 use super::Error;
 use super::fatal::catch_bugs;
-use crate::storage::{self, AppliedState, LogId, Manifest, SealTicket, Writer};
+use crate::storage::{self, AppliedState, LogId, Manifest, Reach, SealTicket, Writer};
 
 /// A state that takes entries in order: RocksDB and its window in a node, memory in a simulator. An error stops the
 /// node.
@@ -25,7 +25,12 @@ pub trait Backend: Send + 'static {
         log_id: LogId,
         bytes: &Bytes,
         entry: &EntryReader<'_>,
-    ) -> Result<Vec<RequestResults>, Error>;
+    ) -> Result<Applied, Error>;
+
+    /// The same if it needs nothing but memory. `None` leaves the entry, and any error, to [`Backend::apply`].
+    fn apply_in_memory(&mut self, _log_id: LogId, _entry: &EntryReader<'_>) -> Option<Applied> {
+        None
+    }
 
     /// Takes an entry without changes: a blank one, or a membership.
     ///
@@ -60,6 +65,8 @@ pub trait Backend: Send + 'static {
 pub(super) struct Stored {
     writer: Writer,
     applier: Applier,
+    /// Why [`Backend::apply_in_memory`] could not store an entry.
+    failure: Option<Error>,
 }
 
 impl Stored {
@@ -67,6 +74,7 @@ impl Stored {
         Self {
             writer,
             applier: Applier::new(),
+            failure: None,
         }
     }
 
@@ -80,10 +88,21 @@ impl Stored {
         &mut self,
         index: u64,
         entry: &EntryReader<'_>,
+        reach: Reach,
     ) -> Result<Applied, Error> {
-        let view = self.writer.prefetch(entry)?;
+        catch_bugs(index, || self.evaluate(index, entry, reach))
+    }
+
+    fn evaluate(
+        &mut self,
+        index: u64,
+        entry: &EntryReader<'_>,
+        reach: Reach,
+    ) -> Result<Applied, Error> {
+        let decoded = DecodedEntry::new(entry);
+        let view = self.writer.prefetch_decoded(&decoded, reach)?;
         fail::fail_point!("state.before_apply");
-        let applied = self.applier.apply(&view, entry);
+        let applied = self.applier.apply(&view, decoded);
         #[cfg(feature = "failpoints")]
         if let Ok(applied) = &applied {
             super::fatal::plant(index, &view, applied)?;
@@ -113,6 +132,13 @@ impl Stored {
         Ok(applied)
     }
 
+    fn store(&mut self, log_id: LogId, applied: Applied) -> Result<Applied, Error> {
+        catch_bugs(log_id.index, || {
+            Ok(self.writer.push(log_id, &applied.changes, None)?)
+        })?;
+        Ok(applied)
+    }
+
     /// Names the request at which an entry fails, so that the operator can stop its client. Changes no state.
     fn failing_request(&mut self, index: u64, entry: &EntryReader<'_>) -> Option<String> {
         let lengths: Vec<usize> = (1..=entry.request_count()).collect();
@@ -123,7 +149,7 @@ impl Stored {
             self.applier = Applier::new();
             requests.all(|request| prefix.push(request.bytes()).is_ok())
                 && EntryReader::new(&prefix.finish())
-                    .is_ok_and(|prefix| catch_bugs(index, || self.work_out(index, &prefix)).is_ok())
+                    .is_ok_and(|prefix| self.work_out(index, &prefix, Reach::Disk).is_ok())
         });
         let request = entry.requests().nth(position)?;
         let source = match request.pulse_count() {
@@ -151,15 +177,22 @@ impl Backend for Stored {
         log_id: LogId,
         _bytes: &Bytes,
         entry: &EntryReader<'_>,
-    ) -> Result<Vec<RequestResults>, Error> {
+    ) -> Result<Applied, Error> {
+        if let Some(error) = self.failure.take() {
+            return Err(error);
+        }
         let index = log_id.index;
-        let mut applied = catch_bugs(index, || self.work_out(index, entry));
+        let mut applied = self.work_out(index, entry, Reach::Disk);
         if let Err(Error::Broken { why, .. }) = &mut applied {
             why.extend(self.failing_request(index, entry));
         }
-        let Applied { results, changes } = applied?;
-        catch_bugs(index, || Ok(self.writer.push(log_id, &changes, None)?))?;
-        Ok(results)
+        self.store(log_id, applied?)
+    }
+
+    fn apply_in_memory(&mut self, log_id: LogId, entry: &EntryReader<'_>) -> Option<Applied> {
+        let applied = self.work_out(log_id.index, entry, Reach::Memory).ok()?;
+        let stored = self.store(log_id, applied);
+        stored.map_err(|error| self.failure = Some(error)).ok()
     }
 
     fn push_empty(

@@ -54,11 +54,15 @@ pub(super) fn catch_bugs<T>(
     let why = match result {
         Ok(Err(Error::Storage(storage::Error::Broken(why)))) => why,
         Ok(result) => return result,
-        Err(panic) => {
-            let formatted = panic.downcast_ref::<String>().map(String::as_str);
-            let message = formatted.or(panic.downcast_ref::<&str>().copied());
-            format!("panic: {}", message.unwrap_or("no message"))
-        }
+        Err(panic) => match panic.downcast::<storage::Error>() {
+            // A read of the view has failed.
+            Ok(error) => return Err(Error::Storage(*error)),
+            Err(panic) => {
+                let formatted = panic.downcast_ref::<String>().map(String::as_str);
+                let message = formatted.or(panic.downcast_ref::<&str>().copied());
+                format!("panic: {}", message.unwrap_or("no message"))
+            }
+        },
     };
     Err(Error::Broken { index, why })
 }
@@ -80,7 +84,7 @@ pub(super) fn plant(
     }
     assert!(kind != "panic", "planted bug");
     if kind == "unannounced" {
-        let _ = view.account(farthing_ledger::AccountId(u128::MAX - 1));
+        let _ = view.pending(farthing_ledger::TransferId(u128::MAX - 1));
         return Ok(());
     }
     Err(Error::Broken {

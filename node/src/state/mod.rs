@@ -2,7 +2,7 @@
 //! applies them and hands the changes to storage.
 //!
 //! It knows nothing of Raft: entries come in as bytes with a log id, outcomes leave through callbacks. It holds no clock
-//! and starts no background change; whatever alters the state is an entry. Start reading at `Worker::apply`.
+//! and starts no background change; whatever alters the state is an entry. Start reading at `Worker::apply` in `worker`.
 
 mod backend;
 #[cfg(test)]
@@ -11,15 +11,16 @@ mod fatal;
 mod offline;
 #[cfg(test)]
 mod tests;
+mod worker;
 
 use std::path::PathBuf;
-use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use bytes::Bytes;
-use farthing_ledger::{EntryError, EntryReader, RequestResults};
+use farthing_ledger::{Changes, RequestResults};
 use tokio::sync::{oneshot, watch};
 
 pub use backend::Backend;
@@ -27,16 +28,16 @@ use backend::Stored;
 pub(crate) use fatal::FatalEntry;
 pub use fatal::is_applying;
 pub(crate) use offline::{Offline, Until};
+use worker::{Slot, Worker, lock};
 
 use crate::storage;
 use crate::storage::{LogId, Manifest, SealTicket, Store, Writer};
-use crate::telemetry::times::{self, Stage};
 
 /// Jobs waiting for the thread. Each holds a few megabytes of entries at most, and the caller waits for its answer, so
 /// a handful keeps the thread busy.
 const JOBS_MAX: usize = 8;
-/// How often an idle state lets storage seal a window that has become old.
-const TICK: Duration = Duration::from_secs(1);
+/// Applying this much takes about as long as waking the apply thread and being woken by it.
+const SMALL_ENTRIES_BYTES: usize = 4 << 10;
 
 /// What applying one entry answered.
 #[derive(Debug)]
@@ -45,6 +46,8 @@ pub struct Outcome {
     pub log_index: u64,
     /// Results in the order of the entry's requests.
     pub results: Vec<RequestResults>,
+    /// What it changed, if it has a billing request. The response is built from this.
+    pub changes: Changes,
     /// When its turn came: a majority had it by then.
     pub begun: Instant,
 }
@@ -123,21 +126,14 @@ enum Job {
 /// Gives work to the thread and says how far it is. Cheap to clone.
 #[derive(Clone)]
 pub struct Handle {
-    jobs: Jobs,
+    worker: Arc<Slot>,
+    /// Without an apply thread, whoever brings a job does it.
+    jobs: Option<SyncSender<Job>>,
     applied: watch::Receiver<Option<u64>>,
     failure: watch::Receiver<Option<String>>,
     store: Arc<dyn Store>,
     newer: Arc<OnceLock<u16>>,
     fatal: Arc<OnceLock<FatalEntry>>,
-}
-
-/// Where jobs are done.
-#[derive(Clone)]
-enum Jobs {
-    /// By the apply thread.
-    Queued(SyncSender<Job>),
-    /// By whoever brings them; nobody is left after an error.
-    Inline(Arc<Mutex<Option<Worker>>>),
 }
 
 /// Starts the apply thread on an opened state. The join handle ends after [`Handle::stop`].
@@ -146,21 +142,12 @@ pub fn start(
     storage: storage::Handle,
 ) -> std::io::Result<(Handle, JoinHandle<()>)> {
     let (jobs, receiver) = sync_channel(JOBS_MAX);
-    let store: Arc<dyn Store> = Arc::new(storage);
-    let (worker, applied) = Worker::new(Box::new(Stored::new(writer)), Arc::clone(&store));
-    let (newer, failure) = (Arc::clone(&worker.newer), worker.failure.subscribe());
-    let fatal = Arc::clone(&worker.fatal);
+    let mut handle = start_inline(Box::new(Stored::new(writer)), Arc::new(storage));
+    handle.jobs = Some(jobs);
+    let slot = Arc::clone(&handle.worker);
     let thread = std::thread::Builder::new()
         .name("apply".into())
-        .spawn(move || worker.run(&receiver))?;
-    let handle = Handle {
-        jobs: Jobs::Queued(jobs),
-        applied,
-        failure,
-        store,
-        newer,
-        fatal,
-    };
+        .spawn(move || worker::run(&slot, &receiver))?;
     Ok((handle, thread))
 }
 
@@ -171,16 +158,51 @@ pub fn start_inline(backend: Box<dyn Backend>, store: Arc<dyn Store>) -> Handle 
         newer: Arc::clone(&worker.newer),
         fatal: Arc::clone(&worker.fatal),
         failure: worker.failure.subscribe(),
-        jobs: Jobs::Inline(Arc::new(Mutex::new(Some(worker)))),
+        worker: Arc::new(Slot::new(Some(worker))),
+        jobs: None,
         applied,
         store,
+    }
+}
+
+/// The end of a job that has begun.
+pub struct Running<T>(oneshot::Receiver<Result<T, Error>>);
+
+impl<T> Running<T> {
+    /// Resolves when the job is done.
+    pub async fn finished(self) -> Result<T, Error> {
+        self.0.await.unwrap_or(Err(Error::Stopped))
     }
 }
 
 impl Handle {
     /// Applies entries that follow the ones before; resolves when all are applied.
     pub async fn apply(&self, items: Vec<Item>) -> Result<(), Error> {
-        self.call(|done| Job::Apply { items, done }).await
+        self.begin_apply(items).await.finished().await
+    }
+
+    /// The same, resolving as soon as they have their turn.
+    pub async fn begin_apply(&self, items: Vec<Item>) -> Running<()> {
+        self.begin(|done| Job::Apply { items, done }).await
+    }
+
+    /// Applies and removes the first entries on this thread, while that is quick and cannot wait. All earlier entries must be applied.
+    pub fn apply_small(&self, items: &mut Vec<Item>) {
+        let bytes = items.iter().map(|item| match &item.input {
+            Input::Command(bytes) => bytes.len(),
+            Input::Blank | Input::Membership(_) => 0,
+        });
+        if bytes.sum::<usize>() > SMALL_ENTRIES_BYTES || may_pause() {
+            return;
+        }
+        if let Ok(mut slot) = self.worker.try_lock()
+            && let Some(worker) = slot.as_mut()
+        {
+            let left = items
+                .iter_mut()
+                .position(|item| !worker.apply_in_memory(item));
+            items.drain(..left.unwrap_or(items.len()));
+        }
     }
 
     /// Ends the current window, so that a checkpoint can contain everything applied so far.
@@ -247,176 +269,37 @@ impl Handle {
     pub async fn stop(&self) {
         match self.jobs.clone() {
             // The queue may be full for as long as a run takes: do not block the runtime.
-            Jobs::Queued(jobs) => {
+            Some(jobs) => {
                 let _ = tokio::task::spawn_blocking(move || jobs.send(Job::Stop).is_ok()).await;
             }
-            Jobs::Inline(worker) => *lock(&worker) = None,
+            None => *lock(&self.worker) = None,
         }
     }
 
     async fn call<T>(&self, job: impl FnOnce(Done<T>) -> Job) -> Result<T, Error> {
+        self.begin(job).await.finished().await
+    }
+
+    async fn begin<T>(&self, job: impl FnOnce(Done<T>) -> Job) -> Running<T> {
         let (done, answer) = oneshot::channel();
         let mut job = job(done);
-        let jobs = match &self.jobs {
-            Jobs::Queued(jobs) => jobs,
-            Jobs::Inline(worker) => {
-                lock(worker).take_if(|worker| !worker.perform(job));
-                return answer.await.unwrap_or(Err(Error::Stopped));
-            }
+        let Some(jobs) = &self.jobs else {
+            lock(&self.worker).take_if(|worker| !worker.perform(job));
+            return Running(answer);
         };
         // Raft sends one job at a time and seals are rare, so the queue is practically never full.
-        loop {
-            match jobs.try_send(job) {
-                Ok(()) => break,
-                Err(std::sync::mpsc::TrySendError::Full(back)) => {
-                    job = back;
-                    tokio::time::sleep(std::time::Duration::from_millis(1)).await;
-                }
-                Err(std::sync::mpsc::TrySendError::Disconnected(_)) => return Err(Error::Stopped),
-            }
+        while let Err(std::sync::mpsc::TrySendError::Full(back)) = jobs.try_send(job) {
+            job = back;
+            tokio::time::sleep(std::time::Duration::from_millis(1)).await;
         }
-        answer.await.unwrap_or(Err(Error::Stopped))
+        Running(answer)
     }
 }
 
-fn lock(worker: &Mutex<Option<Worker>>) -> std::sync::MutexGuard<'_, Option<Worker>> {
-    worker.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-struct Worker {
-    backend: Box<dyn Backend>,
-    applied: watch::Sender<Option<u64>>,
-    failure: watch::Sender<Option<String>>,
-    store: Arc<dyn Store>,
-    newer: Arc<OnceLock<u16>>,
-    fatal: Arc<OnceLock<FatalEntry>>,
-}
-
-impl Worker {
-    fn new(
-        backend: Box<dyn Backend>,
-        store: Arc<dyn Store>,
-    ) -> (Self, watch::Receiver<Option<u64>>) {
-        let (applied, receiver) = watch::channel(backend.applied_index());
-        let worker = Self {
-            backend,
-            applied,
-            failure: watch::Sender::new(None),
-            store,
-            newer: Arc::default(),
-            fatal: Arc::default(),
-        };
-        (worker, receiver)
-    }
-
-    fn run(mut self, jobs: &Receiver<Job>) {
-        loop {
-            let job = match jobs.recv_timeout(TICK) {
-                Ok(job) => job,
-                Err(RecvTimeoutError::Disconnected) => return,
-                Err(RecvTimeoutError::Timeout) => {
-                    if let Err(error) = self.backend.tick() {
-                        tracing::error!(%error, "storage is stopping");
-                        // Raft would notice only by its next job, and without a leader there is none.
-                        self.failure.send_replace(Some(error.to_string()));
-                        return;
-                    }
-                    continue;
-                }
-            };
-            if !self.perform(job) {
-                return;
-            }
-        }
-    }
-
-    /// Does one job; false after the last, which is also one that fails.
-    fn perform(&mut self, job: Job) -> bool {
-        match job {
-            Job::Apply { items, done } => {
-                let applied = items.into_iter().try_for_each(|item| {
-                    let log_id = item.log_id;
-                    self.apply(item)
-                        .inspect_err(|error| self.note_fatal(log_id, error))
-                });
-                if let Err(Error::Storage(error)) = &applied {
-                    self.store.note_damage(error);
-                }
-                answer(done, applied)
-            }
-            Job::Seal { done } => answer(done, self.backend.seal().map_err(Error::from)),
-            Job::Install {
-                dir,
-                manifest,
-                done,
-            } => answer(done, self.install(dir, manifest)),
-            Job::Stop => false,
-        }
-    }
-
-    fn note_fatal(&self, log_id: LogId, error: &Error) {
-        let is_next = self.backend.applied_index() == log_id.index.checked_sub(1);
-        if is_next
-            && self.newer.get().is_none()
-            && let Some(fatal) = FatalEntry::new(log_id, error)
-        {
-            let _ = self.fatal.set(fatal);
-        }
-    }
-
-    /// One entry: decode, gather, apply, store, publish, answer. Nothing is answered before it is visible to readers.
-    fn apply(&mut self, item: Item) -> Result<(), Error> {
-        let index = item.log_id.index;
-        let outcome = match item.input {
-            Input::Blank => {
-                self.backend.push_empty(item.log_id, None)?;
-                None
-            }
-            Input::Membership(bytes) => {
-                self.backend.push_empty(item.log_id, Some(bytes))?;
-                None
-            }
-            Input::Command(bytes) => {
-                let entry = EntryReader::new(&bytes).map_err(|error| {
-                    if let EntryError::UnknownFeatureLevel(level) = error {
-                        let _ = self.newer.set(level);
-                    }
-                    Error::Entry {
-                        index,
-                        why: error.to_string(),
-                    }
-                })?;
-                let begun = Instant::now();
-                let results = self.backend.apply(item.log_id, &bytes, &entry)?;
-                times::took(Stage::Apply, begun.elapsed());
-                Some(Arc::new(Outcome {
-                    log_index: index,
-                    results,
-                    begun,
-                }))
-            }
-        };
-        self.applied.send_replace(Some(index));
-        fail::fail_point!("state.before_respond");
-        if let Some(respond) = item.respond {
-            respond(outcome);
-        }
-        Ok(())
-    }
-
-    fn install(&mut self, dir: PathBuf, manifest: Manifest) -> Result<(), Error> {
-        self.backend.install(dir, &manifest)?;
-        self.applied.send_replace(self.backend.applied_index());
-        Ok(())
-    }
-}
-
-/// Sends an answer; false after an error, which ends the thread.
-fn answer<T>(done: Done<T>, result: Result<T, Error>) -> bool {
-    let alive = result.is_ok();
-    if let Err(error) = &result {
-        tracing::error!(%error, "the state machine is stopping");
-    }
-    let _ = done.send(result);
-    alive
+/// Whether a failpoint is set, which may pause the thread that applies.
+fn may_pause() -> bool {
+    #[cfg(feature = "failpoints")]
+    return !fail::list().is_empty();
+    #[cfg(not(feature = "failpoints"))]
+    false
 }

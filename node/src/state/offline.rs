@@ -85,7 +85,9 @@ impl Offline {
             self.stored.apply(log_id, &bytes, &entry)?;
             return Ok(true);
         }
-        let applied = self.stored.work_out(log_id.index, &entry)?;
+        let applied = self
+            .stored
+            .work_out(log_id.index, &entry, crate::storage::Reach::Disk)?;
         let wanted = wanted(self.applied(), &entry, &applied, until);
         if wanted == entry.item_count() {
             self.stored.apply(log_id, &bytes, &entry)?;

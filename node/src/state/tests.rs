@@ -193,3 +193,27 @@ async fn a_fatal_entry_names_the_failing_request_of_its_batch() {
     assert_eq!(answers.lock().unwrap().len(), 2);
     assert_eq!(handle.storage.applied().clock.transfer_count, 0);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_caller_applies_small_entries_up_to_the_first_that_needs_the_disk() {
+    let dir = tempfile::tempdir().unwrap();
+    let (handle, answers) = (open(&dir), Answers::default());
+    let opening = |index, account| item(&handle, &answers, index, Input::Command(entry(account)));
+    handle.apply(vec![opening(1, 1)]).await.unwrap();
+
+    // Account 1 is cached, but only the disk can tell that account 4 is new.
+    let mut items = vec![opening(2, 1), opening(3, 1), opening(4, 4), opening(5, 1)];
+    let began = std::time::Instant::now();
+    // The apply thread keeps the state for a moment after its answer.
+    while items.len() == 4 && began.elapsed() < Duration::from_secs(30) {
+        handle.apply_small(&mut items);
+    }
+    assert_eq!((items.len(), handle.applied_index()), (2, Some(3)));
+    handle.apply(items).await.unwrap();
+    let order = Vec::from_iter(answers.lock().unwrap().iter().map(|(index, ..)| *index));
+    assert_eq!(order, [1, 2, 3, 4, 5]);
+
+    let mut many = Vec::from_iter((6..100).map(|index| opening(index, 1)));
+    handle.apply_small(&mut many);
+    assert_eq!(many.len(), 94);
+}

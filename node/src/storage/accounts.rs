@@ -45,9 +45,10 @@ pub(crate) struct AccountCache {
     hand: usize,
     /// Counts entries. Wrapping around only keeps an account a little longer.
     entry: u16,
-    /// Whether any account with a wallet was cached, and whether the current entry has one.
+    /// Whether any account with a wallet was cached.
     has_wallets: bool,
-    entry_has_wallet: bool,
+    /// Those of the current entry.
+    entry_wallets: Vec<AccountId>,
 }
 
 impl AccountCache {
@@ -65,7 +66,7 @@ impl AccountCache {
             lines_max,
             hand: 0,
             has_wallets: false,
-            entry_has_wallet: false,
+            entry_wallets: Vec::new(),
             entry: 0,
         }
     }
@@ -73,11 +74,11 @@ impl AccountCache {
     /// From here on, accounts asked for belong to the next entry.
     pub(crate) fn begin_entry(&mut self) {
         self.entry = self.entry.wrapping_add(1);
-        self.entry_has_wallet = false;
+        self.entry_wallets.clear();
     }
 
-    pub(crate) fn entry_has_wallet(&self) -> bool {
-        self.entry_has_wallet
+    pub(crate) fn entry_wallets(&self) -> &[AccountId] {
+        &self.entry_wallets
     }
 
     /// Those of the accounts that are not here; the others will stay for this entry.
@@ -91,8 +92,9 @@ impl AccountCache {
                     if self.has_wallets
                         && let Some(second) =
                             self.lines.get(self.metas[place as usize].second as usize)
+                        && line::join(&Line::ZERO, second).has_wallet()
                     {
-                        self.entry_has_wallet |= line::join(&Line::ZERO, second).has_wallet();
+                        self.entry_wallets.push(id);
                     }
                 }
                 None => missing.push(id),
@@ -131,7 +133,7 @@ impl AccountCache {
         let places = || ids.iter().map(|id| self.places.get(id.0, |_| true));
         self.warm_places(places());
         // Every wallet has a second line.
-        if self.entry_has_wallet {
+        if !self.entry_wallets.is_empty() {
             for place in places().flatten() {
                 black_box(
                     self.lines
@@ -197,6 +199,13 @@ impl AccountCache {
         }
     }
 
+    /// Keeps an account that was read for the current entry.
+    pub(crate) fn load(&mut self, account: &Account) {
+        self.entry_wallets
+            .extend(account.has_wallet().then_some(account.id));
+        self.put(account, KnownRow::default());
+    }
+
     /// Keeps an account as it is now, for this entry at least.
     pub(crate) fn put(&mut self, account: &Account, row: KnownRow) {
         let place = self.place(account.id).unwrap_or_else(|| {
@@ -212,7 +221,6 @@ impl AccountCache {
     fn write(&mut self, place: u32, account: &Account, row: KnownRow) {
         self.touch(place);
         self.has_wallets |= account.has_wallet();
-        self.entry_has_wallet |= account.has_wallet();
         let (place, (first, second)) = (place as usize, line::split(account));
         (self.lines[place], self.metas[place].row) = (first, row);
         if self.metas[place].second == NO_LINE && !second.is_zero() {

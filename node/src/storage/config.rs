@@ -44,6 +44,8 @@ pub struct Config {
     pub id_filter_bytes: usize,
     /// The cache that finds accounts by name grows up to this size.
     pub name_cache_bytes: usize,
+    /// The cache of wallets and other rows that entries read often grows up to this size.
+    pub row_cache_bytes: usize,
     /// Threads that read the uncached rows of one entry, unless they wait for the disk.
     pub read_threads: usize,
 }
@@ -70,6 +72,7 @@ impl Config {
             verify_snapshots: true,
             id_filter_bytes: 32 << 20,
             name_cache_bytes: 12 << 20,
+            row_cache_bytes: 12 << 20,
             read_threads: 2,
         }
     }

@@ -3,27 +3,30 @@
 //! Nothing is ever written through RocksDB's log or memtables: rows arrive as finished files.
 
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{ColumnFamily, DB, DBPinnableSlice, IngestExternalFileOptions, Options, ReadOptions};
 
+use super::disk_view::{DiskView, DiskViews};
 use super::error::Error;
 use super::families::Resources;
 use super::files;
 use super::id_filter::IdFilter;
+use super::mutex::lock;
 use super::rows::family;
 
 /// An open generation. The last holder of a doomed one removes its directory.
 pub(crate) struct Database {
     // An option only so that it can be closed before the directory goes.
-    db: Option<DB>,
+    db: Option<Arc<DB>>,
     dir: PathBuf,
     doomed: AtomicBool,
     merges: AtomicBool,
     compresses_old_files: AtomicBool,
-    is_pruned: AtomicBool,
+    views: DiskViews,
+    last_listed_id: Mutex<u128>,
     /// Of this generation's rows, once there is a use for one.
     pub(crate) id_filter: OnceLock<IdFilter>,
 }
@@ -59,12 +62,13 @@ impl Database {
                 .map_err(Error::database("add a column family"))?;
         }
         Ok(Self {
-            db: Some(db),
+            db: Some(Arc::new(db)),
+            views: DiskViews::default(),
+            last_listed_id: Mutex::new(u128::MAX),
             dir: dir.to_owned(),
             doomed: AtomicBool::new(false),
             merges: AtomicBool::new(merges),
             compresses_old_files: AtomicBool::new(false),
-            is_pruned: AtomicBool::new(false),
             id_filter: OnceLock::new(),
         })
     }
@@ -76,12 +80,13 @@ impl Database {
             DB::open_cf_with_opts_for_read_only(&resources.database(false), dir, families, false)
                 .map_err(Error::database("open a copy of the state"))?;
         Ok(Self {
-            db: Some(db),
+            db: Some(Arc::new(db)),
+            views: DiskViews::default(),
+            last_listed_id: Mutex::new(u128::MAX),
             dir: dir.to_owned(),
             doomed: AtomicBool::new(false),
             merges: AtomicBool::new(false),
             compresses_old_files: AtomicBool::new(false),
-            is_pruned: AtomicBool::new(false),
             id_filter: OnceLock::new(),
         })
     }
@@ -125,14 +130,30 @@ impl Database {
         Ok(())
     }
 
-    /// Call it before the first row is pruned.
-    pub(crate) fn note_pruned(&self) {
-        self.is_pruned.store(true, Ordering::SeqCst);
+    pub(crate) fn view(&self) -> Result<Arc<DiskView>, Error> {
+        self.views.get(self)
     }
 
-    /// False spares each reader of a whole history a lookup.
-    pub(crate) fn may_be_pruned(&self) -> bool {
-        self.is_pruned.load(Ordering::SeqCst)
+    /// For tests that write rows without an ingestion.
+    #[cfg(test)]
+    pub(crate) fn forget_view(&self) {
+        self.views.during_ingestion(|| ());
+    }
+
+    /// No committed list of ids has a higher one.
+    pub(crate) fn last_listed_id(&self) -> u128 {
+        *lock(&self.last_listed_id)
+    }
+
+    pub(crate) fn find_last_listed_id(&self) -> Result<(), Error> {
+        let mut lists = self.db()?.raw_iterator_cf(self.family(family::ID_LISTS)?);
+        lists.seek_to_last();
+        lists.status().map_err(Error::database("search ids"))?;
+        let last = lists.key().map_or(0, |key| {
+            key.try_into().map_or(u128::MAX, u128::from_be_bytes)
+        });
+        *lock(&self.last_listed_id) = last;
+        Ok(())
     }
 
     /// The directory goes when the last reader does.
@@ -141,9 +162,12 @@ impl Database {
     }
 
     pub(crate) fn db(&self) -> Result<&DB, Error> {
-        self.db
-            .as_ref()
-            .ok_or_else(|| Error::Broken("a closed generation was read".into()))
+        self.db.as_deref().ok_or_else(closed)
+    }
+
+    /// The caller must drop it before its own `Arc` of this.
+    pub(crate) fn shared_db(&self) -> Result<Arc<DB>, Error> {
+        self.db.clone().ok_or_else(closed)
     }
 
     pub(crate) fn family(&self, name: &'static str) -> Result<&ColumnFamily, Error> {
@@ -194,8 +218,15 @@ impl Database {
         // gets the number 1.
         let _snapshot =
             (family == family::CURRENT && db.latest_sequence_number() == 0).then(|| db.snapshot());
-        db.ingest_external_file_cf_opts(self.family(family)?, &options, files.to_vec())
-            .map_err(Error::database("ingest run files"))
+        let handle = self.family(family)?;
+        let ingest = || db.ingest_external_file_cf_opts(handle, &options, files.to_vec());
+        self.views
+            .during_ingestion(ingest)
+            .map_err(Error::database("ingest run files"))?;
+        match family {
+            family::ID_LISTS => self.find_last_listed_id(),
+            _ => Ok(()),
+        }
     }
 
     /// Hard-links the state of this moment into a new directory.
@@ -280,6 +311,10 @@ impl Database {
     }
 }
 
+fn closed() -> Error {
+    Error::Broken("a closed generation was read".into())
+}
+
 /// The families that a directory must have. States of before there were lists of ids lack theirs, and are whole without.
 fn families(dir: &Path) -> impl Iterator<Item = &'static str> {
     let found = DB::list_cf(&Options::default(), dir);
@@ -290,6 +325,7 @@ fn families(dir: &Path) -> impl Iterator<Item = &'static str> {
 
 impl Drop for Database {
     fn drop(&mut self) {
+        self.views = DiskViews::default();
         drop(self.db.take());
         if self.doomed.load(Ordering::Acquire)
             && let Err(error) = files::remove_dir(&self.dir)

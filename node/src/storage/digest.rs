@@ -110,13 +110,22 @@ pub(crate) fn ledger(ledger: &Ledger) -> u128 {
 
 /// Hash of a record's row; its key is `namespace u32, length u8, key`.
 pub(crate) fn record(key: &RecordKey, record: &Record) -> u128 {
-    let mut row = Vec::with_capacity(128 + record.value.len());
+    record_in(
+        &mut Vec::with_capacity(128 + record.value.len()),
+        key,
+        record,
+    )
+}
+
+/// The same, with `row` as scratch space.
+pub(crate) fn record_in(row: &mut Vec<u8>, key: &RecordKey, record: &Record) -> u128 {
+    row.clear();
     row.push(super::rows::current::TAG_RECORD);
     row.extend_from_slice(&key.namespace().to_le_bytes());
     row.push(key.key().len() as u8);
     row.extend_from_slice(key.key());
-    record.write_to(&mut row);
-    xxh3_128(&row)
+    record.write_to(row);
+    xxh3_128(row)
 }
 
 /// Hash of a transaction's details, which are stored only as an event; 0 for other events.

@@ -54,6 +54,9 @@ pub enum Error {
     /// A read needs the pruned change with this sequence. Unlike the others, this stops nothing.
     #[error("change {0} is archived")]
     Archived(u64),
+    /// A read with [`super::Reach::Memory`] needs the disk. This stops nothing either.
+    #[error("a row is not in memory")]
+    Uncached,
 }
 
 impl Error {

@@ -1,6 +1,6 @@
 //! A Bloom filter in memory over the ids that have a row of their own, for nodes whose clients make random ids.
 //!
-//! Asking the files' filters costs twice as much as applying a transfer. This filter is created by the first run with many such ids
+//! Asking the files' filters costs twice as much as applying a transfer. This filter is created by the first run with keyed transactions or many such ids,
 //! and is never stored. After a start, each run loads a part of the older rows, and it answers only for the range loaded so far.
 //! It grows by adding larger layers. At its size limit false positives increase, which costs reads but never correctness.
 
@@ -19,6 +19,8 @@ use super::window::KeyHash;
 const IDS_PER_WORD: usize = 4;
 /// At this load most bits are set, so loading more rows is useless.
 const IDS_PER_WORD_MAX: usize = 32;
+/// The first layer is sized by the first run, so that a quiet node has a small one.
+const FIRST_WORDS_PER_ID: usize = 64;
 /// Size of a layer relative to the one before.
 const GROWTH: usize = 4;
 /// Rows loaded between two checks for cancellation.
@@ -27,8 +29,9 @@ const BATCH_ROWS: usize = 1_024;
 /// See the module. Only the run writer adds; a thread that has seen a run committed sees the bits of its ids.
 pub(crate) struct IdFilter {
     hash: KeyHash,
-    /// Words of the first layer, and rows loaded by one run.
+    /// Rows loaded by one run.
     step: usize,
+    first_words: usize,
     words_max: usize,
     state: Mutex<State>,
 }
@@ -50,11 +53,20 @@ fn bits(layer: &[AtomicU64], hash: u64) -> (&AtomicU64, u64) {
 }
 
 impl IdFilter {
-    pub(crate) fn new(hash: KeyHash, run_transfers_max: usize, bytes_max: usize) -> Self {
+    pub(crate) fn new(
+        hash: KeyHash,
+        run_transfers_max: usize,
+        first_ids: usize,
+        bytes_max: usize,
+    ) -> Self {
         let words_max = (bytes_max / size_of::<AtomicU64>()).max(1);
+        let step = run_transfers_max.saturating_mul(4).clamp(1, words_max);
         Self {
             hash,
-            step: run_transfers_max.saturating_mul(4).clamp(1, words_max),
+            step,
+            first_words: first_ids
+                .saturating_mul(FIRST_WORDS_PER_ID)
+                .clamp(step.div_ceil(64), step),
             words_max,
             state: Mutex::default(),
         }
@@ -70,7 +82,7 @@ impl IdFilter {
             let next = state
                 .layers
                 .last()
-                .map_or(self.step, |last| last.len() * GROWTH);
+                .map_or(self.first_words, |last| last.len() * GROWTH);
             // The last layer takes every later id, so it must be the largest.
             let next = if left < 3 * next { left } else { next };
             state
@@ -150,7 +162,7 @@ mod tests {
     fn it_grows_to_its_limit_and_never_hides_an_id() {
         let id = |number: u64| xxhash_rust::xxh3::xxh3_128(&number.to_le_bytes());
         for (bytes_max, passing) in [(1 << 20, 0..400), (8 << 10, 5_000..10_001)] {
-            let filter = IdFilter::new(KeyHash::fixed(1), 100, bytes_max);
+            let filter = IdFilter::new(KeyHash::fixed(1), 100, 100, bytes_max);
             let mut used: Vec<u128> = (0..100_000).map(id).collect();
             used.chunks(100).for_each(|run| filter.add(run));
             lock(&filter.state).loaded_below = u128::MAX;

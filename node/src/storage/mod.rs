@@ -19,6 +19,7 @@ mod damage;
 mod database;
 mod digest;
 mod digest_rings;
+mod disk_view;
 mod error;
 mod families;
 mod files;
@@ -38,6 +39,7 @@ pub mod query;
 pub mod reader;
 mod recent;
 pub(crate) mod reread;
+mod row_cache;
 mod rows;
 mod run;
 mod scrub;
@@ -70,7 +72,7 @@ pub use gauges::{FamilyGauge, Gauges};
 pub use handle::Handle;
 pub(crate) use lookup::Found;
 pub use lookup::Lead;
-pub use prefetch::Prefetched;
+pub use prefetch::{Prefetched, Reach};
 pub use reader::Reader;
 pub(crate) use rows::archive;
 pub use scrub::Pace;
@@ -169,12 +171,7 @@ fn load(database: Arc<Database>, generation: u32) -> Result<Published, Error> {
         Some(row) => IdRanges::from_bytes(&row)?,
         None => IdRanges::default(),
     };
-    if database
-        .get(family::CURRENT, &[current::TAG_PRUNED])?
-        .is_some()
-    {
-        database.note_pruned();
-    }
+    database.find_last_listed_id()?;
     let committed = applied.log_id;
     Ok(Published {
         database,

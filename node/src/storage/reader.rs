@@ -1,6 +1,6 @@
 //! One consistent cut of the state, readable from any thread.
 //!
-//! The list of windows is taken first, then one RocksDB snapshot, then the commit record in it: if that is above the
+//! The list of windows is taken first, then the newest view of the disk: if its commit record is above the
 //! cut, a run was committed in between and the reader starts again. All answers of a reader are exact at its
 //! [`Reader::applied_index`], whatever is applied meanwhile. A reader pins memory and files: keep it for one answer.
 
@@ -10,15 +10,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use farthing_ledger::{
     Account, AccountId, Ledger, NamespaceTotals, Pending, Record, RecordKey, TransferId,
 };
-use rocksdb::{DBPinnableSlice, DBRawIterator, ReadOptions, Snapshot};
-use self_cell::self_cell;
+use rocksdb::{DBPinnableSlice, DBRawIterator, ReadOptions};
 
 use super::AppliedState;
 use super::database::Database;
+use super::disk_view::DiskView;
 use super::error::Error;
 use super::lookup::{Found, Lead, Lookup};
-use super::rows::pruned::Pruned;
-use super::rows::{commit, current, family};
+use super::rows::{current, family};
 use super::shared::{Published, Shared};
 use super::window::KeyHash;
 
@@ -28,26 +27,12 @@ mod scan;
 pub(crate) use scan::chunk_changes;
 pub use scan::{Change, Changes, CurrentRows};
 
-self_cell!(
-    struct Pinned {
-        owner: Arc<Database>,
-        #[covariant]
-        dependent: Snapshot,
-    }
-);
-
 /// See the module.
 pub struct Reader {
+    /// Dropped first, so that the database closes with its last `Arc`.
+    disk: Arc<DiskView>,
     published: Arc<Published>,
     lookup: Lookup,
-    pinned: Pinned,
-    /// Index of the commit record in the snapshot: up to here immutable rows are on disk, from here to the cut in
-    /// the windows.
-    committed: u64,
-    /// The last sequence that the commit record speaks for.
-    committed_sequence: u64,
-    /// As of the snapshot; `None` if the history is whole.
-    pruned: Option<Box<Pruned>>,
     /// Counts the rows that requests examine. Background scans have none.
     pub(super) examined: Option<Arc<AtomicU64>>,
 }
@@ -69,35 +54,22 @@ impl Reader {
 
     /// `None` when a run above the cut was committed since the cut was taken.
     pub(crate) fn try_of(published: Arc<Published>, hash: KeyHash) -> Result<Option<Self>, Error> {
-        let pinned = Pinned::try_new(Arc::clone(&published.database), |database| {
-            Ok(database.db()?.snapshot())
-        })?;
-        let committed = committed_in(&pinned)?;
+        let disk = published.database.view()?;
         let above = |id: super::LogId| {
             published
                 .applied
                 .log_id
                 .is_none_or(|applied| id.index > applied.index)
         };
-        if committed
-            .as_ref()
-            .and_then(|state| state.log_id)
-            .is_some_and(above)
-        {
+        if disk.committed.is_some_and(above) {
             return Ok(None);
         }
-        let committed_sequence = committed.as_ref().map_or(0, |state| state.clock.sequence);
-        let committed = committed.map_or(0, |state| state.index());
-        let pruned = pruned_in(&pinned)?.map(Box::new);
         let mut lookup = published.lookup(hash);
-        lookup.floor = pruned.as_ref().map_or(0, |pruned| pruned.sequence());
+        lookup.floor = disk.pruned.as_ref().map_or(0, |pruned| pruned.sequence());
         Ok(Some(Self {
+            disk,
             published,
             lookup,
-            pinned,
-            committed,
-            committed_sequence,
-            pruned,
             examined: None,
         }))
     }
@@ -120,11 +92,11 @@ impl Reader {
     }
 
     pub(crate) fn database(&self) -> &Database {
-        self.pinned.borrow_owner()
+        &self.published.database
     }
 
     pub(crate) fn database_shared(&self) -> Arc<Database> {
-        Arc::clone(self.pinned.borrow_owner())
+        Arc::clone(&self.published.database)
     }
 
     /// Which generation of the state it reads.
@@ -133,7 +105,7 @@ impl Reader {
     }
 
     pub(crate) fn options(&self) -> ReadOptions {
-        snapshot_options(&self.pinned)
+        self.disk.options()
     }
 
     /// An account.
@@ -251,21 +223,28 @@ impl Reader {
         read: impl FnOnce(&[u8]) -> Option<T>,
     ) -> Result<Option<T>, Error> {
         self.examine(1);
-        if let Some(row) = self.lookup.window_row(key) {
-            return read(row)
-                .map(Some)
-                .ok_or_else(|| Error::damaged(what, "malformed row"));
-        }
-        if !self.lookup.may_be_on_disk(key) {
-            return Ok(None);
+        let decode = |row: Option<&[u8]>| {
+            let row = row.map(|row| read(row).ok_or_else(|| Error::damaged(what, "malformed row")));
+            row.transpose()
+        };
+        let recent = self.lookup.window_row(key);
+        if recent.is_some() || !self.lookup.may_be_on_disk(key) {
+            return decode(recent);
         }
         let database = self.database();
-        let row = database
-            .db()?
-            .get_pinned_cf_opt(database.family(family::CURRENT)?, key, &self.options())
-            .map_err(Error::database("read a row"))?;
-        row.map(|row| read(&row).ok_or_else(|| Error::damaged(what, "malformed row")))
-            .transpose()
+        let stored = || {
+            database
+                .db()?
+                .get_pinned_cf_opt(database.family(family::CURRENT)?, key, &self.options())
+                .map_err(Error::database("read a row"))
+        };
+        if current::is_shared(key) {
+            let row = self
+                .disk
+                .shared_row(key, || Ok(stored()?.as_deref().map(Arc::from)))?;
+            return decode(row.as_deref());
+        }
+        decode(stored()?.as_deref())
     }
 
     /// The row of a ledger number, registered or not.
@@ -297,7 +276,11 @@ impl Reader {
     /// # Errors
     /// As [`Reader::account`].
     pub fn record(&self, key: &RecordKey) -> Result<Option<Record>, Error> {
-        self.current_row("record", &current::record_key(key), Record::from_bytes)
+        self.current_row(
+            "record",
+            &current::RecordRowKey::new(key),
+            Record::from_bytes,
+        )
     }
 
     /// The totals of a namespace.
@@ -347,53 +330,11 @@ impl Reader {
 
     /// Up to this index immutable rows are read from disk, above it from the windows.
     pub(crate) fn committed(&self) -> u64 {
-        self.committed
+        self.disk.committed.map_or(0, |id| id.index)
     }
 
     /// The same as a sequence.
     pub(crate) fn committed_sequence(&self) -> u64 {
-        self.committed_sequence
+        self.disk.committed_sequence
     }
-}
-
-/// What the commit record of a snapshot says.
-fn committed_in(pinned: &Pinned) -> Result<Option<AppliedState>, Error> {
-    let database = pinned.borrow_owner();
-    let row = database
-        .db()?
-        .get_pinned_cf_opt(
-            database.family(family::CURRENT)?,
-            [current::TAG_COMMIT],
-            &snapshot_options(pinned),
-        )
-        .map_err(Error::database("read the commit record"))?;
-    match row {
-        Some(row) => commit::from_bytes(&row).map(Some),
-        None => Ok(None),
-    }
-}
-
-fn pruned_in(pinned: &Pinned) -> Result<Option<Pruned>, Error> {
-    let database = pinned.borrow_owner();
-    if !database.may_be_pruned() {
-        return Ok(None);
-    }
-    let row = database
-        .multi_get(
-            family::CURRENT,
-            &[[current::TAG_PRUNED]],
-            &snapshot_options(pinned),
-        )?
-        .pop()
-        .flatten();
-    row.map(|row| {
-        Pruned::from_bytes(&row).ok_or_else(|| Error::damaged("pruning record", "malformed row"))
-    })
-    .transpose()
-}
-
-fn snapshot_options(pinned: &Pinned) -> ReadOptions {
-    let mut options = ReadOptions::default();
-    options.set_snapshot(pinned.borrow_dependent());
-    options
 }

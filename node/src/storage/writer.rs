@@ -11,14 +11,15 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use farthing_ledger::archive::{SETTING_ARCHIVED, SETTING_SEALED, SETTING_SEALED_TIME, Seal};
-use farthing_ledger::{Changes, EntryReader, SETTING_FEATURE_LEVEL};
+use farthing_ledger::{Changes, DecodedEntry, EntryReader, SETTING_FEATURE_LEVEL};
 
 use super::accounts::AccountCache;
 use super::error::Error;
 use super::handle::Threads;
 use super::mutex::lock;
-use super::prefetch::{self, Prefetched, Sources};
+use super::prefetch::{self, Prefetched, Reach, Sources, State};
 use super::recent::{Place, Recent, queue_place};
+use super::row_cache::RowCache;
 use super::rows::DENSE_LEVEL;
 use super::run::{Job, Sealed};
 use super::shared::Shared;
@@ -38,6 +39,7 @@ const WINDOW_ENTRIES_MAX: usize = index::CHUNKS_MAX - 1;
 pub struct Writer {
     shared: Arc<Shared>,
     accounts: AccountCache,
+    rows: RowCache,
     applied: AppliedState,
     active: Arc<Window>,
     /// The state before the active window's first entry.
@@ -60,6 +62,7 @@ impl Writer {
         let active = Arc::new(Window::new(1, shared.hash, None));
         let mut writer = Self {
             accounts: AccountCache::new(shared.config.accounts_in_memory_max, shared.hash.seed()),
+            rows: RowCache::new(shared.config.row_cache_bytes),
             applied: published.applied.clone(),
             began: published.applied.clone(),
             began_at: Instant::now(),
@@ -84,11 +87,26 @@ impl Writer {
         &self.applied
     }
 
-    /// Gathers everything that applying `entry` will ask for. The state is the one after the last push.
+    /// The view that `entry` is applied to: the state after the last push.
     ///
     /// # Errors
     /// When the disk fails or is damaged.
     pub fn prefetch(&mut self, entry: &EntryReader<'_>) -> Result<Prefetched<'_>, Error> {
+        self.prefetch_decoded(&DecodedEntry::new(entry), Reach::Disk)
+    }
+
+    /// The same for an entry that is already decoded. With [`Reach::Memory`], the next push will not wait either.
+    ///
+    /// # Errors
+    /// Also [`Error::Uncached`].
+    pub fn prefetch_decoded(
+        &mut self,
+        entry: &DecodedEntry<'_>,
+        reach: Reach,
+    ) -> Result<Prefetched<'_>, Error> {
+        if reach == Reach::Memory && lock(&self.shared.queue).unwritten >= SEALED_WINDOWS_MAX {
+            return Err(Error::Uncached);
+        }
         let published = self.shared.published();
         self.forget_committed(
             published
@@ -101,15 +119,19 @@ impl Writer {
         let sources = Sources {
             shared: &self.shared,
             seal: self.seal,
-            lookup: &lookup,
-            database: &published.database,
+            state: State {
+                lookup,
+                database: Arc::clone(&published.database),
+                reach,
+            },
             recents: &self.recents,
             clock: self.applied.clock,
             queue_floor: &mut self.queue_floor,
             read_threads: self.shared.config.read_threads,
             lookups: &mut self.lookups,
         };
-        prefetch::prefetch(sources, &mut self.accounts, entry)
+        let keys = entry.keys(&self.applied.clock);
+        prefetch::prefetch(sources, &mut self.accounts, &mut self.rows, keys)
     }
 
     /// Takes what an entry changed. Readers see it when this returns; it is durable with the commit of its run.
@@ -147,6 +169,7 @@ impl Writer {
         }
         let ids = changes.transfers.iter().map(|row| row.transfer.id.0);
         let ids = ids.chain(changes.refused.iter().map(|id| id.0));
+        self.rows.update(&chunk);
         self.active.push(chunk, ids, &mut rows)?;
         self.accounts.put_all(&changes.accounts, &places, &rows);
         if diverges() {
@@ -361,6 +384,7 @@ impl Writer {
             self.shared.config.accounts_in_memory_max,
             self.shared.hash.seed(),
         );
+        self.rows = RowCache::new(self.shared.config.row_cache_bytes);
         lock(&self.shared.digests).clear();
         self.choose_limits();
         self.publish_active();

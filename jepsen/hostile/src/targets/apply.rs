@@ -27,7 +27,7 @@ fn run(bytes: &[u8]) {
         if entry.proposed_time() > farthing_ledger::TIMESTAMP_MAX / 2 {
             continue;
         }
-        let applied = applier.apply(&state, &entry);
+        let applied = applier.apply(&state, farthing_ledger::DecodedEntry::new(&entry));
         state.absorb(&applied.expect("no request can break the state").changes);
         invariants::check_all(&state).expect("books that balance");
     }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use bytes::Bytes;
-use farthing_ledger::{EntryReader, RequestResults};
+use farthing_ledger::{Applied, EntryReader};
 use farthing_node::state::{Backend, Error as StateError};
 use farthing_node::storage::{Error, LogId, Manifest, SealTicket};
 
@@ -22,7 +22,7 @@ impl Backend for Memory {
         log_id: LogId,
         bytes: &Bytes,
         _entry: &EntryReader<'_>,
-    ) -> Result<Vec<RequestResults>, StateError> {
+    ) -> Result<Applied, StateError> {
         let mut machine = lock(&self.machine);
         let results = machine.apply(log_id, bytes).map_err(|why| {
             oracle::violation(format!("n{} cannot apply {log_id:?}: {why}", self.node));
@@ -38,7 +38,11 @@ impl Backend for Memory {
         );
         let input = Input::Command(bytes.clone());
         oracle::applied(self.node, log_id, &input, &results, digest);
-        Ok(results)
+        // Only the billing service reads the changes, and a simulated node has none.
+        Ok(Applied {
+            results,
+            ..Applied::default()
+        })
     }
 
     fn push_empty(&mut self, log_id: LogId, membership: Option<Bytes>) -> Result<(), Error> {

@@ -9,7 +9,7 @@ mod options;
 pub use lower::lower;
 pub use options::Options;
 
-use super::encoding::{Field, layout, skip_text};
+use super::encoding::layout;
 use super::{Import, KEY_BYTES_MAX, LEGS_MAX, Notes};
 use crate::{Transfer, TransferId};
 
@@ -91,23 +91,5 @@ impl<'a> Transaction<'a> {
                 .declined
                 .is_none_or(|(leg, status)| usize::from(leg) < self.legs.len() && status != 0)
             && self.notes.violation().is_none()
-    }
-
-    /// Decodes it without key and notes, which cost the most.
-    pub(super) fn take_outline(bytes: &mut &[u8]) -> Option<Self> {
-        let (id, fingerprint) = Field::take(bytes)?;
-        skip_text(bytes)?;
-        let (declined, legs) = Field::take(bytes)?;
-        skip_text(bytes)?;
-        for _ in 0..2 * usize::from(u16::take(bytes)?) {
-            skip_text(bytes)?;
-        }
-        Some(Self {
-            id,
-            fingerprint,
-            declined,
-            legs,
-            ..Self::default()
-        })
     }
 }

@@ -64,14 +64,6 @@ impl Account {
     pub(crate) fn has_alert(&self) -> bool {
         self.reserved & ALERT_MARK != 0
     }
-
-    pub(crate) fn has_spenders(&self) -> bool {
-        self.reserved & SPENDERS_MARK != 0
-    }
-
-    pub(crate) fn has_listed_payees(&self) -> bool {
-        self.reserved & LISTED_PAYEES_MARK != 0
-    }
 }
 
 /// Credit on a wallet. Amounts are in minor units.

@@ -7,30 +7,31 @@ pub(super) mod import;
 pub(super) mod reads;
 mod stream;
 
-use std::collections::VecDeque;
-
 use super::overlay::{WARM_TRANSFERS, next};
 use super::{Broken, Overlay, View, legacy, payment, wallet};
-use crate::billing::{BillingStatus, Command, PAYMENTS_FEATURE_LEVEL, Row, Setup, decode};
-use crate::entry::Request;
+use crate::billing::{BillingStatus, Command, Decoded, PAYMENTS_FEATURE_LEVEL, Row, Setup};
 use crate::ids::AccountId;
 use crate::record::Record;
 use crate::result::RequestResults;
 
 pub(super) fn apply<V: View>(
     overlay: &mut Overlay<'_, V>,
-    request: &Request<'_>,
+    commands: Vec<Decoded<'_>>,
     principal: &str,
 ) -> Result<RequestResults, Broken> {
-    let mut results = Vec::with_capacity(request.item_count());
-    overlay.reserve(request.item_count() / 2);
-    let (mut rest, mut ahead) = (decode(request), VecDeque::new());
+    let item_count = commands.iter().map(|decoded| decoded.item_count).sum();
+    let mut results = Vec::with_capacity(item_count);
+    overlay.reserve(item_count / 2);
+    let mut rest = commands.into_iter();
     loop {
-        if ahead.is_empty() {
-            ahead.extend(rest.by_ref().take(WARM_TRANSFERS));
-            overlay.warm(&mut ahead.iter().filter_map(reads::first_transfer));
+        if rest.len() > 1 && rest.len().is_multiple_of(WARM_TRANSFERS) {
+            overlay.warm(
+                &mut rest.as_slice()[..WARM_TRANSFERS]
+                    .iter()
+                    .filter_map(reads::first_transfer),
+            );
         }
-        let Some(decoded) = ahead.pop_front() else {
+        let Some(decoded) = rest.next() else {
             break;
         };
         let first = results.len();

@@ -1,7 +1,6 @@
 //! Replays the transactions and options of feature levels 2 to 4. Their results are frozen.
 
 mod leg;
-pub(super) mod reads;
 mod settle;
 mod transaction;
 

@@ -9,7 +9,6 @@ pub(super) mod holds;
 pub(super) mod limits;
 pub(super) mod payees;
 mod posted;
-mod reads;
 pub(super) mod refunds;
 mod returns;
 pub(super) mod room;
@@ -18,9 +17,6 @@ pub(super) mod settings;
 pub(super) mod streams;
 pub(super) mod suspense;
 mod thresholds;
-
-pub use reads::WalletReads;
-pub(super) use reads::movement;
 
 use super::billing::{put, record};
 use super::{Broken, Overlay, View};
@@ -64,13 +60,15 @@ pub(super) fn mark_used<V: View>(overlay: &mut Overlay<'_, V>, now: u64) {
     }
 }
 
-/// Rows are checked when they are prefetched, so one that does not decode does not exist.
+/// A view checks the rows that it reads from disk, so one that does not decode is a bug.
 fn read<V: View, T>(
     overlay: &mut Overlay<'_, V>,
     row: Row<'_>,
     decode: fn(&[u8]) -> Option<T>,
 ) -> Option<T> {
-    decode(&overlay.record(&row.key())?.value)
+    let value = decode(&overlay.record(&row.key())?.value);
+    assert!(value.is_some(), "cannot decode {row:?}");
+    value
 }
 
 pub(super) fn draw<V: View>(overlay: &mut Overlay<'_, V>, id: TransferId) -> Option<Draw> {

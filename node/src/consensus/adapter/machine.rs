@@ -9,7 +9,6 @@ use std::sync::Arc;
 use futures::{Stream, StreamExt};
 use openraft::entry::RaftEntry as _;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
-use tokio::sync::oneshot;
 
 use super::blocking;
 use super::log_store::LogStore;
@@ -115,22 +114,20 @@ impl RaftStateMachine<TypeConfig> for Machine {
     {
         // While one job is applied the next is read: two in flight, in order.
         let mut chunks = entries.ready_chunks(ENTRIES_PER_JOB);
-        let mut running: Option<oneshot::Receiver<Result<(), state::Error>>> = None;
+        let mut running: Option<state::Running<()>> = None;
         while let Some(chunk) = chunks.next().await {
             let mut waiting = chunk.into_iter().collect::<io::Result<Vec<_>>>()?;
             while !waiting.is_empty() {
                 let count = self.log.reload_commands(&mut waiting).await?;
                 let items = waiting.drain(..count).map(item);
-                let items = items.collect::<io::Result<Vec<_>>>()?;
+                let mut items = items.collect::<io::Result<Vec<_>>>()?;
                 if let Some(before) = running.take() {
                     finished(before).await?;
                 }
-                let state = self.state.clone();
-                let (tx, rx) = oneshot::channel();
-                running = Some(rx);
-                tokio::spawn(async move {
-                    let _ = tx.send(state.apply(items).await);
-                });
+                self.state.apply_small(&mut items);
+                if !items.is_empty() {
+                    running = Some(self.state.begin_apply(items).await);
+                }
             }
         }
         match running {
@@ -204,11 +201,8 @@ impl RaftStateMachine<TypeConfig> for Machine {
     }
 }
 
-async fn finished(job: oneshot::Receiver<Result<(), state::Error>>) -> io::Result<()> {
-    match job.await {
-        Ok(result) => result.map_err(|error| stopped(&error)),
-        Err(_) => Err(io::Error::other("the state machine has stopped")),
-    }
+async fn finished(job: state::Running<()>) -> io::Result<()> {
+    job.finished().await.map_err(|error| stopped(&error))
 }
 
 /// Builds one snapshot from the window sealed when it was made; of nothing when nothing was applied then.

@@ -15,9 +15,10 @@ use farthing_proto::v1;
 use super::super::access::Access;
 use super::super::context::{Context, storage_failed};
 use super::super::{blocking, level};
+use super::booked::Booked;
 use super::hashes::Secret;
 use super::{Call, Failure, Views};
-use crate::admission::Priority;
+use crate::admission::{Answer, Priority};
 
 /// The status of an item that never reached the log.
 pub(super) const REFUSED: &str = "refused";
@@ -93,7 +94,7 @@ impl<'a> Prepared<'a> {
         command: Command<'a>,
         needs: Needs,
     ) -> Result<Self, Failure> {
-        let mut items = Vec::with_capacity(384);
+        let mut items = Vec::with_capacity(640);
         let item_count = if level::has_payments(&views.call.context, views.reader)? {
             command.write_to(&mut items);
             command.item_count()
@@ -230,7 +231,7 @@ impl Call {
         &self,
         prepared: &[&Prepared<'_>],
         work: Priority,
-    ) -> Result<(Vec<ItemResult>, u64), Refused> {
+    ) -> Result<Answer, Refused> {
         let items = Vec::from_iter(prepared.iter().map(|item| item.items.as_slice())).concat();
         let count = prepared.iter().map(|item| item.item_count).sum();
         let permit = self.context.admit(&self.access, work, items.len())?;
@@ -251,7 +252,7 @@ impl Call {
             .propose(&self.access, permit, request, count, work, self.until)
             .await;
         self.context.service_accounts().note_applied(&sections);
-        Ok(super::super::only_section(answer?))
+        answer
     }
 
     /// Proposes items in as many requests as they need. Inherited metadata and the transfers of refunds can outgrow one.
@@ -260,8 +261,8 @@ impl Call {
     async fn propose_in_parts(
         &self,
         prepared: &mut [Result<Prepared<'_>, v1::Refusal>],
-    ) -> Result<(Vec<ItemResult>, u64), Refused> {
-        let (mut results, mut log_index, mut rest) = (Vec::new(), 0, prepared);
+    ) -> Result<(Vec<ItemResult>, Booked), Refused> {
+        let (mut results, mut booked, mut rest) = (Vec::new(), Booked::default(), prepared);
         while !rest.is_empty() {
             let (mut bytes, mut count) = (0, 0);
             let fitting = rest.iter().take_while(|item| {
@@ -273,9 +274,9 @@ impl Call {
             let part: Vec<&Prepared<'_>> = rest[..length].iter().flatten().collect();
             if let Some(work) = part.iter().map(|item| item.priority()).min() {
                 match self.propose(&part, work).await {
-                    Ok((more, index)) => {
-                        results.extend(more);
-                        log_index = index;
+                    Ok(answer) => {
+                        results.extend(answer.results.sections.into_iter().flatten());
+                        booked.0.push(answer.outcome);
                     }
                     Err(refused) if refused.nothing_happened() && !results.is_empty() => {
                         let refusal = v1::Refusal::from(refused);
@@ -287,7 +288,7 @@ impl Call {
             }
             rest = &mut rest[length..];
         }
-        Ok((results, log_index))
+        Ok((results, booked))
     }
 
     /// Returns what `finish` makes of each item, in order, and the log index.
@@ -316,11 +317,13 @@ impl Call {
         if !self.rights.everything {
             self.authorise(&mut prepared).await?;
         }
-        let (results, log_index) = self.propose_in_parts(&mut prepared).await?;
+        let (results, booked) = self.propose_in_parts(&mut prepared).await?;
+        let log_index = booked.0.last().map_or(0, |outcome| outcome.log_index);
 
         // From here on only storage can fail, which clients treat as an unknown outcome.
         let reader = self.context.storage().reader()?;
         let (mut views, mut rest) = (Views::new(self, &reader, Verb::Read), results.as_slice());
+        views.booked = Some(&booked);
         let done = prepared.into_iter().map(|item| {
             let done = item.map(|it| {
                 let results;
@@ -329,9 +332,11 @@ impl Call {
             });
             finish(&mut views, done)
         });
-        Ok((
-            blocking(items.len(), || done.collect::<Result<_, _>>())?,
-            log_index,
-        ))
+        let mut finished = Vec::with_capacity(items.len());
+        blocking(items.len(), || {
+            done.into_iter()
+                .try_for_each(|result| result.map(|result| finished.push(result)))
+        })?;
+        Ok((finished, log_index))
     }
 }

@@ -44,7 +44,7 @@ impl Draft {
             declined: None,
             needs: Needs {
                 ends_own_holds: true,
-                ..Needs::transfers(Vec::new())
+                ..Needs::transfers(Vec::with_capacity(3 * Transfer::BYTES))
             },
             originals: Vec::new(),
         }

@@ -62,7 +62,10 @@ pub(super) struct Fingerprint(Vec<u8>);
 
 impl Fingerprint {
     pub(super) fn new(notes: &Notes<'_>) -> Self {
-        Self(notes.to_bytes())
+        let mut content = notes.to_bytes();
+        // Enough for a settlement with a share.
+        content.reserve(320);
+        Self(content)
     }
 
     pub(super) fn number(&mut self, number: impl Into<u64>) -> &mut Self {

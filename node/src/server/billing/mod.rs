@@ -5,6 +5,7 @@
 
 mod accounts;
 mod authorise;
+mod booked;
 mod books;
 mod commit;
 mod draft;

@@ -1,5 +1,7 @@
 //! The results of transactions. They are built from stored rows that never change, so a replay gets the same.
 
+use std::borrow::Cow;
+
 use farthing_ledger::archive::ORIGINAL_ARCHIVED;
 use farthing_ledger::billing::wallet::{Cause, Decline, SUSPENSE_CODE};
 use farthing_ledger::billing::{
@@ -306,7 +308,17 @@ fn applied(
     if !parts.transfers && !parts.movements {
         return Ok(result);
     }
-    for (position, row) in views.reader.legs(id, legs)?.iter().enumerate() {
+    let rows = match views
+        .booked
+        .and_then(|booked| booked.legs(id, timestamp, legs))
+    {
+        Some(rows) => Cow::Borrowed(rows),
+        None => Cow::Owned(views.reader.legs(id, legs)?),
+    };
+    result
+        .movements
+        .reserve_exact(legs * usize::from(parts.movements));
+    for (position, row) in rows.iter().enumerate() {
         let refund_of = details.refunds[position];
         let (transfer, scale) = (&row.transfer, views.scale(row.transfer.ledger)?);
         if parts.transfers {
@@ -317,7 +329,7 @@ fn applied(
         if parts.movements {
             let wallet = WalletDetails::of(views, transfer, refund_of)?;
             result.movements.push(v1::Movement {
-                transfer_id: format_id(transfer.id.0),
+                transfer_id: result.transfer_ids[position].clone(),
                 amount: view::fixed(transfer.amount, scale),
                 draw: wallet.to_wire(scale),
                 spender: wallet.spender(""),

@@ -15,6 +15,7 @@ use farthing_proto::convert::id::{format_id, format_optional_id, parse_id};
 use farthing_proto::error::Refused;
 use farthing_proto::{convert, v1};
 
+use super::booked::Booked;
 use super::hashes::Secret;
 use super::input::invalid;
 use super::labels::Labels;
@@ -35,6 +36,7 @@ pub(super) struct Views<'a> {
     pub(super) is_write: bool,
     pub(super) call: &'a Call,
     pub(super) labels: Labels<'a>,
+    pub(super) booked: Option<&'a Booked>,
     /// Whether any transfer has a draw to show, once read.
     has_draws: Option<bool>,
     verb: Verb,
@@ -58,6 +60,7 @@ impl<'a> Views<'a> {
             reader,
             has_missed: false,
             is_write: false,
+            booked: None,
             has_draws: None,
             call,
             labels: Labels::new(reader),
@@ -191,7 +194,10 @@ impl<'a> Views<'a> {
         if !self.has_draws()? {
             return Ok(Draw::default());
         }
-        let mut draw = self.reader.draw(transfer.id)?.unwrap_or_default();
+        let mut draw = match self.booked.and_then(|booked| booked.draw(transfer)) {
+            Some(draw) => draw,
+            None => self.reader.draw(transfer.id)?.unwrap_or_default(),
+        };
         draw.settlement
             .take_if(|_| transfer.flags.contains(TransferFlags::PENDING));
         Ok(draw)

@@ -12,14 +12,15 @@ use crate::storage::rows::{current, family};
 /// The first pendings that are due, by (expires_at, timestamp): those on disk that no window removed, and those the
 /// windows added.
 pub(super) fn pendings(sources: &mut Sources<'_>, due: Due) -> Result<Vec<Pending>, Error> {
+    let database = sources.state.disk()?;
     let floor = *sources.queue_floor;
     let mut places: Vec<(Place, u128)> = vec![];
     {
         let mut options = ReadOptions::default();
         options.set_iterate_lower_bound(current::due_key(floor.0, floor.1));
         options.set_iterate_upper_bound([current::TAG_DUE + 1]);
-        let family = sources.database.family(family::CURRENT)?;
-        let mut rows = sources.database.db()?.raw_iterator_cf_opt(family, options);
+        let family = database.family(family::CURRENT)?;
+        let mut rows = database.db()?.raw_iterator_cf_opt(family, options);
         rows.seek_to_first();
         // One more than asked for: the first that stays is the queue's next floor.
         while let Some((key, value)) = rows.item() {
@@ -63,8 +64,9 @@ pub(super) fn pendings(sources: &mut Sources<'_>, due: Due) -> Result<Vec<Pendin
     let mut ids: Vec<u128> = places.iter().map(|(_, id)| *id).collect();
     tidy(&mut ids);
     let found = sources
+        .state
         .lookup
-        .pendings(sources.database, &ReadOptions::default(), &ids)?;
+        .pendings(database, &ReadOptions::default(), &ids)?;
     let pending_of = |id: &u128| ids.binary_search(id).ok().and_then(|at| found[at]);
     let missing = || Error::damaged("expiry queue", "a row without its pending transfer");
     places

@@ -1,23 +1,22 @@
-//! The answers to one round: what it names, looked up in batches, the windows first.
+//! The answers to an entry's keys, looked up in batches, the windows first.
 
-use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
 
-use farthing_ledger::{
-    AccountId, Due, Keys, Ledger, NamespaceTotals, Pending, Record, RecordKey, Seen, TransferId,
-};
+use farthing_ledger::billing::Row;
+use farthing_ledger::{AccountId, Due, Keys, Pending, RecordKey, Seen, TransferId};
 use rocksdb::ReadOptions;
 
 use super::announced::Announced;
-use super::{Sources, due};
+use super::{Sources, check_row, due};
 use crate::storage::accounts::AccountCache;
 use crate::storage::error::Error;
 use crate::storage::lookup::{Found, Lead};
 use crate::storage::reader::{Change, Reader};
+use crate::storage::row_cache::RowCache;
+use crate::storage::rows::current::RecordRowKey;
 use crate::storage::rows::{current, family, u64_at};
-use crate::storage::window::KnownRow;
 
-/// The answers of all rounds. `None` is a row that was announced and does not exist.
+/// `None` is a row that was announced and does not exist.
 #[derive(Default)]
 pub(super) struct Gathered {
     pub(super) absent_accounts: HashSet<AccountId>,
@@ -25,10 +24,8 @@ pub(super) struct Gathered {
     /// Ids that the seal covers. They look refused and have no pending row, whether or not this node has pruned them.
     pub(super) archived: HashSet<TransferId>,
     pub(super) pendings: HashMap<TransferId, Option<Pending>>,
-    pub(super) ledgers: HashMap<u32, Option<Ledger>>,
-    pub(super) records: HashMap<RecordKey, Option<Record>>,
-    pub(super) namespaces: HashMap<u32, Option<NamespaceTotals>>,
-    pub(super) settings: HashMap<u32, Option<u64>>,
+    /// Records that were read from the disk, by key.
+    records: Vec<(RecordRowKey, Option<Vec<u8>>)>,
     pub(super) account_times: HashSet<u64>,
     pub(super) transfer_times: HashSet<u64>,
     pub(super) announced_transfers: Announced<TransferId>,
@@ -38,25 +35,56 @@ pub(super) struct Gathered {
 }
 
 impl Gathered {
-    /// Looks up what `keys` name.
-    pub(super) fn add(
-        &mut self,
+    /// Looks up what `keys` name, the accounts and draws of those holds, and the wallets of all these accounts.
+    pub(super) fn read(
         sources: &mut Sources<'_>,
-        cache: &mut AccountCache,
-        keys: Keys,
-    ) -> Result<(), Error> {
-        self.add_accounts(sources, cache, &keys.accounts)?;
-        self.add_transfers(sources, &keys.transfers)?;
-        self.add_pendings(sources, &keys.pendings)?;
-        self.add_small(sources, &keys)?;
-        self.announced_transfers.extend(&keys.transfers);
-        self.announced_account_times.extend(&keys.account_times);
-        self.announced_transfer_times.extend(&keys.transfer_times);
-        self.add_times(sources, keys.account_times, keys.transfer_times)?;
-        if let Some(due) = keys.due {
-            self.due = Some((due, due::pendings(sources, due)?));
+        accounts: &mut AccountCache,
+        rows: &mut RowCache,
+        mut keys: Keys,
+    ) -> Result<Self, Error> {
+        let mut gathered = Self::default();
+        gathered.add_transfers(sources, &keys.transfers)?;
+        gathered.announced_transfers.extend(&keys.transfers);
+        gathered.announced_account_times.extend(&keys.account_times);
+        gathered
+            .announced_transfer_times
+            .extend(&keys.transfer_times);
+        gathered.add_times(sources, keys.account_times, keys.transfer_times)?;
+        let flushed = gathered.add_pendings(sources, &keys.pendings)?;
+        let due = keys
+            .due
+            .map(|due| due::pendings(sources, due))
+            .transpose()?;
+        for hold in gathered
+            .pendings
+            .values()
+            .flatten()
+            .chain(due.iter().flatten())
+        {
+            keys.accounts.extend([
+                hold.transfer.debit_account_id,
+                hold.transfer.credit_account_id,
+            ]);
         }
-        Ok(())
+        gathered.add_accounts(sources, accounts, &keys.accounts)?;
+
+        let wallets = accounts.entry_wallets();
+        keys.records
+            .extend(wallets.iter().map(|id| Row::Wallet(*id).key()));
+        if !wallets.is_empty() {
+            let due = due.iter().flatten().map(|hold| hold.transfer.id);
+            keys.records
+                .extend(flushed.into_iter().chain(due).map(|id| Row::Draw(id).key()));
+        }
+        gathered.add_records(sources, rows, &keys.records)?;
+        gathered.due = keys.due.zip(due);
+        Ok(gathered)
+    }
+
+    /// `Some(None)` if the row was looked up and does not exist.
+    pub(super) fn row(&self, key: &[u8]) -> Option<Option<&[u8]>> {
+        let position = self.records.binary_search_by(|(read, _)| (**read).cmp(key));
+        Some(self.records[position.ok()?].1.as_deref())
     }
 
     fn add_accounts(
@@ -70,7 +98,7 @@ impl Gathered {
             return Ok(());
         }
         tidy(&mut missing);
-        let (lookup, database) = (sources.lookup, sources.database);
+        let (lookup, database) = (&sources.state.lookup, sources.state.disk()?);
         let read = |ids: &[u128]| lookup.accounts(database, &ReadOptions::default(), ids);
         let found = sources
             .lookups
@@ -78,7 +106,7 @@ impl Gathered {
             .run(&missing, sources.read_threads, read)?;
         for (id, account) in missing.into_iter().zip(found) {
             match account {
-                Some(account) => cache.put(&account, KnownRow::default()),
+                Some(account) => cache.load(&account),
                 None => drop(self.absent_accounts.insert(AccountId(id))),
             }
         }
@@ -103,6 +131,7 @@ impl Gathered {
         if sealed.is_empty() {
             return Ok(());
         }
+        sources.state.disk()?;
         // The pruner may be deleting these rows, so they are read from a snapshot.
         let reader = Reader::new(sources.shared)?;
         for (id, sequence) in sealed {
@@ -120,54 +149,71 @@ impl Gathered {
         Ok(())
     }
 
-    fn add_pendings(&mut self, sources: &Sources<'_>, ids: &[TransferId]) -> Result<(), Error> {
-        let mut ids: Vec<u128> = ids.iter().map(|id| id.0).collect();
-        tidy(&mut ids);
-        let found = sources
-            .lookup
-            .pendings(sources.database, &ReadOptions::default(), &ids)?;
-        for (id, hold) in ids.into_iter().map(TransferId).zip(found) {
-            self.pendings
-                .insert(id, hold.filter(|_| !self.archived.contains(&id)));
+    /// Returns the ids that no window has.
+    fn add_pendings(
+        &mut self,
+        sources: &Sources<'_>,
+        ids: &[TransferId],
+    ) -> Result<Vec<TransferId>, Error> {
+        let (lookup, mut flushed) = (&sources.state.lookup, Vec::new());
+        self.pendings.reserve(ids.len());
+        for &id in ids {
+            if self.archived.contains(&id) {
+                self.pendings.insert(id, None);
+            } else if let Some(row) = lookup.window_row(&current::pending_key(id)) {
+                let hold = current::read_pending(row)
+                    .ok_or_else(|| Error::damaged("pending", "malformed row"))?;
+                self.pendings.insert(id, Some(hold));
+            } else {
+                flushed.push(id);
+            }
         }
-        Ok(())
+        if !flushed.is_empty() {
+            tidy(&mut flushed);
+            let ids = Vec::from_iter(flushed.iter().map(|id| id.0));
+            let found = lookup.pendings(sources.state.disk()?, &ReadOptions::default(), &ids)?;
+            self.pendings.extend(flushed.iter().copied().zip(found));
+        }
+        Ok(flushed)
     }
 
-    fn add_small(&mut self, sources: &mut Sources<'_>, keys: &Keys) -> Result<(), Error> {
-        gather(
-            sources,
-            "ledger",
-            &keys.ledgers,
-            number(current::TAG_LEDGER),
-            current::read_ledger,
-            &mut self.ledgers,
-        )?;
-        gather(
-            sources,
-            "record",
-            &keys.records,
-            current::record_key,
-            Record::from_bytes,
-            &mut self.records,
-        )?;
-        let namespace = number(current::TAG_NAMESPACE);
-        gather(
-            sources,
-            "namespace",
-            &keys.namespaces,
-            namespace,
-            current::read_namespace,
-            &mut self.namespaces,
-        )?;
-        let setting = number(current::TAG_SETTING);
-        gather(
-            sources,
-            "setting",
-            &keys.settings,
-            setting,
-            current::read_setting,
-            &mut self.settings,
-        )
+    /// Reads those of the records that only the disk can have.
+    fn add_records(
+        &mut self,
+        sources: &mut Sources<'_>,
+        cache: &mut RowCache,
+        keys: &[RecordKey],
+    ) -> Result<(), Error> {
+        let lookup = &sources.state.lookup;
+        let is_cold = |key: &RecordRowKey| {
+            cache.get(key).is_none()
+                && lookup.window_row(key).is_none()
+                && lookup.may_be_on_disk(key)
+        };
+        let mut cold: Vec<_> = keys.iter().map(RecordRowKey::new).filter(is_cold).collect();
+        if cold.is_empty() {
+            return Ok(());
+        }
+        cold.sort_unstable_by(|one, other| (**one).cmp(other));
+        cold.dedup_by(|one, other| **one == **other);
+        let database = sources.state.disk()?;
+        let read = |keys: &[RecordRowKey]| {
+            let rows = database.multi_get(family::CURRENT, keys, &ReadOptions::default())?;
+            let checked = keys.iter().zip(rows).map(|(key, row)| {
+                row.map(|row| check_row(key, &row).map(|()| row.to_vec()))
+                    .transpose()
+            });
+            checked.collect()
+        };
+        let rows = sources
+            .lookups
+            .records
+            .run(&cold, sources.read_threads, read)?;
+        self.records.extend(cold.into_iter().zip(rows));
+        for (key, row) in &self.records {
+            cache.put(key, row.as_deref());
+        }
+        Ok(())
     }
 
     fn add_times(
@@ -195,8 +241,8 @@ impl Gathered {
         let (found, missing): (Vec<u64>, Vec<u64>) = accounts.into_iter().partition(recent);
         self.account_times.extend(found);
         if !missing.is_empty() {
-            let found = sources.lookup.disk_account_times(
-                sources.database,
+            let found = sources.state.lookup.disk_account_times(
+                sources.state.disk()?,
                 &ReadOptions::default(),
                 &missing,
             )?;
@@ -215,10 +261,12 @@ impl Gathered {
         if !missing.is_empty() {
             let last = clock.sequence;
             let options = ReadOptions::default();
-            let found =
-                sources
-                    .lookup
-                    .disk_transfer_times(sources.database, options, &missing, last)?;
+            let found = sources.state.lookup.disk_transfer_times(
+                sources.state.disk()?,
+                options,
+                &missing,
+                last,
+            )?;
             self.transfer_times.extend(
                 missing
                     .into_iter()
@@ -237,56 +285,6 @@ pub(super) fn tidy<T: Ord>(list: &mut Vec<T>) {
     list.dedup();
 }
 
-fn number(tag: u8) -> impl Fn(&u32) -> Vec<u8> {
-    move |&number| current::number_key(tag, number).to_vec()
-}
-
-/// Reads the rows of a kind with few of them.
-fn gather<K: Clone + Eq + std::hash::Hash, V: Send>(
-    sources: &mut Sources<'_>,
-    what: &'static str,
-    keys: &[K],
-    encode: impl Fn(&K) -> Vec<u8>,
-    decode: impl Fn(&[u8]) -> Option<V> + Sync,
-    into: &mut HashMap<K, Option<V>>,
-) -> Result<(), Error> {
-    if keys.is_empty() {
-        return Ok(());
-    }
-    let (lookup, database) = (sources.lookup, sources.database);
-    let decode = |row: &[u8]| decode(row).ok_or_else(|| Error::damaged(what, "malformed row"));
-    into.reserve(keys.len());
-    let mut missing = vec![];
-    for key in keys {
-        let Entry::Vacant(place) = into.entry(key.clone()) else {
-            continue;
-        };
-        let bytes = encode(key);
-        let row = lookup.window_row(&bytes).map(decode).transpose()?;
-        if row.is_none() && lookup.may_be_on_disk(&bytes) {
-            missing.push((bytes, key.clone()));
-        }
-        place.insert(row);
-    }
-    if missing.is_empty() {
-        return Ok(());
-    }
-    missing.sort_unstable_by(|one, two| one.0.cmp(&two.0));
-    let (encoded, on_disk): (Vec<_>, Vec<_>) = missing.into_iter().unzip();
-    let read = |keys: &[Vec<u8>]| {
-        let rows = database.multi_get(family::CURRENT, keys, &ReadOptions::default())?;
-        let rows = rows.into_iter();
-        rows.map(|row| row.map(|row| decode(&row)).transpose())
-            .collect()
-    };
-    let rows = sources
-        .lookups
-        .records
-        .run(&encoded, sources.read_threads, read)?;
-    into.extend(on_disk.into_iter().zip(rows));
-    Ok(())
-}
-
 fn window_transfer_at(sources: &Sources<'_>, timestamp: u64) -> bool {
     let newest_first = sources.recents.iter().rev();
     let place = newest_first
@@ -296,6 +294,7 @@ fn window_transfer_at(sources: &Sources<'_>, timestamp: u64) -> bool {
         return false;
     };
     let window = sources
+        .state
         .lookup
         .windows
         .iter()

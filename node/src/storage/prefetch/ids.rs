@@ -7,7 +7,7 @@
 use farthing_ledger::TransferId;
 use rocksdb::ReadOptions;
 
-use super::Sources;
+use super::{Reach, Sources};
 use crate::storage::database::Database;
 use crate::storage::error::Error;
 use crate::storage::lookup::Found;
@@ -22,7 +22,7 @@ pub(super) fn used(
     sources: &mut Sources<'_>,
     ids: &[TransferId],
 ) -> Result<Vec<(u128, Found)>, Error> {
-    let lookup = sources.lookup;
+    let (state, lookup) = (&sources.state, &sources.state.lookup);
     let recent = lookup.window_ids(ids).into_iter();
     let mut used: Vec<_> = recent.map(|(id, lead)| (id, Found::Lead(lead))).collect();
     used.sort_unstable_by_key(|&(id, _)| id);
@@ -31,13 +31,22 @@ pub(super) fn used(
     open.dedup();
     lookup.id_ranges.keep_possible(&mut open);
     open.retain(|id| used.binary_search_by_key(id, |&(id, _)| id).is_err());
-    let mut doubtful = without_new_stretches(sources.database, &open)?;
-    if let Some(filter) = sources.database.id_filter.get() {
+    let mut doubtful = match state.reach {
+        Reach::Disk => without_new_stretches(&state.database, &open)?,
+        Reach::Memory => open.clone(),
+    };
+    if let Some(filter) = state.database.id_filter.get() {
         filter.keep_possible(&mut doubtful);
     }
     let may_have_row = |id| doubtful.binary_search(&id).is_ok();
-    let database = sources.database;
-    let (doubtful, listed): (Vec<u128>, Vec<u128>) = open.iter().partition(|&&id| may_have_row(id));
+    let (doubtful, mut listed): (Vec<u128>, Vec<u128>) =
+        open.iter().partition(|&&id| may_have_row(id));
+    let last_listed = state.database.last_listed_id();
+    listed.retain(|id| *id <= last_listed);
+    if doubtful.is_empty() && listed.is_empty() {
+        return Ok(used);
+    }
+    let database = state.disk()?;
     used.extend(lookup.disk_ids(database, &ReadOptions::default(), &listed, |_| false)?);
     // Each of these reads the filter of every sorted run, from the disk if the node is old.
     let read = |ids: &[u128]| lookup.disk_ids(database, &ReadOptions::default(), ids, |_| true);

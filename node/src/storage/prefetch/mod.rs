@@ -1,6 +1,6 @@
-//! Everything an entry will ask for, gathered before it is applied: up to four rounds of batched lookups, then no I/O.
+//! The view that an entry is applied to. What the entry names is read beforehand, in batches. Any other row is read when apply asks.
 //!
-//! `gather` looks up what the rounds name; `ids` searches for duplicates; `due` reads the expiry queue. Here is what the entry sees of it.
+//! `gather` looks up the entry's keys, `ids` searches for duplicates, and `due` reads the expiry queue.
 
 mod announced;
 mod due;
@@ -8,13 +8,14 @@ mod gather;
 mod ids;
 mod parallel;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::panic::resume_unwind;
 
 use farthing_ledger::archive::Seal;
 use farthing_ledger::billing::Row;
 use farthing_ledger::{
-    Account, AccountId, Clock, EntryReader, Keys, Ledger, NamespaceTotals, Pending, Record,
-    RecordKey, Seen, TransferId, View, WalletReads, round_one, round_two,
+    Account, AccountId, Clock, Keys, Ledger, NamespaceTotals, Pending, Record, RecordKey, Seen,
+    TransferId, View,
 };
 
 use super::accounts::AccountCache;
@@ -22,24 +23,54 @@ use super::database::Database;
 use super::error::Error;
 use super::lookup::Lookup;
 use super::recent::{Place, Recent};
+use super::row_cache::RowCache;
+use super::rows::{current, family};
 use super::shared::Shared;
 use gather::Gathered;
 
-/// The view of one entry: the state after the entry before it, as far as the entry can ask.
+/// Whether a read may wait for the disk.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Reach {
+    /// It may.
+    Disk,
+    /// It fails with [`Error::Uncached`] instead.
+    Memory,
+}
+
+/// The state after the last entry.
+pub(crate) struct State {
+    pub(crate) lookup: Lookup,
+    pub(crate) database: std::sync::Arc<Database>,
+    pub(crate) reach: Reach,
+}
+
+impl State {
+    fn disk(&self) -> Result<&Database, Error> {
+        match self.reach {
+            Reach::Disk => Ok(&self.database),
+            Reach::Memory => Err(Error::Uncached),
+        }
+    }
+}
+
+/// The view of one entry.
+///
+/// [`View`] has no errors, and a rule must never continue with a wrong answer. A read that fails therefore unwinds, with the [`Error`] as payload.
 pub struct Prefetched<'a> {
     clock: Clock,
+    state: State,
     accounts: &'a AccountCache,
+    rows: RefCell<&'a mut RowCache>,
     gathered: Gathered,
     /// The kind of a row that was read without being announced.
     unannounced: Cell<Option<&'static str>>,
 }
 
-/// Where the answers come from.
+/// What the lookups of an entry's keys need.
 pub(crate) struct Sources<'a> {
     pub(crate) shared: &'a Shared,
     pub(crate) seal: Seal,
-    pub(crate) lookup: &'a Lookup,
-    pub(crate) database: &'a Database,
+    pub(crate) state: State,
     pub(crate) recents: &'a [Recent],
     pub(crate) clock: Clock,
     /// A lower bound of the places in the expiry queue; set to the first one when the queue is read.
@@ -56,74 +87,43 @@ pub(crate) struct Lookups {
     records: parallel::Reads,
 }
 
-/// Runs every round.
 pub(crate) fn prefetch<'a>(
     mut sources: Sources<'_>,
     accounts: &'a mut AccountCache,
-    entry: &EntryReader<'_>,
+    rows: &'a mut RowCache,
+    keys: Keys,
 ) -> Result<Prefetched<'a>, Error> {
     accounts.begin_entry();
-    let clock = sources.clock;
-    let mut gathered = Gathered::default();
-    let keys = round_one(entry, &clock);
-    let ends_holds = !keys.pendings.is_empty() || keys.due.is_some();
-    let names_wallets = WalletReads::are_needed(&keys);
-    gathered.add(&mut sources, accounts, keys)?;
-    let has_second =
-        ends_holds || matches!(gathered.records.get(&Row::Overdrafts.key()), Some(Some(_)));
-    // A later round only looks at what the earlier ones brought; most entries have none.
-    let mut round = |accounts: &mut AccountCache, keys: &mut dyn FnMut(&Prefetched<'_>) -> Keys| {
-        let view = Prefetched {
-            clock,
-            accounts,
-            gathered: std::mem::take(&mut gathered),
-            unannounced: Cell::new(None),
-        };
-        let keys = keys(&view);
-        view.check()?;
-        gathered = view.gathered;
-        match keys.is_empty() {
-            true => Ok(()),
-            false => gathered.add(&mut sources, accounts, keys),
-        }
-    };
-    if has_second {
-        round(accounts, &mut |view| round_two(entry, view))?;
-    }
-    if names_wallets || accounts.entry_has_wallet() {
-        let mut reads = WalletReads::default();
-        round(accounts, &mut |view| {
-            reads = WalletReads::new(entry, view);
-            reads.wallets(view)
-        })?;
-        round(accounts, &mut |view| {
-            std::mem::take(&mut reads).spenders(view)
-        })?;
-    }
-    if let Some((key, _)) = gathered
-        .records
-        .iter()
-        .filter_map(|(key, record)| Some((key, record.as_ref()?)))
-        .find(|(key, record)| !Row::is_readable(key, &record.value))
-    {
-        return Err(Error::damaged(
-            "billing row",
-            format!("cannot decode {key:?}"),
-        ));
-    }
+    let gathered = Gathered::read(&mut sources, accounts, rows, keys)?;
     Ok(Prefetched {
-        clock,
+        clock: sources.clock,
+        state: sources.state,
         accounts,
+        rows: RefCell::new(rows),
         gathered,
         unannounced: Cell::new(None),
     })
 }
 
+/// Fails unless the bytes of a row in `current` decode, if it is a billing row.
+fn check_row(key: &[u8], value: &[u8]) -> Result<(), Error> {
+    match (
+        current::split_record_key(key),
+        value.get(Record::HEADER_BYTES..),
+    ) {
+        (Some(key), Some(value)) if !Row::is_readable(&key, value) => Err(Error::damaged(
+            "billing row",
+            format!("cannot decode {key:?}"),
+        )),
+        _ => Ok(()),
+    }
+}
+
 impl Prefetched<'_> {
-    /// An error if something was asked for that no round had announced: the answer may have been wrong.
+    /// An error if something was asked for that the entry's keys must announce, and did not. The answer may have been wrong.
     ///
     /// # Errors
-    /// [`Error::Broken`]: the rounds and `apply` disagree, and the node must stop before it pushes the changes.
+    /// [`Error::Broken`]: the keys and `apply` disagree, and the node must stop before it pushes the changes.
     pub fn check(&self) -> Result<(), Error> {
         match self.unannounced.get() {
             None => Ok(()),
@@ -140,9 +140,39 @@ impl Prefetched<'_> {
         }
     }
 
-    fn row<T: Clone>(&self, kind: &'static str, gathered: Option<&Option<T>>) -> Option<T> {
-        self.guard(kind, gathered.is_some());
-        gathered?.clone()
+    fn row<T>(&self, what: &'static str, key: &[u8], read: fn(&[u8]) -> Option<T>) -> Option<T> {
+        let decode = |row: Option<&[u8]>| {
+            // The rules assert that these two decode, which spares every payment decoding them twice.
+            if let Some(row) = row.filter(|_| !current::is_wallet_or_draw(key)) {
+                check_row(key, row)?;
+            }
+            let row = row.map(|row| read(row).ok_or_else(|| Error::damaged(what, "malformed row")));
+            row.transpose()
+        };
+        self.find(key, decode)
+            .unwrap_or_else(|error| resume_unwind(Box::new(error)))
+    }
+
+    fn find<T>(
+        &self,
+        key: &[u8],
+        decode: impl FnOnce(Option<&[u8]>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let (mut cache, lookup) = (self.rows.borrow_mut(), &self.state.lookup);
+        if let Some(row) = cache.get(key).or_else(|| self.gathered.row(key)) {
+            return decode(row);
+        }
+        let stored;
+        let row = match lookup.window_row(key) {
+            None if lookup.may_be_on_disk(key) => {
+                stored = self.state.disk()?.get(family::CURRENT, key)?;
+                stored.iter().try_for_each(|row| check_row(key, row))?;
+                stored.as_deref()
+            }
+            row => row,
+        };
+        cache.put(key, row);
+        decode(row)
     }
 }
 
@@ -153,12 +183,12 @@ impl View for Prefetched<'_> {
 
     #[inline]
     fn account(&self, id: AccountId) -> Option<Account> {
-        let account = self.accounts.get(id);
-        self.guard(
-            "account",
-            account.is_some() || self.gathered.absent_accounts.contains(&id),
-        );
-        account
+        match self.accounts.get(id) {
+            None if !self.gathered.absent_accounts.contains(&id) => {
+                self.row("account", &current::account_key(id), current::read_account)
+            }
+            account => account,
+        }
     }
 
     fn warm_accounts(&self, ids: &[AccountId]) {
@@ -180,23 +210,32 @@ impl View for Prefetched<'_> {
     }
 
     fn pending(&self, id: TransferId) -> Option<Pending> {
-        self.row("pending", self.gathered.pendings.get(&id))
+        let hold = self.gathered.pendings.get(&id);
+        self.guard("pending", hold.is_some());
+        *hold?
     }
 
     fn ledger(&self, ledger: u32) -> Option<Ledger> {
-        self.row("ledger", self.gathered.ledgers.get(&ledger))
+        let key = current::number_key(current::TAG_LEDGER, ledger);
+        self.row("ledger", &key, current::read_ledger)
     }
 
     fn record(&self, key: &RecordKey) -> Option<Record> {
-        self.row("record", self.gathered.records.get(key))
+        self.row(
+            "record",
+            &current::RecordRowKey::new(key),
+            Record::from_bytes,
+        )
     }
 
     fn namespace(&self, namespace: u32) -> Option<NamespaceTotals> {
-        self.row("namespace", self.gathered.namespaces.get(&namespace))
+        let key = current::number_key(current::TAG_NAMESPACE, namespace);
+        self.row("namespace", &key, current::read_namespace)
     }
 
     fn setting(&self, setting: u32) -> Option<u64> {
-        self.row("setting", self.gathered.settings.get(&setting))
+        let key = current::number_key(current::TAG_SETTING, setting);
+        self.row("setting", &key, current::read_setting)
     }
 
     fn due(&self, now: u64, limit: usize) -> Vec<Pending> {

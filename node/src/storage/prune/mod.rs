@@ -228,7 +228,6 @@ impl Pruner<'_> {
         let changes = changes(&reader, after, last)?;
         let seal = Seal::read(|setting| flushed_setting(&reader, setting))?;
         let edits = plan::plan(&reader, &changes, seal, &mut |_| self.pace.check())?;
-        reader.database().note_pruned();
         if !due_file.exists() {
             files::replace(due_file, &[])?;
         }

@@ -14,7 +14,7 @@ static WHOLE: LazyLock<Pruned> = LazyLock::new(Pruned::default);
 
 impl Reader {
     pub(in crate::storage) fn pruned(&self) -> &Pruned {
-        self.pruned.as_deref().unwrap_or(&WHOLE)
+        self.disk.pruned.as_deref().unwrap_or(&WHOLE)
     }
 
     /// The last change that this node has pruned; 0 if there is none.

@@ -4,7 +4,8 @@
 //! always the state after exactly the entry that the record names.
 
 use farthing_ledger::{
-    Account, AccountId, Ledger, NamespaceTotals, Pending, RecordKey, TransferId, packed,
+    Account, AccountId, Ledger, NamespaceTotals, Pending, RECORD_KEY_BYTES_MAX, RecordKey,
+    TransferId, packed,
 };
 
 /// The commit record; no further key.
@@ -85,7 +86,53 @@ pub(crate) fn number_key(tag: u8, number: u32) -> [u8; 5] {
 
 /// Key of a record.
 pub(crate) fn record_key(key: &RecordKey) -> Vec<u8> {
-    [&number_key(TAG_RECORD, key.namespace())[..], key.key()].concat()
+    RecordRowKey::new(key).to_vec()
+}
+
+/// The same without an allocation.
+pub(crate) struct RecordRowKey {
+    bytes: [u8; 5 + RECORD_KEY_BYTES_MAX],
+    length: u8,
+}
+
+impl RecordRowKey {
+    #[inline]
+    pub(crate) fn new(key: &RecordKey) -> Self {
+        let (mut bytes, name) = ([0; 5 + RECORD_KEY_BYTES_MAX], key.key());
+        super::put(&mut bytes, 0, number_key(TAG_RECORD, key.namespace()));
+        bytes[5..5 + name.len()].copy_from_slice(name);
+        Self {
+            bytes,
+            length: 5 + name.len() as u8,
+        }
+    }
+}
+
+impl std::ops::Deref for RecordRowKey {
+    type Target = [u8];
+
+    #[inline]
+    fn deref(&self) -> &[u8] {
+        &self.bytes[..self.length.into()]
+    }
+}
+
+impl AsRef<[u8]> for RecordRowKey {
+    fn as_ref(&self) -> &[u8] {
+        self
+    }
+}
+
+/// Whether most requests read this row: a ledger, a setting, a role or API key (namespace 5), or a billing row without an id.
+pub(crate) fn is_shared(key: &[u8]) -> bool {
+    matches!(
+        key,
+        [TAG_LEDGER | TAG_SETTING, ..] | [TAG_RECORD, 0, 0, 0, 5, ..] | [TAG_RECORD, 0, 0, 0, 0, _]
+    )
+}
+
+pub(crate) fn is_wallet_or_draw(key: &[u8]) -> bool {
+    matches!(key, [TAG_RECORD, 0, 0, 0, 0, b'w' | b'u', ..])
 }
 
 /// The transfer whose draw or hold control has this key. Neither is written before that transfer.

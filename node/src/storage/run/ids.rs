@@ -99,13 +99,15 @@ pub(super) fn write(
 /// Tells the filter of ids that are about to get rows. Once there is one, it has to hear of all.
 fn filter(run: &mut Run<'_>, alone: &[Used]) -> Result<(), Error> {
     let (known, transfers_max) = (&run.database.id_filter, run.shared.config.run_transfers_max);
-    if known.get().is_none() && alone.len() <= transfers_max / FILTERED_PART {
+    let is_keyed = run.view.chunks().any(|chunk| chunk.has_details);
+    if known.get().is_none() && !is_keyed && alone.len() <= transfers_max / FILTERED_PART {
         return Ok(());
     }
     let filter = known.get_or_init(|| {
         IdFilter::new(
             run.shared.hash,
             transfers_max,
+            alone.len(),
             run.shared.config.id_filter_bytes,
         )
     });

@@ -110,6 +110,7 @@ fn verify_notices_a_gap_in_the_catalog_and_a_start_builds_a_missing_one() {
         );
         db.delete_range_cf(current, [tag], [tag + 1]).unwrap();
         db.flush_cf(current).unwrap();
+        reader.database().forget_view();
         assert_eq!(handle.verify().unwrap().findings.len(), findings);
     }
     drop((writer, handle));

@@ -17,6 +17,7 @@ mod readers;
 mod resume;
 mod tree;
 mod verification;
+mod warm;
 mod workload;
 
 use std::path::Path;

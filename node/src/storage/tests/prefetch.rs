@@ -1,7 +1,6 @@
 //! The prefetch brings every row that apply reads, and its guard notices any other read.
 
-use farthing_ledger::billing::Row;
-use farthing_ledger::{AccountId, EntryBuilder, EntryReader, TransferId, View as _};
+use farthing_ledger::{EntryBuilder, EntryReader, TransferId, View as _};
 use farthing_testkit::{commands, sized};
 
 use super::{Entry, config, open, replay};
@@ -10,18 +9,9 @@ use crate::storage::verify::verify;
 
 #[test]
 fn an_unannounced_read_of_any_kind_is_an_error() {
-    let reads: [fn(&Prefetched<'_>) -> bool; 11] = [
-        |view| view.account(AccountId(1)).is_some(),
+    let reads: [fn(&Prefetched<'_>) -> bool; 5] = [
         |view| view.transfer(TransferId(1)).is_some(),
         |view| view.pending(TransferId(1)).is_some(),
-        |view| view.ledger(1).is_some(),
-        |view| view.record(&Row::Wallet(AccountId(1)).key()).is_some(),
-        |view| {
-            view.record(&Row::Spender(AccountId(1), "a").key())
-                .is_some()
-        },
-        |view| view.namespace(1).is_some(),
-        |view| view.setting(1).is_some(),
         |view| !view.due(1, 1).is_empty(),
         |view| view.account_at(1),
         |view| view.transfer_at(1),

@@ -77,6 +77,7 @@ mod rules;
 mod scenario;
 mod streams;
 mod tenant;
+mod transaction_stream;
 mod transactions;
 #[cfg(feature = "failpoints")]
 mod upgrade;

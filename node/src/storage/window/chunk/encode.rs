@@ -85,13 +85,14 @@ fn encoded_estimate(changes: &Changes) -> usize {
     let records = changes
         .records
         .iter()
-        .map(|change| 64 + change.key.key().len() + change.after.value.len());
-    transfers + rows + changes.events.len() * 224 + records.sum::<usize>()
+        .map(|change| 80 + change.key.key().len() + change.after.value.len());
+    transfers + rows + changes.events.len() * 256 + records.sum::<usize>()
 }
 
 /// Appends every mutable row the entry changed and returns their starts.
 fn write_rows(changes: &Changes, out: &mut Vec<u8>, digest: &mut Digest) -> Vec<u32> {
-    let mut starts = Vec::with_capacity(changes.accounts.len() + changes.pendings.len());
+    let mut starts =
+        Vec::with_capacity(changes.accounts.len() + changes.pendings.len() + changes.records.len());
     let mut row = |out: &mut Vec<u8>, key: &[u8], value: &mut dyn FnMut(&mut Vec<u8>)| {
         let start = out.len();
         starts.push(start as u32);
@@ -131,13 +132,17 @@ fn write_rows(changes: &Changes, out: &mut Vec<u8>, digest: &mut Digest) -> Vec<
         let key = current::number_key(current::TAG_LEDGER, change.after.ledger);
         row(out, &key, &mut |out| change.after.write_to(out));
     }
+    let mut scratch = Vec::new();
     for change in &changes.records {
         let before = change
             .before
             .as_ref()
-            .map(|before| digest::record(&change.key, before));
-        digest.replace(before, digest::record(&change.key, &change.after));
-        row(out, &current::record_key(&change.key), &mut |out| {
+            .map(|before| digest::record_in(&mut scratch, &change.key, before));
+        digest.replace(
+            before,
+            digest::record_in(&mut scratch, &change.key, &change.after),
+        );
+        row(out, &current::RecordRowKey::new(&change.key), &mut |out| {
             change.after.write_to(out)
         });
     }
