@@ -208,13 +208,13 @@ impl Error {
     /// True when the call met archived history. Sending it again fails the same way.
     ///
     /// With [`Reason::Archived`], a read needs the archive, or a write's id or key was already applied: do not pay again under a new
-    /// one. With [`Reason::OriginalArchived`], the transfer to capture, void or refund is archived. In both cases the other items
-    /// of a write were processed.
+    /// one. With [`Reason::OriginalArchived`], the transfer to capture, void or refund is archived. With [`Reason::KeyExpired`], a dated
+    /// key is too old, and only the archive tells whether it was applied. In each case the other items of a write were processed.
     #[must_use]
     pub fn is_archived(&self) -> bool {
         matches!(
             self.reason(),
-            Some(Reason::Archived | Reason::OriginalArchived)
+            Some(Reason::Archived | Reason::OriginalArchived | Reason::KeyExpired)
         )
     }
 

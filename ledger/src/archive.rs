@@ -1,12 +1,15 @@
 //! Which old transfers the state machine may still read.
 //!
 //! A [`Seal`] is replicated, so every node refuses the same operations whether or not it has deleted the rows yet. A node deletes
-//! only transfers that the seal [covers](Seal::covers). Their ids stay used.
+//! only transfers that the seal [covers](Seal::covers). Their ids stay used, unless the seal [expires](Seal::expires) them.
 
+use std::ops::Range;
+
+use crate::billing::dated;
 use crate::billing::wallet::{Draw, DrawKind};
 use crate::custody::{OWED_CODE, TRANSIT_CODE};
 use crate::invariants::Rows;
-use crate::{Pending, PendingStatus, TransferFlags, TransferId, TransferRow};
+use crate::{NS_PER_S, Pending, PendingStatus, TransferFlags, TransferId, TransferRow};
 
 /// The feature level that these settings need.
 pub const FEATURE_LEVEL: u16 = 4;
@@ -53,6 +56,8 @@ pub struct Seal {
     pub sequence: u64,
     /// ns. It is later than every transfer up to that change.
     pub time: u64,
+    /// See [`dated::SETTING_FROM`]; `None` below feature level 5.
+    pub dated_from: Option<u64>,
 }
 
 impl Seal {
@@ -64,7 +69,20 @@ impl Seal {
         Ok(Self {
             sequence: setting(SETTING_SEALED)?.unwrap_or(0),
             time: setting(SETTING_SEALED_TIME)?.unwrap_or(0),
+            dated_from: setting(dated::SETTING_FROM)?,
         })
+    }
+
+    /// The dates of the keys that are too old to be applied.
+    pub fn expired_seconds(&self) -> Range<u64> {
+        self.dated_from
+            .map_or(0..0, |from| from..self.time / NS_PER_S)
+    }
+
+    /// Whether this is a dated id from before the seal. It counts as archived unless it is that of an uncovered transfer, so nodes
+    /// need not store it.
+    pub fn expires(&self, id: TransferId) -> bool {
+        dated::id_second(id.0).is_some_and(|second| self.expired_seconds().contains(&second))
     }
 
     /// Whether a hold is open, or can have expired after the seal.

@@ -262,8 +262,8 @@ pub(super) fn write_failure(error: Error) -> Failure {
         .advise(
             "treat it as done, and do not repeat it under a new key or id; `farthing archive serve` shows what it booked",
         ),
-        Some(Reason::OriginalArchived) => {
-            failure(error).advise("see `farthing explain ORIGINAL_ARCHIVED`")
+        Some(reason @ (Reason::OriginalArchived | Reason::KeyExpired)) => {
+            failure(error).advise(format!("see `farthing explain {}`", reason.as_str()))
         }
         _ => failure(error),
     }

@@ -21,6 +21,7 @@
 mod account;
 mod books;
 mod cause;
+mod dated;
 mod decoded;
 mod follower;
 mod import;
@@ -50,6 +51,7 @@ use crate::{Client, Consistency, Error};
 pub use account::{AccountUpdate, NewAccount};
 pub use books::quantity_sums;
 pub use cause::DeclineCause;
+pub use dated::{dated_key, dated_key_at};
 pub use decoded::{
     DECODED_EVENT_SCHEMA, DecodedEvent, DecodedEventPage, DecodedFollower, DecodedKind,
     PollDecodedEventsRequest,

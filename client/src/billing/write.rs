@@ -260,7 +260,7 @@ pub(super) fn only<T>(mut results: Vec<Result<T, Error>>) -> Result<T, Error> {
 fn refusal_error(mut refused: Refused, list: &str, after_unknown: bool) -> Error {
     let is_archived = matches!(
         refused.reason,
-        Some(Reason::Archived | Reason::OriginalArchived)
+        Some(Reason::Archived | Reason::OriginalArchived | Reason::KeyExpired)
     );
     // A node makes any other refusal without looking up the key, so an earlier attempt may still have been applied.
     if !is_archived && (after_unknown || !refused.nothing_happened()) {

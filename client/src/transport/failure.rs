@@ -120,6 +120,7 @@ impl Failure {
                         | Reason::Unauthenticated
                         | Reason::Archived
                         | Reason::OriginalArchived
+                        | Reason::KeyExpired
                 )
             ),
             _ => true,
@@ -139,7 +140,7 @@ impl Failure {
 
     /// True when an item met archived history. The other items of a write were processed.
     pub(crate) fn is_archived(&self) -> bool {
-        matches!(self, Failure::Refused { refused, .. } if matches!(refused.reason, Some(Reason::Archived | Reason::OriginalArchived)))
+        matches!(self, Failure::Refused { refused, .. } if matches!(refused.reason, Some(Reason::Archived | Reason::OriginalArchived | Reason::KeyExpired)))
     }
 
     /// True when a disk is nearly full: what ends a pending transfer is carried out all the same, if nothing new comes with it.

@@ -4,6 +4,7 @@
 //! a node sets. The rules are in `state/payment` and `state/billing`, and the byte layouts in `docs/internals/disk.md`.
 
 mod command;
+pub mod dated;
 mod encoding;
 mod freeze;
 mod holds;

@@ -3,6 +3,7 @@
 use crate::archive::{
     self, SETTING_ARCHIVED, SETTING_RETENTION, SETTING_SEALED, SETTING_SEALED_TIME,
 };
+use crate::billing::{PAYMENTS_FEATURE_LEVEL, Row, dated};
 use crate::event::EventBody;
 use crate::result::ItemResult;
 use crate::setting::{FEATURE_LEVEL_FIRST, SETTING_FEATURE_LEVEL, Setting};
@@ -18,6 +19,14 @@ pub(super) fn change_setting<V: View>(
 ) -> Result<ItemResult, Broken> {
     let status = check(item, overlay, now);
     if status == Status::Applied {
+        if item.setting == SETTING_FEATURE_LEVEL
+            && item.value >= PAYMENTS_FEATURE_LEVEL.into()
+            && overlay.setting(dated::SETTING_FROM).is_none()
+        {
+            let has_taken_keys = overlay.record(&Row::Setup.key()).is_some();
+            let first = dated::first_second(now, has_taken_keys);
+            overlay.set_setting(dated::SETTING_FROM, first);
+        }
         overlay.set_setting(item.setting, item.value);
         overlay.add_event(now, EventBody::SettingChanged(*item))?;
     }

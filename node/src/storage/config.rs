@@ -48,6 +48,9 @@ pub struct Config {
     pub row_cache_bytes: usize,
     /// Threads that read the uncached rows of one entry, unless they wait for the disk.
     pub read_threads: usize,
+    /// Lets a test keep the layout of an older feature level.
+    #[cfg(test)]
+    pub(crate) layout_level_max: u64,
 }
 
 impl Config {
@@ -74,6 +77,8 @@ impl Config {
             name_cache_bytes: 12 << 20,
             row_cache_bytes: 12 << 20,
             read_threads: 2,
+            #[cfg(test)]
+            layout_level_max: u64::MAX,
         }
     }
 }

@@ -9,18 +9,17 @@ use std::sync::Arc;
 use farthing_ledger::{Account, Pending, TransferId, TransferRow};
 use rocksdb::{DBPinnableSlice, DBRawIterator, ReadOptions};
 
+use super::blocks::{BlockCache, Blocks, Stored};
 use super::database::Database;
 use super::error::Error;
 use super::id_lists::IdLists;
 use super::id_ranges::IdRanges;
 use super::rows::ids;
-use super::rows::transfers::Block;
-use super::rows::{current, family, log_index, u64_key};
+use super::rows::{current, family, log_index};
 use super::window::chunk::IdEntry;
 use super::window::{KeyHash, WindowView};
 
 /// The windows of a cut, oldest first, and what else is known without a disk.
-#[derive(Clone)]
 pub(crate) struct Lookup {
     pub(crate) windows: Vec<WindowView>,
     pub(crate) hash: KeyHash,
@@ -31,6 +30,7 @@ pub(crate) struct Lookup {
     pub(crate) id_ranges: Arc<IdRanges>,
     /// The blocks up to this sequence may be gone, and are not read.
     pub(crate) floor: u64,
+    pub(crate) blocks: BlockCache,
 }
 
 /// A row of the family `current`, from a window or from disk.
@@ -74,7 +74,7 @@ impl Lead {
 #[allow(clippy::large_enum_variant)] // as `Lead`
 pub(crate) enum Found {
     Lead(Lead),
-    /// The sequence of a transfer whose row is not at hand.
+    /// The sequence of a transfer whose row is not at hand; 0 for an expired dated id that the node has forgotten.
     Old(u64),
 }
 
@@ -145,7 +145,7 @@ impl Lookup {
         decode(&rows, "account", current::read_account)
     }
 
-    /// Pending transfers by id, ascending.
+    /// Open holds by id, ascending. It finds only some of the ended ones.
     pub(crate) fn pendings(
         &self,
         database: &Database,
@@ -178,11 +178,11 @@ impl Lookup {
     }
 
     /// Those of ascending ids that the disk knows, ascending, and what they lead to. `may_have_row` is false of ids that are known to
-    /// have no row of their own.
+    /// have no row of their own. A dated id is found through its first leg, which must be among them and gives all legs.
     pub(crate) fn disk_ids(
         &self,
         database: &Database,
-        options: &ReadOptions,
+        options: &dyn Fn() -> ReadOptions,
         ids: &[u128],
         mut may_have_row: impl FnMut(u128) -> bool,
     ) -> Result<Vec<(u128, Found)>, Error> {
@@ -195,14 +195,14 @@ impl Lookup {
         for &id in ids {
             match lists.reaching(id)?.and_then(|list| list.find(id)) {
                 Some(place) if place.sequence <= self.sequence => {
-                    places.push((place.sequence, place, id));
+                    places.push((place.sequence, id));
                 }
                 None if may_have_row(id) => unlisted.push(id),
                 _ => {}
             }
         }
         let keys: Vec<[u8; 16]> = unlisted.iter().map(|id| id.to_be_bytes()).collect();
-        let found = database.multi_get(family::IDS, &keys, options)?;
+        let found = database.multi_get(family::IDS, &keys, &options())?;
         for (id, row) in unlisted.into_iter().zip(found) {
             let Some(row) = row else { continue };
             let (index, place) =
@@ -213,29 +213,15 @@ impl Lookup {
             if place.refused() {
                 leads.push((id, Found::Lead(Lead::Refused)));
             } else {
-                places.push((place.sequence, place, id));
+                places.extend(place.legs(id).map(|(id, place)| (place.sequence, id)));
             }
         }
         let old = places.extract_if(.., |(sequence, ..)| *sequence <= self.floor);
-        leads.extend(old.map(|(sequence, _, id)| (id, Found::Old(sequence))));
-        places.sort_unstable_by_key(|&(sequence, ..)| sequence);
-        let mut blocks: Vec<[u8; 8]> = places
-            .iter()
-            .map(|(_, place, _)| place.block_key())
-            .collect();
-        blocks.dedup();
-        let values = database.multi_get(family::TRANSFERS, &blocks, options)?;
-        for (sequence, place, id) in places {
-            let block = blocks
-                .binary_search(&place.block_key())
-                .ok()
-                .and_then(|block| values[block].as_ref());
-            let row = block.and_then(|block| Block::read(block)?.row(usize::from(place.offset)));
-            let row = row.ok_or_else(|| {
-                Error::damaged("transfers", format!("no row of sequence {sequence}"))
-            })?;
-            let row = TransferRow::from_bytes(sequence, &row);
-            leads.push((id, Found::Lead(Lead::Transfer(row))));
+        leads.extend(old.map(|(sequence, id)| (id, Found::Old(sequence))));
+        places.sort_unstable();
+        let mut blocks = Blocks::new(database, &self.blocks, options());
+        for (sequence, id) in places {
+            leads.push((id, Found::Lead(Lead::Transfer(blocks.transfer(sequence)?))));
         }
         leads.sort_unstable_by_key(|&(id, _)| id);
         Ok(leads)
@@ -245,7 +231,7 @@ impl Lookup {
     pub(crate) fn ids(
         &self,
         database: &Database,
-        options: &ReadOptions,
+        options: &dyn Fn() -> ReadOptions,
         ids: &[u128],
     ) -> Result<Vec<Option<Found>>, Error> {
         let mut leads: Vec<Option<Found>> = ids
@@ -261,6 +247,7 @@ impl Lookup {
         missing.sort_unstable();
         missing.dedup();
         self.id_ranges.keep_possible(&mut missing);
+        ids::add_first_legs(&mut missing);
         let found = self.disk_ids(database, options, &missing, |_| true)?;
         for (lead, id) in leads.iter_mut().zip(ids).filter(|(lead, _)| lead.is_none()) {
             let at = found.binary_search_by_key(id, |&(id, _)| id);
@@ -316,43 +303,33 @@ impl Lookup {
         timestamp: u64,
         last_sequence: u64,
     ) -> Result<bool, Error> {
-        let malformed = || Error::damaged("transfers", "malformed block");
         // A block that holds the timestamp begins at a sequence from `low` on and before `high`.
         let (mut low, mut high) = (1_u64, last_sequence.saturating_add(1));
         while low < high {
             let middle = low + (high - low) / 2;
             blocks.seek_for_prev(middle.to_be_bytes());
-            blocks
-                .status()
-                .map_err(Error::database("search transfers"))?;
-            if !blocks.valid() {
+            let Some(block) = Stored::at(blocks)? else {
                 low = middle + 1;
                 continue;
-            }
-            let first = blocks.key().and_then(u64_key).ok_or_else(malformed)?;
-            let block = blocks.value().and_then(Block::read).ok_or_else(malformed)?;
-            let times: Vec<u64> = block
-                .rows(first)
-                .ok_or_else(malformed)?
-                .iter()
-                .map(|row| row.transfer.timestamp)
-                .collect();
-            if block.log_index > self.index
+            };
+            let rows = block.rows()?.into_iter();
+            let times: Vec<u64> = rows.map(|row| row.transfer.timestamp).collect();
+            if block.log_index() > self.index
                 || times.first().is_none_or(|&oldest| timestamp < oldest)
             {
-                high = first;
+                high = block.first_sequence();
             } else if times.last().is_some_and(|&newest| timestamp <= newest) {
                 return Ok(times.binary_search(&timestamp).is_ok());
             } else {
-                low = middle.max(first + block.count as u64 - 1) + 1;
+                low = middle.max(block.last_sequence()) + 1;
             }
         }
         Ok(false)
     }
 }
 
-fn decode<T>(
-    rows: &[Option<RowBytes<'_>>],
+pub(super) fn decode<T>(
+    rows: &[Option<impl std::ops::Deref<Target = [u8]>>],
     what: &'static str,
     read: impl Fn(&[u8]) -> Option<T>,
 ) -> Result<Vec<Option<T>>, Error> {

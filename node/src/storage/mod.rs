@@ -14,6 +14,7 @@
 //! the way back, `window` for the memory between, `snapshot` for checkpoints and installation.
 
 mod accounts;
+mod blocks;
 mod config;
 mod damage;
 mod database;

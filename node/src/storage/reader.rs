@@ -17,10 +17,12 @@ use super::database::Database;
 use super::disk_view::DiskView;
 use super::error::Error;
 use super::lookup::{Found, Lead, Lookup};
+use super::rows::compact::FinalName;
 use super::rows::{current, family};
 use super::shared::{Published, Shared};
 use super::window::KeyHash;
 
+mod finals;
 mod pruned;
 mod scan;
 
@@ -137,7 +139,7 @@ impl Reader {
     /// # Errors
     /// As [`Reader::account`].
     pub fn transfer(&self, id: TransferId) -> Result<Option<Lead>, Error> {
-        if let Some(lead) = self.lookup.window_id(id.0) {
+        if let Some(lead) = (self.lookup.window_id(id.0)).or_else(|| self.cached_transfer(id)) {
             self.examine(1);
             return Ok(Some(lead));
         }
@@ -163,7 +165,14 @@ impl Reader {
     pub(crate) fn find_ids(&self, ids: &[TransferId]) -> Result<Vec<Option<Found>>, Error> {
         let ids: Vec<u128> = ids.iter().map(|id| id.0).collect();
         self.examine(ids.len());
-        let mut all = self.lookup.ids(self.database(), &self.options(), &ids)?;
+        let mut all = self.lookup.ids(self.database(), &|| self.options(), &ids)?;
+        for (found, id) in all.iter_mut().zip(ids) {
+            if matches!(found, None | Some(Found::Lead(Lead::Refused)))
+                && self.pruned().expired.contains(id)
+            {
+                *found = Some(Found::Old(0));
+            }
+        }
         for found in all.iter_mut().flatten() {
             if let Found::Old(sequence) = *found
                 && let Some(Change::Transfer(row)) = self.kept(sequence)?.map(|kept| kept.change)
@@ -189,8 +198,9 @@ impl Reader {
     pub fn pendings(&self, ids: &[TransferId]) -> Result<Vec<Option<Pending>>, Error> {
         let ids: Vec<u128> = ids.iter().map(|id| id.0).collect();
         self.sorted(&ids, |sorted| {
-            self.lookup
-                .pendings(self.database(), &self.options(), sorted)
+            let key = |id: &u128| current::pending_key(TransferId(*id));
+            let rows = self.rows(&Vec::from_iter(sorted.iter().map(key)))?;
+            super::lookup::decode(&rows, "pending", current::read_pending)
         })
     }
 
@@ -230,6 +240,9 @@ impl Reader {
         let recent = self.lookup.window_row(key);
         if recent.is_some() || !self.lookup.may_be_on_disk(key) {
             return decode(recent);
+        }
+        if FinalName::of(key).is_some() {
+            return decode(self.rows(&[key])?[0].as_deref());
         }
         let database = self.database();
         let stored = || {
@@ -313,6 +326,17 @@ impl Reader {
         Ok(database
             .db()?
             .raw_iterator_cf_opt(database.family(name)?, options))
+    }
+
+    /// An iterator over `transfers`, at the block that has this sequence or else near it. It keeps nothing in the block cache.
+    pub(super) fn blocks_from(&self, sequence: u64) -> Result<DBRawIterator<'_>, Error> {
+        let mut blocks = self.iterator(family::TRANSFERS, false)?;
+        blocks.seek_for_prev(sequence.to_be_bytes());
+        if !blocks.valid() {
+            blocks.status().map_err(Error::database("scan transfers"))?;
+            blocks.seek_to_first();
+        }
+        Ok(blocks)
     }
 
     /// Rows of a family within this cut's snapshot; `keys` in ascending order.

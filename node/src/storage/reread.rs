@@ -68,6 +68,7 @@ pub(crate) fn row(row: Row, bytes: &[u8]) -> Option<Vec<u8>> {
         Row::Place => {
             let (index, place) = ids::read_value(bytes)?;
             match ids::short_value(place).filter(|short| short.len() == bytes.len()) {
+                _ if place.dated_legs != 0 => out.extend(ids::dated_value(place)),
                 Some(short) => out.extend(short),
                 None => out.extend(ids::value(index, place)),
             }
@@ -84,7 +85,10 @@ pub(crate) fn row(row: Row, bytes: &[u8]) -> Option<Vec<u8>> {
         }
         Row::History => {
             let items = postings::read_value(SEQUENCE, bytes)?;
-            postings::write_value(log_index(bytes)?, items, &mut out);
+            match postings::is_compact(bytes) {
+                true => postings::write_compact(items, &mut out),
+                false => postings::write_value(log_index(bytes)?, items, &mut out),
+            }
         }
         Row::UserData128Key => user_data_key(Field::Bits128, bytes, &mut out)?,
         Row::UserData64Key => user_data_key(Field::Bits64, bytes, &mut out)?,

@@ -60,6 +60,7 @@ impl Published {
             sequence: self.applied.clock.sequence,
             id_ranges: Arc::clone(&self.id_ranges),
             floor: 0,
+            blocks: Default::default(),
         }
     }
 }

@@ -20,7 +20,6 @@ use super::mutex::lock;
 use super::prefetch::{self, Prefetched, Reach, Sources, State};
 use super::recent::{Place, Recent, queue_place};
 use super::row_cache::RowCache;
-use super::rows::DENSE_LEVEL;
 use super::run::{Job, Sealed};
 use super::shared::Shared;
 use super::snapshot::{self, Manifest, SealTicket};
@@ -50,8 +49,8 @@ pub struct Writer {
     lookups: prefetch::Lookups,
     transfers_max: usize,
     bytes_max: usize,
-    /// Whether the applied entries have raised the feature level to [`DENSE_LEVEL`].
-    is_dense: bool,
+    /// The feature level after the applied entries, which decides the form of their rows.
+    level: u64,
     seal: Seal,
     _threads: Arc<Threads>,
 }
@@ -71,7 +70,7 @@ impl Writer {
             lookups: prefetch::Lookups::default(),
             transfers_max: 0,
             bytes_max: 0,
-            is_dense: is_dense(&shared)?,
+            level: level(&shared)?,
             seal: super::Reader::new(&shared)?.seal()?,
             _threads: threads,
             active,
@@ -131,7 +130,13 @@ impl Writer {
             lookups: &mut self.lookups,
         };
         let keys = entry.keys(&self.applied.clock);
-        prefetch::prefetch(sources, &mut self.accounts, &mut self.rows, keys)
+        prefetch::prefetch(
+            &self.shared,
+            sources,
+            &mut self.accounts,
+            &mut self.rows,
+            keys,
+        )
     }
 
     /// Takes what an entry changed. Readers see it when this returns; it is durable with the commit of its run.
@@ -152,11 +157,10 @@ impl Writer {
         let row =
             |place: &Option<u32>| place.map_or_else(KnownRow::default, |at| self.accounts.row(at));
         let mut rows: Vec<KnownRow> = places.iter().map(row).collect();
-        let chunk = Chunk::encode(log_id.index, changes, self.is_dense, &mut digest)?;
-        self.is_dense |= changes
-            .settings
-            .iter()
-            .any(|change| change.setting == SETTING_FEATURE_LEVEL && change.after >= DENSE_LEVEL);
+        let level = self.level;
+        #[cfg(test)]
+        let level = level.min(self.shared.config.layout_level_max);
+        let chunk = Chunk::encode(log_id.index, changes, level, &mut digest)?;
         for place in changes
             .pendings
             .iter()
@@ -180,6 +184,7 @@ impl Writer {
         let mut may_prune = false;
         for change in &changes.settings {
             match change.setting {
+                SETTING_FEATURE_LEVEL => self.level = change.after,
                 SETTING_SEALED => self.seal.sequence = change.after,
                 SETTING_SEALED_TIME => self.seal.time = change.after,
                 setting => may_prune |= setting == SETTING_ARCHIVED,
@@ -373,7 +378,7 @@ impl Writer {
     pub fn install(&mut self, incoming: PathBuf, manifest: &Manifest) -> Result<(), Error> {
         let applied = snapshot::install(&self.shared, &incoming, manifest)?;
         self.applied = applied;
-        self.is_dense = is_dense(&self.shared)?;
+        self.level = level(&self.shared)?;
         self.seal = super::Reader::new(&self.shared)?.seal()?;
         self.began = self.applied.clone();
         self.began_at = Instant::now();
@@ -392,8 +397,9 @@ impl Writer {
     }
 }
 
-fn is_dense(shared: &Shared) -> Result<bool, Error> {
-    Ok(super::Reader::new(shared)?.setting(SETTING_FEATURE_LEVEL)? >= Some(DENSE_LEVEL))
+fn level(shared: &Shared) -> Result<u64, Error> {
+    let level = super::Reader::new(shared)?.setting(SETTING_FEATURE_LEVEL)?;
+    Ok(level.unwrap_or(0))
 }
 
 /// A named point where a test makes this node's state another than its peers'.

@@ -92,6 +92,8 @@ reasons! {
     Archived = "ARCHIVED", OutOfRange, false;
     /// A capture, void or refund names an archived transfer. It moved nothing, but other items of the call may have.
     OriginalArchived = "ORIGINAL_ARCHIVED", OutOfRange, false;
+    /// A dated key is older than the retention. This attempt moved nothing, but an earlier one may have: the archive tells.
+    KeyExpired = "KEY_EXPIRED", OutOfRange, false;
 }
 
 impl Reason {

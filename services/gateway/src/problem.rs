@@ -41,7 +41,7 @@ pub(crate) const STATUSES: [(&str, &str); 12] = [
     ),
     (
         "410",
-        "`archived`: a read needs archived history, or a write repeats a key that was applied there, so never send it under a new Idempotency-Key. `original_archived`: the transfer to capture, settle, void or refund is archived, and nothing was booked.",
+        "`archived`: a read needs archived history, or a write repeats a key that was applied there, so never send it under a new Idempotency-Key. `original_archived`: the transfer to capture, settle, void or refund is archived, and nothing was booked. `key_expired`: a dated Idempotency-Key is older than the retention; nothing was booked now, and only the archive tells whether an earlier attempt was.",
     ),
     ("413", "The body exceeds 128 KiB, or 2 MiB in bulk."),
     ("415", "The body is not application/json."),
@@ -232,7 +232,9 @@ impl From<Error> for Problem {
             Some(Reason::Overloaded) => StatusCode::TOO_MANY_REQUESTS,
             Some(Reason::Unsupported) => StatusCode::NOT_IMPLEMENTED,
             // A 5xx would invite endless retries, and a 409 a new key.
-            Some(Reason::Archived | Reason::OriginalArchived) => StatusCode::GONE,
+            Some(Reason::Archived | Reason::OriginalArchived | Reason::KeyExpired) => {
+                StatusCode::GONE
+            }
             // A 5xx keeps the client's key in use, and the same request is right once the history is back.
             Some(Reason::HistoryMismatch) => StatusCode::SERVICE_UNAVAILABLE,
             _ => return cluster_failure(&error),

@@ -124,7 +124,7 @@ pub fn failure(error: Error) -> Failure {
             .advise("run `farthing verify`; a retry uses another node"),
         _ if error.reason() == Some(Reason::HistoryMismatch) => Failure::new(Code::CheckFailed, text)
             .advise("stop the nodes, then mount their real disks or restore a backup. After a deliberate rollback, stop the services and delete `history-position` in --dir or --state-dir. See \"Another history\" in docs/operating/backup.md"),
-        _ if matches!(error.reason(), Some(Reason::Archived | Reason::OriginalArchived)) => Failure::new(Code::RequestRefused, text)
+        _ if error.is_archived() => Failure::new(Code::RequestRefused, text)
             .advise("see \"Read old history\" in docs/operating/archives.md"),
         _ => Failure::new(Code::RequestRefused, text),
     }

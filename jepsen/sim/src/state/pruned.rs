@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use farthing_ledger::archive::{
     SETTING_ARCHIVED, SETTING_RETENTION, SETTING_SEALED, SETTING_SEALED_TIME,
 };
-use farthing_ledger::billing::Row;
+use farthing_ledger::billing::{Row, dated};
 use farthing_ledger::{
     Account, AccountChange, AccountId, Changes, Clock, Ledger, LedgerChange, MemoryState,
     NamespaceChange, NamespaceTotals, Pending, PendingChange, Record, RecordChange, RecordKey,
@@ -14,7 +14,8 @@ use farthing_ledger::{
 
 use crate::trace;
 
-const SETTINGS: [u32; 5] = [
+const SETTINGS: [u32; 6] = [
+    dated::SETTING_FROM,
     SETTING_FEATURE_LEVEL,
     SETTING_RETENTION,
     SETTING_SEALED_TIME,

@@ -9,8 +9,12 @@ mod stream;
 
 use super::overlay::{WARM_TRANSFERS, next};
 use super::{Broken, Overlay, View, legacy, payment, wallet};
-use crate::billing::{BillingStatus, Command, Decoded, PAYMENTS_FEATURE_LEVEL, Row, Setup};
-use crate::ids::AccountId;
+use crate::NS_PER_S;
+use crate::billing::legacy::Transaction as Lowered;
+use crate::billing::{
+    BillingStatus, Command, Decoded, PAYMENTS_FEATURE_LEVEL, Row, Setup, Transaction, dated,
+};
+use crate::ids::{AccountId, TransferId};
 use crate::record::Record;
 use crate::result::RequestResults;
 
@@ -46,6 +50,17 @@ pub(super) fn apply<V: View>(
             Some(command) if command.is_typed() && !overlay.has_level(PAYMENTS_FEATURE_LEVEL) => {
                 BillingStatus::Malformed.code()
             }
+            Some(Command::Transaction(Transaction { id, key, .. }))
+                if let Some(status) = check_date(overlay, Some(id), key, now) =>
+            {
+                status
+            }
+            // Its leader had not applied the raise, and so gave it a permanent id.
+            Some(Command::Legacy(Lowered { key, .. }))
+                if let Some(status) = check_date(overlay, None, key, now) =>
+            {
+                status
+            }
             Some(Command::Setup(secret)) => set_up(overlay, secret, now).code(),
             Some(Command::Open(it)) => accounts::open(overlay, it, now)?,
             Some(Command::Update(it)) => accounts::update(
@@ -72,6 +87,30 @@ pub(super) fn apply<V: View>(
     Ok(RequestResults {
         sections: vec![results],
     })
+}
+
+/// The status of a transaction whose key is refused for its date.
+fn check_date<V: View>(
+    overlay: &Overlay<'_, V>,
+    id: Option<u128>,
+    key: &str,
+    now: u64,
+) -> Option<u32> {
+    let second = u64::from(dated::key_second(key)?);
+    let seal = overlay.seal();
+    if second < seal.dated_from? {
+        return None;
+    }
+    let is_expired = seal.expired_seconds().contains(&second);
+    match id.map(TransferId) {
+        Some(id) if seal.expires(id) => overlay.is_archived(id).then_some(dated::KEY_EXPIRED),
+        // The leader gives an expired key a permanent id if it ends an open hold.
+        Some(_) if is_expired => None,
+        Some(id) if dated::id_second(id.0) == Some(second) => {
+            (second > now / NS_PER_S + dated::AHEAD_MAX_S).then_some(dated::KEY_AHEAD)
+        }
+        _ => Some(dated::KEY_AHEAD),
+    }
 }
 
 fn set_up<V: View>(overlay: &mut Overlay<'_, V>, secret: u128, now: u64) -> BillingStatus {

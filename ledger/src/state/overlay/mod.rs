@@ -77,6 +77,7 @@ pub(in crate::state) struct Overlay<'a, V> {
     records: records::Records,
     namespaces: BTreeMap<u32, Pair<NamespaceTotals>>,
     settings: BTreeMap<u32, Pair<u64>>,
+    seal: std::cell::OnceCell<crate::archive::Seal>,
     events: Vec<Event>,
     journal: Vec<Undo>,
     chain: Option<Mark>,
@@ -107,6 +108,7 @@ impl<'a, V: View> Overlay<'a, V> {
             // An entry rarely touches more accounts than this; if it does, the list grows.
             accounts: Vec::with_capacity(transfers.saturating_mul(2).min(16_384)),
             account_times: Vec::new(),
+            seal: Default::default(),
             transfers: Vec::with_capacity(transfers),
             refused: Vec::new(),
             highest_id: TransferId::ZERO,

@@ -1,6 +1,10 @@
 //! Accounts, transfers and pending transfers of the entry.
 
+use std::convert::Infallible;
+
 use crate::account::Account;
+use crate::archive::Seal;
+use crate::billing::dated;
 use crate::changes::{AccountChange, PendingChange, TransferRow};
 use crate::ids::{AccountId, TransferId};
 use crate::pending::Pending;
@@ -83,6 +87,16 @@ impl<V: View> Overlay<'_, V> {
 
     #[inline]
     pub(in crate::state) fn seen(&self, id: TransferId) -> Option<Seen> {
+        let stored = self.stored(id);
+        // A node may have forgotten it.
+        if stored.is_none() && self.is_expired(id) {
+            return Some(Seen::Refused);
+        }
+        stored
+    }
+
+    #[inline]
+    fn stored(&self, id: TransferId) -> Option<Seen> {
         // Most ids are made by time, and above all before them.
         if id > self.highest_id {
             return self.view.transfer(id);
@@ -105,6 +119,21 @@ impl<V: View> Overlay<'_, V> {
     #[inline]
     pub(in crate::state) fn is_archived(&self, id: TransferId) -> bool {
         self.view.is_archived(id)
+            || (self.is_expired(id) && !matches!(self.stored(id), Some(Seen::Applied { .. })))
+    }
+
+    /// See [`Seal::expires`].
+    #[inline]
+    pub(in crate::state) fn is_expired(&self, id: TransferId) -> bool {
+        dated::id_second(id.0).is_some() && self.seal().expires(id)
+    }
+
+    /// The seal before the entry.
+    pub(in crate::state) fn seal(&self) -> &Seal {
+        self.seal.get_or_init(|| {
+            let Ok(seal) = Seal::read(|setting| Ok::<_, Infallible>(self.view.setting(setting)));
+            seal
+        })
     }
 
     /// Adds a transfer that was not seen before and returns its sequence.

@@ -17,11 +17,13 @@ fn place(storage: &storage::Handle, sequence: Option<u64>) -> String {
         .reader()
         .and_then(|reader| reader.archives())
         .unwrap_or_default();
-    let found = sequence.and_then(|sequence| {
-        archives
-            .iter()
-            .find(|archive| archive.last_sequence >= sequence)
-    });
+    let found = sequence
+        .filter(|sequence| *sequence != 0)
+        .and_then(|sequence| {
+            archives
+                .iter()
+                .find(|archive| archive.last_sequence >= sequence)
+        });
     let (Some(archive), Some(newest)) = (found, archives.last()) else {
         return "see `farthing archive list`".to_owned();
     };
@@ -41,6 +43,10 @@ fn place(storage: &storage::Handle, sequence: Option<u64>) -> String {
 }
 
 pub(in crate::server) fn of_read(storage: &storage::Handle, sequence: u64) -> Refused {
+    // A write may have looked up its own key, and `ARCHIVED` would tell its sender that it was applied.
+    if sequence == 0 {
+        return of_repeat(storage, sequence);
+    }
     Refused::new(
         Reason::Archived,
         format!(
@@ -50,8 +56,13 @@ pub(in crate::server) fn of_read(storage: &storage::Handle, sequence: u64) -> Re
     )
 }
 
-/// For a key whose transaction is archived.
+/// For a key whose transaction is archived. The sequence is 0 for an expired key, which may never have been used.
 pub(in crate::server) fn of_repeat(storage: &storage::Handle, sequence: u64) -> Refused {
+    if sequence == 0 {
+        let message = "this dated key is older than the retention, so nothing was booked now. An earlier attempt may have been: \
+            look the key up with `farthing archive serve` before you send it under a new one";
+        return Refused::new(Reason::KeyExpired, message);
+    }
     let message = format!(
         "this key was applied, so do not send it under a new one. Its transaction is archived: {}",
         place(storage, Some(sequence))

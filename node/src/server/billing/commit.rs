@@ -16,7 +16,7 @@ use super::super::access::Access;
 use super::super::context::{Context, storage_failed};
 use super::super::{blocking, level};
 use super::booked::Booked;
-use super::hashes::Secret;
+use super::hashes::{Secret, short};
 use super::{Call, Failure, Views};
 use crate::admission::{Answer, Priority};
 
@@ -91,11 +91,14 @@ impl<'a> Prepared<'a> {
     /// Encodes a command for the cluster's feature level.
     pub(super) fn new(
         views: &Views<'_>,
-        command: Command<'a>,
+        mut command: Command<'a>,
         needs: Needs,
     ) -> Result<Self, Failure> {
         let mut items = Vec::with_capacity(640);
         let item_count = if level::has_payments(&views.call.context, views.reader)? {
+            if let Command::Transaction(transaction) = &mut command {
+                transaction.fingerprint = short(transaction.fingerprint);
+            }
             command.write_to(&mut items);
             command.item_count()
         } else {
@@ -215,16 +218,16 @@ impl Call {
     /// Every billing write starts here, and so waits for the feature level before it is planned.
     pub(super) async fn secret(&self) -> Result<Secret, Failure> {
         if let Some(secret) = self.context.secret().get() {
-            return Ok(Secret(*secret));
+            return Ok(*secret);
         }
         level::wait(&self.context, self.until).await?;
-        let setup = self
-            .context
-            .storage()
-            .reader()?
-            .setup()?
+        let secret = Secret::read(&self.context.storage().reader()?)?
             .ok_or_else(|| Refused::new(Reason::Internal, "the cluster's secret is missing"))?;
-        Ok(Secret(*self.context.secret().get_or_init(|| setup.secret)))
+        // It changes once more at the raise to feature level 5.
+        if secret.dated_from.is_some() {
+            self.context.secret().get_or_init(|| secret);
+        }
+        Ok(secret)
     }
 
     pub(super) async fn propose(

@@ -1,19 +1,34 @@
 //! Derived ids and content fingerprints. Both are stored, so they must never change.
 
+use farthing_ledger::TransferId;
 use farthing_ledger::billing::wallet::Sweep;
-use farthing_ledger::billing::{LEGS_MAX, Notes};
+use farthing_ledger::billing::{LEGS_MAX, Notes, dated};
 use farthing_proto::convert::id::parse_id;
 use sha2::{Digest as _, Sha256};
 use xxhash_rust::xxh3::xxh3_128;
 
+use crate::storage::{Error, Reader};
+
 /// The cluster's secret.
 #[derive(Clone, Copy)]
-pub(super) struct Secret(pub(super) u128);
+pub(in crate::server) struct Secret {
+    pub(super) value: u128,
+    /// See [`dated::SETTING_FROM`]; `None` below feature level 5.
+    pub(super) dated_from: Option<u64>,
+}
 
 impl Secret {
+    pub(super) fn read(reader: &Reader) -> Result<Option<Self>, Error> {
+        let dated_from = reader.setting(dated::SETTING_FROM)?;
+        Ok(reader.setup()?.map(|setup| Self {
+            value: setup.secret,
+            dated_from,
+        }))
+    }
+
     /// A principal has no zero byte. The id leaves room for the legs of a transaction.
     fn derive(self, kind: u8, principal: &str, key: &str) -> u128 {
-        let hash = Sha256::new_with_prefix(self.0.to_le_bytes())
+        let hash = Sha256::new_with_prefix(self.value.to_le_bytes())
             .chain_update([kind])
             .chain_update(principal)
             .chain_update([0])
@@ -23,7 +38,31 @@ impl Secret {
     }
 
     pub(super) fn transaction_id(self, principal: &str, key: &str) -> u128 {
+        let permanent = self.permanent_id(principal, key);
+        let is_dated = |second: &u32| self.dated_from.is_some_and(|from| from <= (*second).into());
+        let second = dated::key_second(key).filter(is_dated);
+        second.map_or(permanent, |second| dated::id(second, permanent))
+    }
+
+    /// The id of a key that is not dated. An expired key gets it if it ends a hold that is still open.
+    pub(super) fn permanent_id(self, principal: &str, key: &str) -> u128 {
         self.derive(b't', principal, key)
+    }
+
+    /// The id under which a key was booked, if it was.
+    pub(super) fn booked_id(
+        self,
+        reader: &Reader,
+        principal: &str,
+        key: &str,
+    ) -> Result<u128, Error> {
+        let id = self.transaction_id(principal, key);
+        if !is_expired(reader, id)? {
+            return Ok(id);
+        }
+        let permanent = self.permanent_id(principal, key);
+        let is_used = reader.find_ids(&[TransferId(permanent)])? != [None];
+        Ok(if is_used { permanent } else { id })
     }
 
     pub(super) fn update_id(self, principal: &str, key: &str) -> u128 {
@@ -53,6 +92,15 @@ impl Secret {
     pub(super) fn account_id(self, name: &str) -> u128 {
         self.derive(b'a', "", name)
     }
+}
+
+pub(super) fn is_expired(reader: &Reader, id: u128) -> Result<bool, Error> {
+    Ok(dated::id_second(id).is_some() && reader.seal()?.expires(TransferId(id)))
+}
+
+/// What a transaction stores of its fingerprint from feature level 5, and so what a repeat compares.
+pub(super) fn short(fingerprint: u128) -> u128 {
+    fingerprint & u128::from(u64::MAX)
 }
 
 /// The content of a request as written, so that it is the same whether or not its accounts exist. It only tells one
@@ -104,18 +152,30 @@ impl Fingerprint {
 mod tests {
     use super::*;
 
+    const SECRET: Secret = Secret {
+        value: 7,
+        dated_from: Some(1_800_000_000),
+    };
+
+    #[test]
+    fn a_key_is_dated_only_from_the_raise_on() {
+        let second = |key| dated::id_second(SECRET.transaction_id("client/shop", key));
+        assert_eq!(second("dated~1800000000~a"), Some(1_800_000_000));
+        assert_eq!(second("dated~1799999999~a"), None);
+    }
+
     #[test]
     fn derived_ids_keep_their_values() {
         assert_eq!(
-            Secret(7).transaction_id("client/shop", "order-1"),
+            SECRET.transaction_id("client/shop", "order-1"),
             0xf20b_e25a_54b3_350b_2c72_9b1b_4c22_ec40
         );
         assert_eq!(
-            Secret(7).update_id("client/shop", "order-1"),
+            SECRET.update_id("client/shop", "order-1"),
             0x230b_6581_77dd_f03f_1686_5ea9_50a4_3440
         );
         assert_eq!(
-            Secret(7).account_id("users:1"),
+            SECRET.account_id("users:1"),
             0x0587_1cdd_ebd0_d593_93f0_64ee_6f0c_bc80
         );
         assert_eq!(

@@ -34,6 +34,8 @@ mod usage;
 mod views;
 mod wallets;
 
+pub(super) use hashes::Secret;
+
 use std::sync::Arc;
 use std::time::Instant;
 

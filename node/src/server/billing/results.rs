@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use farthing_ledger::archive::ORIGINAL_ARCHIVED;
+use farthing_ledger::billing::dated::{KEY_AHEAD, KEY_EXPIRED};
 use farthing_ledger::billing::wallet::{Cause, Decline, SUSPENSE_CODE};
 use farthing_ledger::billing::{
     ACCOUNT_UNUSABLE, BillingStatus, Command, Intent, LegKind, TransactionDetails,
@@ -14,7 +15,7 @@ use farthing_proto::v1;
 
 use super::super::transfers::check_count;
 use super::commit::{Done, REFUSED, of_item};
-use super::hashes::Secret;
+use super::hashes::{Secret, short};
 use super::wallets::details::WalletDetails;
 use super::wallets::view;
 use super::{Call, Failure, Views, input};
@@ -67,6 +68,13 @@ pub(super) fn finish(
     if first.status == ORIGINAL_ARCHIVED {
         return Ok(refused(archives::of_original(storage, None)));
     }
+    if first.status == KEY_EXPIRED {
+        return Ok(refused(archives::of_repeat(storage, 0)));
+    }
+    if first.status == KEY_AHEAD {
+        let why = "its date is more than five minutes ahead of the cluster's clock; correct the sender's clock";
+        return Ok(refused(Refused::invalid(vec![FieldError::new("key", why)])));
+    }
     if first.status == ACCOUNT_UNUSABLE {
         let number = legs.iter().position(|leg| leg.status != 0).unwrap_or(0);
         let is_further = |leg: &&farthing_ledger::billing::Leg| matches!(&leg.intent, Intent::Refund(refund) if refund.is_further);
@@ -103,7 +111,7 @@ pub(super) fn finish(
         _ => declined(views, sent.id, parts)?,
     };
     Ok(match found {
-        Some((fingerprint, result)) if fingerprint == sent.fingerprint => result,
+        Some((fingerprint, result)) if short(fingerprint) == short(sent.fingerprint) => result,
         _ => status(KEY_CONFLICT),
     })
 }
@@ -146,7 +154,7 @@ pub(super) fn get(
 ) -> Result<v1::TransactionResults, Failure> {
     input::count("references", request.references.len().max(1))?;
     call.access.pay(request.references.len())?;
-    let secret = views.reader.setup()?.map(|setup| Secret(setup.secret));
+    let secret = Secret::read(views.reader)?;
     let (mut results, mut items) = (Vec::new(), 0);
     // Balances would take a large response beyond the message limit of released clients.
     let is_small = request.references.len() <= 32;
@@ -156,9 +164,9 @@ pub(super) fn get(
         movements: is_small,
     };
     for key in &request.references {
-        let id = secret.map(|secret| secret.transaction_id(&call.key_space, key));
+        let id = secret.map(|secret| secret.booked_id(views.reader, &call.key_space, key));
         let found = id
-            .map(|id| stored(views, id, parts))
+            .map(|id| stored(views, id?, parts))
             .transpose()
             .map_err(Failure::from);
         let result = found.and_then(|found| match found.flatten() {

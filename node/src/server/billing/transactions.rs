@@ -1,18 +1,19 @@
 //! Turns keyed transactions into commands.
 
-use farthing_ledger::TransferId;
 use farthing_ledger::archive::ORIGINAL_ARCHIVED;
-use farthing_ledger::billing::{Command, LEGS_MAX, Transaction};
+use farthing_ledger::billing::{Command, LEGS_MAX, Leg, Transaction};
+use farthing_ledger::{Pending, PendingStatus, TransferId};
 use farthing_proto::v1;
 
 use super::super::transfers::check_count;
 use super::commit::Prepared;
 use super::draft::{Draft, unbooked_leg};
-use super::hashes::{Fingerprint, Secret};
+use super::hashes::{Fingerprint, Secret, is_expired};
 use super::input::{self, invalid};
 use super::results::{Parts, finish};
 use super::wallets::terms;
 use super::{Call, Failure, Views, inherit, usage};
+use crate::storage::{Found, Lead};
 
 pub(super) const PATH: &str = "/farthing.v1.Billing/CreateTransactions";
 
@@ -98,7 +99,7 @@ fn prepare<'a>(
     terms::fingerprint(message, &mut content);
     usage::fingerprint(message, &mut content);
     let transaction = Transaction {
-        id: secret.transaction_id(&views.call.key_space, key),
+        id: id_of(views, secret, key, &draft)?,
         fingerprint: content.finish(),
         spenders,
         key,
@@ -129,6 +130,28 @@ fn prepare<'a>(
         }
         None => complete(views, transaction, draft),
     }
+}
+
+/// An expired key is refused, unless it ends a hold that is still open. No earlier attempt can have done that.
+fn id_of(views: &mut Views<'_>, secret: Secret, key: &str, draft: &Draft) -> Result<u128, Failure> {
+    let (reader, key_space) = (views.reader, &views.call.key_space);
+    let id = secret.booked_id(reader, key_space, key)?;
+    if !is_expired(reader, id)? {
+        return Ok(id);
+    }
+    // A stale read could miss such an attempt.
+    views.has_missed = true;
+    let holds = Vec::from_iter(draft.legs.iter().filter_map(Leg::original));
+    let is_open = |hold: &Pending| hold.status == PendingStatus::Pending;
+    let ends_open_hold = reader.pendings(&holds)?.iter().flatten().any(is_open);
+    let is_retained = matches!(
+        reader.find_ids(&[TransferId(id)])?[..],
+        [Some(Found::Lead(Lead::Transfer(_)))]
+    );
+    Ok(match ends_open_hold && !is_retained {
+        true => secret.permanent_id(key_space, key),
+        false => id,
+    })
 }
 
 /// Gives a transaction the legs of its draft, and what it inherits.
@@ -176,7 +199,9 @@ pub(super) fn repeat_or<'a>(
     transaction: Transaction<'a>,
     failure: Failure,
 ) -> Result<Prepared<'a>, Failure> {
-    if views.reader.find_ids(&[TransferId(transaction.id)])? == [None] {
+    if views.reader.find_ids(&[TransferId(transaction.id)])? == [None]
+        && !is_expired(views.reader, transaction.id)?
+    {
         views.has_missed = true;
         return Err(failure);
     }

@@ -164,13 +164,16 @@ impl<'a> Views<'a> {
     pub(super) fn owns_key(&self, id: u128, details: &TransactionDetails<'_>) -> bool {
         let call = self.call;
         let is_shared = call.rights.everything || call.rights.key_space.is_some();
-        let derive = |secret| Secret(secret).transaction_id(&call.key_space, details.key);
+        let is_derived = |secret: Secret| {
+            id == secret.transaction_id(&call.key_space, details.key)
+                || id == secret.permanent_id(&call.key_space, details.key)
+        };
         let secret = || {
             let known = call.context.secret().get().copied();
-            known.or_else(|| Some(self.reader.setup().ok()??.secret))
+            known.or_else(|| Secret::read(self.reader).ok()?)
         };
         details.principal == call.principal
-            || (is_shared && !details.key.is_empty() && secret().map(derive) == Some(id))
+            || (is_shared && !details.key.is_empty() && secret().is_some_and(is_derived))
     }
 
     pub(super) fn ledger(&mut self, number: u32) -> Result<Option<Ledger>, Error> {

@@ -101,7 +101,7 @@ struct Inner {
     known: Known,
     names: Arc<Names>,
     /// Mixed into derived ids. It never changes once it is stored.
-    secret: OnceLock<u128>,
+    secret: OnceLock<super::billing::Secret>,
     /// The cluster is known to have the feature level that writes need. It is never lowered.
     has_level: AtomicBool,
     /// The same for the level of typed legs.
@@ -262,7 +262,7 @@ impl Context {
         &self.inner.names
     }
 
-    pub(super) fn secret(&self) -> &OnceLock<u128> {
+    pub(super) fn secret(&self) -> &OnceLock<super::billing::Secret> {
         &self.inner.secret
     }
 

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use farthing_ledger::billing::Row;
-use farthing_ledger::{AccountId, Due, Keys, Pending, RecordKey, Seen, TransferId};
+use farthing_ledger::{AccountId, Due, Keys, Pending, PendingStatus, RecordKey, Seen, TransferId};
 use rocksdb::ReadOptions;
 
 use super::announced::Announced;
@@ -149,7 +149,7 @@ impl Gathered {
         Ok(())
     }
 
-    /// Returns the ids that no window has.
+    /// Returns the open holds that no window has. Their draws can only be in `current`.
     fn add_pendings(
         &mut self,
         sources: &Sources<'_>,
@@ -174,6 +174,18 @@ impl Gathered {
             let found = lookup.pendings(sources.state.disk()?, &ReadOptions::default(), &ids)?;
             self.pendings.extend(flushed.iter().copied().zip(found));
         }
+        let is_final = |id: &TransferId| {
+            self.pendings[id].is_none()
+                && matches!(self.transfers.get(id), Some(Seen::Applied { .. }))
+        };
+        let ended = Vec::from_iter(flushed.iter().copied().filter(is_final));
+        if !ended.is_empty() {
+            let found = Reader::new(sources.shared)?.pendings(&ended)?;
+            self.pendings.extend(ended.into_iter().zip(found));
+        }
+        flushed.retain(|id| {
+            self.pendings[id].is_some_and(|hold| hold.status == PendingStatus::Pending)
+        });
         Ok(flushed)
     }
 

@@ -12,7 +12,7 @@ use crate::storage::database::Database;
 use crate::storage::error::Error;
 use crate::storage::lookup::Found;
 use crate::storage::rows::family;
-use crate::storage::rows::ids::{NEAR, sort_by_id};
+use crate::storage::rows::ids::{NEAR, add_first_legs, sort_by_id};
 
 /// Fewer ids ask the files' filters for less than a seek costs.
 const STRETCH_IDS_MIN: usize = 32;
@@ -30,6 +30,7 @@ pub(super) fn used(
     sort_by_id(&mut open, |&id| id);
     open.dedup();
     lookup.id_ranges.keep_possible(&mut open);
+    add_first_legs(&mut open);
     open.retain(|id| used.binary_search_by_key(id, |&(id, _)| id).is_err());
     let mut doubtful = match state.reach {
         Reach::Disk => without_new_stretches(&state.database, &open)?,
@@ -47,9 +48,9 @@ pub(super) fn used(
         return Ok(used);
     }
     let database = state.disk()?;
-    used.extend(lookup.disk_ids(database, &ReadOptions::default(), &listed, |_| false)?);
+    used.extend(lookup.disk_ids(database, &ReadOptions::default, &listed, |_| false)?);
     // Each of these reads the filter of every sorted run, from the disk if the node is old.
-    let read = |ids: &[u128]| lookup.disk_ids(database, &ReadOptions::default(), ids, |_| true);
+    let read = |ids: &[u128]| lookup.disk_ids(database, &ReadOptions::default, ids, |_| true);
     used.extend(
         sources
             .lookups

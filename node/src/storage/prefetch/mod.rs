@@ -22,8 +22,10 @@ use super::accounts::AccountCache;
 use super::database::Database;
 use super::error::Error;
 use super::lookup::Lookup;
+use super::reader::Reader;
 use super::recent::{Place, Recent};
 use super::row_cache::RowCache;
+use super::rows::compact::FinalName;
 use super::rows::{current, family};
 use super::shared::Shared;
 use gather::Gathered;
@@ -58,6 +60,7 @@ impl State {
 /// [`View`] has no errors, and a rule must never continue with a wrong answer. A read that fails therefore unwinds, with the [`Error`] as payload.
 pub struct Prefetched<'a> {
     clock: Clock,
+    shared: &'a Shared,
     state: State,
     accounts: &'a AccountCache,
     rows: RefCell<&'a mut RowCache>,
@@ -88,6 +91,7 @@ pub(crate) struct Lookups {
 }
 
 pub(crate) fn prefetch<'a>(
+    shared: &'a Shared,
     mut sources: Sources<'_>,
     accounts: &'a mut AccountCache,
     rows: &'a mut RowCache,
@@ -97,6 +101,7 @@ pub(crate) fn prefetch<'a>(
     let gathered = Gathered::read(&mut sources, accounts, rows, keys)?;
     Ok(Prefetched {
         clock: sources.clock,
+        shared,
         state: sources.state,
         accounts,
         rows: RefCell::new(rows),
@@ -164,6 +169,11 @@ impl Prefetched<'_> {
         }
         let stored;
         let row = match lookup.window_row(key) {
+            None if lookup.may_be_on_disk(key) && FinalName::of(key).is_some() => {
+                self.state.disk()?;
+                // The pruner may be moving it, so it is read from a snapshot.
+                return decode(Reader::new(self.shared)?.rows(&[key])?[0].as_deref());
+            }
             None if lookup.may_be_on_disk(key) => {
                 stored = self.state.disk()?.get(family::CURRENT, key)?;
                 stored.iter().try_for_each(|row| check_row(key, row))?;

@@ -4,6 +4,7 @@
 //! then decides what stays, and one file in `current` commits that together with the new boundary. Readers ignore what the other
 //! families still have below it, and `sweep` deletes that. Deletions are ingested like any rows, so older readers keep their view.
 
+mod expired;
 mod plan;
 mod sweep;
 mod units;
@@ -149,10 +150,16 @@ impl Pruner<'_> {
         drop(reader);
         let mut last = pruned.sequence();
         let mut deleted_at = database.db()?.latest_sequence_number();
+        let (mut may_have_expired, mut has_deleted_ids) = (may_be_unswept, was_interrupted);
         loop {
             if let Some(reached) = self.step(&due_file)? {
-                (last, has_deleted) = (reached, true);
+                (last, has_deleted, may_have_expired) = (reached, true, true);
                 deleted_at = database.db()?.latest_sequence_number();
+            } else if std::mem::take(&mut may_have_expired) {
+                if self.forget_expired_keys()? {
+                    (has_deleted, has_deleted_ids) = (true, true);
+                    deleted_at = database.db()?.latest_sequence_number();
+                }
             } else if has_deleted && database.has_reader_before(deleted_at)? {
                 // Compaction would keep the rows that it sees, and nothing would rewrite that file again.
                 self.check()?;
@@ -169,7 +176,10 @@ impl Pruner<'_> {
         if has_deleted {
             let first = if was_interrupted { 0 } else { pruned.previous };
             self.compact(&database, family::EVENTS, Some([first, last]))?;
+            has_deleted_ids |= self.uncompacted.contains(&family::IDS);
             *self.uncompacted = INDEXES.to_vec();
+            self.uncompacted
+                .extend(has_deleted_ids.then_some(family::IDS));
         }
         if self.uncompacted.is_empty() {
             return Ok(());
@@ -266,8 +276,10 @@ impl Pruner<'_> {
         )?;
         step("storage.prune.events")?;
         if has_blocks {
+            let rest = sweep::rest_of_block(reader, last)?;
             self.ingest(database, family::TRANSFERS, |file, pace| {
-                file.delete_range(&(after + 1).to_be_bytes(), &(last + 1).to_be_bytes(), pace)
+                file.delete_range(&(after + 1).to_be_bytes(), &(last + 1).to_be_bytes(), pace)?;
+                rest.map_or(Ok(()), |(key, value)| file.put(&key, &value, pace))
             })?;
         }
         Ok(())

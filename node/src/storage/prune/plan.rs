@@ -12,6 +12,7 @@ use super::Edits;
 use super::sweep::moved;
 use super::units::{self, Unit};
 use crate::storage::reader::Change;
+use crate::storage::rows::compact::Final;
 use crate::storage::rows::current;
 use crate::storage::rows::pruned::{Kept, Opening, Pruned, event_term, is_permanent, term};
 use crate::storage::{Error, Pace, Reader, digest, verify};
@@ -50,6 +51,15 @@ pub(super) fn plan(
                 .map(|_| tag),
         );
     }
+    // Final rows move to `current`, unless their transfers are deleted.
+    let (mut edits, first) = (Edits::new(), reader.pruned_sequence() + 1);
+    reader.each_final(first..=pruned.sequence(), |row| {
+        if matches!(row, Final::Draw(..)) && !tags.contains(&b'u') {
+            tags.push(b'u');
+        }
+        edits.insert(row.key(), Some(row.value()));
+        Ok(())
+    })?;
     let mut plan = Plan {
         reader,
         seal,
@@ -58,7 +68,7 @@ pub(super) fn plan(
         audit: BillingAudit::from_sums(pruned.refund_totals),
         pruned,
         resolved: HashSet::new(),
-        edits: Edits::new(),
+        edits,
     };
     changes.iter().for_each(|change| plan.add_change(change));
     plan.write_openings(changes, pace)?;
@@ -133,6 +143,13 @@ impl Plan<'_> {
     fn delete(&mut self, key: &[u8], value: &[u8]) {
         self.carry(term(key, value));
         self.edits.insert(key.to_vec(), None);
+    }
+
+    /// Deletes a hold or a record. A final row goes with its block.
+    fn remove(&mut self, key: Vec<u8>) {
+        if self.edits.remove(&key).is_none() {
+            self.edits.insert(key, None);
+        }
     }
 
     fn keep(&mut self, kept: &Kept) {
@@ -227,11 +244,7 @@ impl Plan<'_> {
         keys.sort_unstable_by(|one, next| one.0.cmp(&next.0));
         let (encoded, keys): (Vec<_>, Vec<_>) = keys.into_iter().unzip();
         let mut records = HashMap::new();
-        for (key, row) in keys.into_iter().zip(reader.lookup().rows(
-            reader.database(),
-            &reader.options(),
-            &encoded,
-        )?) {
+        for (key, row) in keys.into_iter().zip(reader.rows(&encoded)?) {
             if let Some(row) = row {
                 records.insert(
                     key,
@@ -301,8 +314,7 @@ impl Plan<'_> {
         if let Some(hold) = attached.holds.get(&transfer.id) {
             self.carry(digest::pending(hold));
             self.pruned.deleted_holds += 1;
-            self.edits
-                .insert(current::pending_key(transfer.id).to_vec(), None);
+            self.remove(current::pending_key(transfer.id).to_vec());
         }
         for key in self.record_keys(transfer).collect::<Vec<_>>() {
             let Some(record) = attached.records.get(&key) else {
@@ -312,7 +324,7 @@ impl Plan<'_> {
                 self.audit.record(&key, record, self.reader)?;
             }
             self.carry(digest::record(&key, record));
-            self.edits.insert(current::record_key(&key), None);
+            self.remove(current::record_key(&key));
         }
         Ok(())
     }
@@ -322,10 +334,7 @@ impl Plan<'_> {
             .audit
             .sums()
             .map_err(|violation| Error::Broken(violation.to_string()))?;
-        let record = self
-            .pruned
-            .to_bytes()
-            .ok_or_else(|| Error::Broken("cannot encode the pruning record".into()))?;
+        let record = self.pruned.to_bytes()?;
         self.edits.insert(vec![current::TAG_PRUNED], Some(record));
         Ok(self.edits)
     }

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use farthing_ledger::{EventBody, Transfer};
 
 use super::Edits;
+use crate::storage::blocks::Stored;
 use crate::storage::reader::Change;
+use crate::storage::rows::compact::{Encoded, Encoder};
 use crate::storage::rows::pruned::is_permanent;
 use crate::storage::rows::user_data::{Field, Of};
 use crate::storage::rows::{billing, events, family, history, log_index, postings, u64_key};
@@ -49,7 +51,14 @@ pub(super) fn histories(
             edits.insert(key.to_vec(), None);
             if let Some(next) = rest.first().map(|posting| posting.sequence) {
                 let mut row = Vec::new();
-                postings::write_value(log_index(value).ok_or_else(malformed)?, rest, &mut row);
+                match postings::is_compact(value) {
+                    true => postings::write_compact(rest, &mut row),
+                    false => postings::write_value(
+                        log_index(value).ok_or_else(malformed)?,
+                        rest,
+                        &mut row,
+                    ),
+                }
                 edits.insert(history::key(account.0, next).to_vec(), Some(row));
             }
             rows.next();
@@ -107,4 +116,14 @@ pub(super) fn events(reader: &Reader, after: u64, last: u64) -> Result<Edits, Er
     }
     rows.status().map_err(Error::database("scan events"))?;
     Ok(edits)
+}
+
+/// The key and value of what remains of the block that has the last pruned change.
+pub(super) fn rest_of_block(reader: &Reader, last: u64) -> Result<Option<Encoded>, Error> {
+    let mut encoder = Encoder::new(reader.lookup().hash.seed());
+    if let Some(Stored::Compact(block)) = reader.blocks().at(last)? {
+        let rest = block.rows.iter().filter(|row| row.row.sequence > last);
+        rest.for_each(|row| encoder.add(row));
+    }
+    Ok(encoder.finish())
 }

@@ -125,10 +125,8 @@ fn settled_holds<'a>(
         .map(|transfer| current::record_key(&Row::Draw(transfer.id).key()))
         .collect();
     keys.sort_unstable();
-    let draws = reader
-        .lookup()
-        .rows(reader.database(), &reader.options(), &keys)?;
-    Ok(draws
+    Ok(reader
+        .rows(&keys)?
         .into_iter()
         .filter_map(|row| Draw::from_bytes(&Record::from_bytes(&row?)?.value)?.settlement)
         .map(TransferId)

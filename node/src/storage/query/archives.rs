@@ -5,9 +5,9 @@ use farthing_ledger::billing::wallet::SERVICE_CODES_FROM;
 use farthing_ledger::{AccountId, Order, Pending, TransferId};
 
 use super::list::List;
+use crate::storage::blocks::Stored;
 use crate::storage::prune::moved;
 use crate::storage::rows::archive::{self, Archive};
-use crate::storage::rows::transfers::Block;
 use crate::storage::rows::user_data::{Field, Of};
 use crate::storage::rows::{family, log_index, u64_key};
 use crate::storage::window::ListKey;
@@ -27,6 +27,17 @@ impl Reader {
             Ok(archive)
         })
         .collect()
+    }
+
+    /// The sequence of a hold's post or void, if that is higher than this one, which is not below the pruned sequence.
+    pub(in crate::storage) fn end_after(
+        &self,
+        hold: TransferId,
+        sequence: u64,
+    ) -> Result<Option<u64>, Error> {
+        let mut ends = List::open(self, ListKey::UserData(Field::Bits128, Of::Holds, hold.0))?;
+        let end = ends.seek(Order::Forward, sequence + 1)?;
+        Ok(end.map(|end| end.sequence))
     }
 
     /// The accounts whose changes are never deleted, ascending.
@@ -116,16 +127,17 @@ impl Reader {
         for name in [family::TRANSFERS, family::EVENTS] {
             let (mut rows, mut start) = (self.iterator(name, false)?, None);
             rows.seek_for_prev(sequence.to_be_bytes());
-            while let Some((key, value)) = rows.item() {
-                let index = match name {
-                    family::TRANSFERS => Block::read(value).map(|block| block.log_index),
-                    _ => log_index(value),
+            'rows: while let Some((key, value)) = rows.item() {
+                let entries = match name {
+                    family::TRANSFERS => Stored::at(&rows)?.ok_or_else(missing)?.entries(),
+                    _ => vec![log_index(value).zip(u64_key(key)).ok_or_else(missing)?],
                 };
-                let (index, first) = index.zip(u64_key(key)).ok_or_else(missing)?;
-                if start.is_some_and(|(entry, _)| entry != index) {
-                    break;
+                for (index, first) in entries.into_iter().rev() {
+                    if start.is_some_and(|(entry, _)| entry != index) {
+                        break 'rows;
+                    }
+                    start = (first <= sequence).then_some((index, first));
                 }
-                start = Some((index, first));
                 rows.prev();
             }
             rows.status()
@@ -145,7 +157,6 @@ impl Holds for Reader {
     }
 
     fn is_resolved_after(&self, hold: TransferId, sequence: u64) -> Result<bool, Error> {
-        let mut ends = List::open(self, ListKey::UserData(Field::Bits128, Of::Holds, hold.0))?;
-        Ok(ends.seek(Order::Forward, sequence + 1)?.is_some())
+        Ok(self.end_after(hold, sequence)?.is_some())
     }
 }

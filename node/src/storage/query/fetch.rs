@@ -3,14 +3,12 @@
 use std::collections::HashMap;
 
 use farthing_ledger::{Event, TransferRow};
-use rocksdb::DBRawIterator;
 
 use super::list::EVENT;
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader};
 use crate::storage::rows::postings::Posting;
-use crate::storage::rows::transfers::Block;
-use crate::storage::rows::{events, family, u64_key};
+use crate::storage::rows::{events, family};
 
 impl Reader {
     /// The changes at places that lists gave, in the same order.
@@ -57,24 +55,11 @@ impl Reader {
         postings: &[&Posting],
         out: &mut HashMap<u64, TransferRow>,
     ) -> Result<(), Error> {
-        let malformed = || Error::damaged("transfers", "malformed block");
-        let block_of = |posting: &Posting| posting.sequence.saturating_sub(posting.offset.into());
-        let mut keys: Vec<_> = postings
-            .iter()
-            .map(|posting| block_of(posting).to_be_bytes())
-            .collect();
-        keys.sort_unstable();
-        keys.dedup();
-        let blocks = self.multi_get(family::TRANSFERS, &keys)?;
-        for posting in postings {
-            let at = keys.binary_search(&block_of(posting).to_be_bytes());
-            let bytes = at.ok().and_then(|at| blocks[at].as_deref());
-            let block = bytes.and_then(Block::read).ok_or_else(malformed)?;
-            let row = block.row(posting.offset.into()).ok_or_else(malformed)?;
-            out.insert(
-                posting.sequence,
-                TransferRow::from_bytes(posting.sequence, &row),
-            );
+        let mut sequences: Vec<u64> = postings.iter().map(|posting| posting.sequence).collect();
+        sequences.sort_unstable();
+        let mut blocks = self.blocks();
+        for sequence in sequences {
+            out.insert(sequence, blocks.transfer(sequence)?);
         }
         Ok(())
     }
@@ -111,19 +96,17 @@ impl Reader {
 
     /// Committed changes by ascending sequence. One that has no row in `events` is in the block that spans it.
     pub(super) fn changes_on_disk(&self, sequences: &[u64]) -> Result<Vec<Change>, Error> {
-        let keys: Vec<_> = sequences
-            .iter()
-            .map(|sequence| sequence.to_be_bytes())
-            .collect();
-        let (mut changes, mut blocks) = (Vec::with_capacity(keys.len()), None);
-        for (&sequence, row) in sequences.iter().zip(self.multi_get(family::EVENTS, &keys)?) {
-            let change = match (row, &mut blocks) {
-                (Some(row), _) => events::read_value(sequence, &row).map(Change::Event),
-                (None, Some(blocks)) => seek_change(blocks, sequence)?,
-                (None, blocks) => seek_change(
-                    blocks.insert(self.iterator(family::TRANSFERS, true)?),
-                    sequence,
-                )?,
+        let (mut changes, mut blocks) = (Vec::with_capacity(sequences.len()), self.blocks());
+        for &sequence in sequences {
+            let event = match self.lookup().blocks.block(sequence) {
+                Some(_) => None,
+                None => self
+                    .multi_get(family::EVENTS, &[sequence.to_be_bytes()])?
+                    .pop(),
+            };
+            let change = match event.flatten() {
+                Some(row) => events::read_value(sequence, &row).map(Change::Event),
+                None => blocks.change(sequence)?,
             };
             changes.push(change.ok_or_else(|| {
                 Error::damaged(
@@ -156,22 +139,4 @@ impl Reader {
         }
         Ok(None)
     }
-}
-
-/// Looks in the iterator's current block first.
-fn seek_change(blocks: &mut DBRawIterator<'_>, sequence: u64) -> Result<Option<Change>, Error> {
-    let find = |blocks: &DBRawIterator<'_>| {
-        let (key, value) = blocks.item()?;
-        Block::read(value)?
-            .item(usize::try_from(sequence.checked_sub(u64_key(key)?)?).ok()?)?
-            .change(sequence)
-    };
-    if let Some(change) = find(blocks) {
-        return Ok(Some(change));
-    }
-    blocks.seek_for_prev(sequence.to_be_bytes());
-    blocks
-        .status()
-        .map_err(Error::database("search transfers"))?;
-    Ok(find(blocks))
 }

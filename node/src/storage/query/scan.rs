@@ -4,9 +4,9 @@ use farthing_ledger::{Order, TransferRow};
 use rocksdb::DBRawIterator;
 
 use super::{Span, before};
+use crate::storage::blocks::{Stored, malformed};
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
-use crate::storage::rows::transfers::Block;
 use crate::storage::rows::{family, u64_key};
 use crate::storage::window::chunk::Chunk;
 
@@ -86,7 +86,6 @@ impl<'a> Scan<'a> {
 
     /// Rows of a block on disk, in order.
     fn next_block(&mut self) -> Result<Option<Vec<TransferRow>>, Error> {
-        let malformed = || Error::damaged("transfers", "malformed block");
         let begin = self.span.begin(self.order);
         match (self.placed, self.order) {
             (true, Order::Forward) => self.disk.next(),
@@ -102,7 +101,7 @@ impl<'a> Scan<'a> {
         }
         loop {
             self.check()?;
-            let Some((key, value)) = self.disk.item() else {
+            let Some(key) = self.disk.key() else {
                 return Ok(None);
             };
             let first = u64_key(key).ok_or_else(malformed)?;
@@ -116,8 +115,9 @@ impl<'a> Scan<'a> {
                 self.disk.prev();
                 continue;
             }
-            let block = Block::read(value).ok_or_else(malformed)?;
-            let mut rows = block.rows(first).ok_or_else(malformed)?;
+            let block = Stored::at(&self.disk)?.ok_or_else(malformed)?;
+            self.reader.lookup().blocks.add(&block);
+            let mut rows = block.rows()?;
             if self.order == Order::Reversed {
                 rows.reverse();
             }

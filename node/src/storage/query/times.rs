@@ -3,10 +3,11 @@
 use rocksdb::DBRawIterator;
 
 use super::Span;
+use crate::storage::blocks::Stored;
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
-use crate::storage::rows::transfers::{Block, row_time};
-use crate::storage::rows::{family, u64_key};
+use crate::storage::rows::family;
+use crate::storage::rows::transfers::row_time;
 
 impl Reader {
     /// The sequences between the transfers around a time range, both its ends included: every transfer of the range is
@@ -75,7 +76,6 @@ impl Reader {
         blocks: &mut DBRawIterator<'_>,
         time: u64,
     ) -> Result<Option<u64>, Error> {
-        let malformed = || Error::damaged("transfers", "malformed block");
         // The block that is looked for, if it is not `found`, begins at a sequence from `low` on and before `high`.
         let (mut low, mut high) = (
             self.pruned_sequence() + 1,
@@ -85,24 +85,19 @@ impl Reader {
         while low < high {
             let middle = low + (high - low) / 2;
             blocks.seek_for_prev(middle.to_be_bytes());
-            blocks
-                .status()
-                .map_err(Error::database("search transfers"))?;
-            let Some((key, value)) = blocks.item() else {
+            let Some(block) = Stored::at(blocks)? else {
                 low = middle + 1;
                 continue;
             };
-            let first = u64_key(key).ok_or_else(malformed)?;
-            let block = Block::read(value).ok_or_else(malformed)?;
-            let rows = block.rows(first).ok_or_else(malformed)?;
+            let rows = block.rows()?;
             let at = rows.partition_point(|row| row.transfer.timestamp < time);
             match at {
                 0 => {
                     found = Some(rows[0].sequence);
-                    high = first.min(middle);
+                    high = block.first_sequence().min(middle);
                 }
                 at if at < rows.len() => return Ok(Some(rows[at].sequence)),
-                _ => low = middle.max(first + block.count as u64 - 1) + 1,
+                _ => low = middle.max(block.last_sequence()) + 1,
             }
         }
         Ok(found)
@@ -127,23 +122,16 @@ impl Reader {
                 }
             }
         }
-        let malformed = || Error::damaged("transfers", "malformed block");
         let from = sequence.min(committed);
         if from <= self.pruned_sequence() {
             return Ok(None);
         }
-        let mut blocks = self.iterator(family::TRANSFERS, true)?;
-        blocks.seek_for_prev(from.to_be_bytes());
-        blocks
-            .status()
-            .map_err(Error::database("search transfers"))?;
-        let Some((key, value)) = blocks.item() else {
+        let mut blocks = self.blocks();
+        let Some(block) = blocks.at(from)? else {
             return Ok(None);
         };
-        let first = u64_key(key).ok_or_else(malformed)?;
-        let block = Block::read(value).ok_or_else(malformed)?;
-        match block.last_transfer_up_to(from - first) {
-            Some(offset) => Ok(Some(first + offset)),
+        match block.last_transfer_up_to(from) {
+            Some(sequence) => Ok(Some(sequence)),
             None => self.last_transfer_up_to(from - 1),
         }
     }

@@ -36,20 +36,26 @@ pub(crate) struct Details<'a> {
 
 impl Details<'_> {
     pub(crate) fn event(self, sequence: u64) -> Event {
-        let timestamp = packed_time(self.leg).wrapping_sub(1);
-        let record = Record {
-            version: 1,
-            timestamp,
-            value: self.value.to_vec(),
-            ..Record::default()
-        };
-        Event {
-            sequence,
-            timestamp,
-            body: EventBody::RecordWritten {
-                key: Row::Transaction(packed_id(self.leg)).key(),
-                record,
-            },
-        }
+        let (id, timestamp) = (packed_id(self.leg), packed_time(self.leg));
+        event(sequence, id, timestamp, self.value)
+    }
+}
+
+/// The event before the first leg, which has this id and timestamp.
+pub(super) fn event(sequence: u64, id: u128, leg_timestamp: u64, value: &[u8]) -> Event {
+    let timestamp = leg_timestamp.wrapping_sub(1);
+    let record = Record {
+        version: 1,
+        timestamp,
+        value: value.to_vec(),
+        ..Record::default()
+    };
+    Event {
+        sequence,
+        timestamp,
+        body: EventBody::RecordWritten {
+            key: Row::Transaction(id).key(),
+            record,
+        },
     }
 }

@@ -56,10 +56,7 @@ fn rows() -> Vec<Row> {
         (family::TRANSFERS, key, value)
     });
     let mut rows: Vec<Row> = blocks.collect();
-    let place = ids::Place {
-        sequence: 8,
-        offset: 1,
-    };
+    let place = ids::Place::new(8, 1);
     let key = 0x1f_u128.to_be_bytes().to_vec();
     rows.push((family::IDS, key, ids::value(9, place).to_vec()));
     let mut list = vec![];
@@ -101,10 +98,7 @@ fn rows() -> Vec<Row> {
     rows.push((family::CURRENT, key, pending));
     let due = current::due_key(2_000, 1_000).to_vec();
     rows.push((family::CURRENT, due, 0x1f_u128.to_le_bytes().to_vec()));
-    let later = ids::Place {
-        sequence: 10,
-        offset: 0,
-    };
+    let later = ids::Place::new(10, 0);
     let mut list = vec![];
     id_lists::write_value([(0x20, later), (3 << 90, place)].into_iter(), &mut list);
     rows.push((

@@ -52,10 +52,7 @@ impl IdList {
         let read = |item: &Item| {
             let (id, rest) = item.split_first_chunk()?;
             let above = u32::from_le_bytes(*rest.first_chunk()?);
-            let place = Place {
-                sequence: lowest.checked_add(above.into())?,
-                offset: item[ITEM_BYTES - 1],
-            };
+            let place = Place::new(lowest.checked_add(above.into())?, item[ITEM_BYTES - 1]);
             (u64::from(place.offset) < place.sequence).then_some((u128::from_le_bytes(*id), place))
         };
         let items: Vec<_> = items.iter().map(read).collect::<Option<_>>()?;
@@ -94,7 +91,7 @@ mod tests {
 
     #[test]
     fn lists_come_back_and_nonsense_does_not() {
-        let item = |id, sequence, offset| (id, Place { sequence, offset });
+        let item = |id, sequence, offset| (id, Place::new(sequence, offset));
         let read = |key: u128, items: &[(u128, Place)]| {
             let mut value = vec![];
             write_value(items.iter().copied(), &mut value);

@@ -1,9 +1,13 @@
 //! Family `ids`: key = transfer id, u128 BE; value = `log_index u64, sequence u64, offset u8`.
 //!
-//! Sequence 0 stands for a refused id: it is taken for ever, also when its chain rolled back. The block of the
-//! transfer has the key `sequence - offset`. An id is either here or in `id_lists`.
+//! Sequence 0 stands for a refused id: it is taken for ever, also when its chain rolled back. An id
+//! is either here or in `id_lists`.
 //!
 //! The short form of an applied id is `offset u8, sequence u48`. Its sequence tells whether it is committed.
+//!
+//! A dated id in a compact block is `legs u8, sequence u56`. One such row stands for all legs of a transaction.
+
+use farthing_ledger::billing::{LEGS_MAX, dated};
 
 /// Length of a value.
 const VALUE_BYTES: usize = 17;
@@ -32,20 +36,50 @@ pub(crate) fn sort_by_id<T>(items: &mut Vec<T>, id: impl Fn(&T) -> u128) {
 pub(crate) struct Place {
     /// Sequence of the transfer, 0 when the id was refused.
     pub(crate) sequence: u64,
-    /// Rows before it in its block.
+    /// Rows before it in a block of version 1 or 2.
     pub(crate) offset: u8,
+    /// For a dated id, the number of transfers whose ids and sequences count up from here. Otherwise 0.
+    pub(crate) dated_legs: u8,
 }
 
 impl Place {
-    /// True when the id was refused and is taken for ever.
+    pub(crate) fn new(sequence: u64, offset: u8) -> Self {
+        Self {
+            sequence,
+            offset,
+            dated_legs: 0,
+        }
+    }
+
+    /// True when the id was refused.
     pub(crate) fn refused(self) -> bool {
         self.sequence == 0
     }
 
-    /// Key of the block with the transfer.
-    pub(crate) fn block_key(self) -> [u8; 8] {
-        (self.sequence - u64::from(self.offset)).to_be_bytes()
+    /// Each id that the row of `first` stands for, with its place.
+    pub(crate) fn legs(self, first: u128) -> impl Iterator<Item = (u128, Self)> + Clone {
+        (0..self.dated_legs.max(1)).map(move |leg| {
+            let sequence = self.sequence + u64::from(leg);
+            (first.wrapping_add(leg.into()), Self { sequence, ..self })
+        })
     }
+}
+
+/// Adds the ids whose rows may stand for the dated ones among these. They are ascending and distinct, before and after.
+pub(crate) fn add_first_legs(ids: &mut Vec<u128>) {
+    let all = dated::ids(0..u64::MAX);
+    let start = ids.partition_point(|id| *id < all.start);
+    let end = ids.partition_point(|id| *id < all.end);
+    let with_first = |id: &u128| [dated::first_leg(*id), *id];
+    let mut dated = Vec::from_iter(ids[start..end].iter().flat_map(with_first));
+    dated.sort();
+    dated.dedup();
+    ids.splice(start..end, dated);
+}
+
+/// The value for a dated id.
+pub(crate) fn dated_value(place: Place) -> [u8; 8] {
+    (place.sequence << 8 | u64::from(place.dated_legs)).to_le_bytes()
 }
 
 /// The value: the entry that used the id, and where it leads.
@@ -65,19 +99,24 @@ pub(crate) fn short_value(place: Place) -> Option<[u8; 7]> {
     (1..1 << 48).contains(&place.sequence).then_some(bytes)
 }
 
-/// Reads either form. The short one has the log index 0.
+/// Reads any form. The shorter ones have the log index 0.
 pub(crate) fn read_value(bytes: &[u8]) -> Option<(u64, Place)> {
+    if let Ok(bytes @ [dated_legs, ..]) = <[u8; 8]>::try_from(bytes) {
+        let place = Place {
+            dated_legs,
+            ..Place::new(u64::from_le_bytes(bytes) >> 8, 0)
+        };
+        let is_possible = (1..=LEGS_MAX).contains(&dated_legs.into()) && !place.refused();
+        return is_possible.then_some((0, place));
+    }
     if let Ok([offset, low @ ..]) = <[u8; 7]>::try_from(bytes) {
         let sequence = low
             .iter()
             .rfold(0, |high, byte| high << 8 | u64::from(*byte));
-        return (u64::from(offset) < sequence).then_some((0, Place { sequence, offset }));
+        return (u64::from(offset) < sequence).then_some((0, Place::new(sequence, offset)));
     }
     let bytes: &[u8; VALUE_BYTES] = bytes.try_into().ok()?;
-    let place = Place {
-        sequence: super::u64_at(bytes, 8)?,
-        offset: bytes[16],
-    };
+    let place = Place::new(super::u64_at(bytes, 8)?, bytes[16]);
     let is_possible = u64::from(place.offset) < place.sequence.max(1);
     is_possible.then_some((super::log_index(bytes)?, place))
 }
@@ -110,7 +149,7 @@ mod tests {
 
     #[test]
     fn places_come_back_and_nonsense_does_not() {
-        let at = |sequence, offset| Place { sequence, offset };
+        let at = Place::new;
         for (index, place) in [(3, at(100, 63)), (u64::MAX, at(0, 0)), (1, at(1, 0))] {
             assert_eq!(read_value(&value(index, place)), Some((index, place)));
         }

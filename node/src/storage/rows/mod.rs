@@ -10,6 +10,7 @@ pub(crate) mod archive;
 pub(crate) mod billing;
 pub(crate) mod catalog;
 pub(crate) mod commit;
+pub(crate) mod compact;
 pub(crate) mod current;
 pub(crate) mod details;
 pub(crate) mod events;
@@ -27,6 +28,8 @@ mod golden;
 
 /// From this feature level on, rows are written in their dense forms, and history is compressed with Zstandard.
 pub(crate) const DENSE_LEVEL: u64 = 3;
+/// From this feature level on, most entries are written as [`compact`] blocks.
+pub(crate) const COMPACT_LEVEL: u64 = 5;
 
 /// Column families by name.
 pub(crate) mod family {

@@ -3,10 +3,15 @@
 //! key = what the list is of, first sequence u64 BE; value = `log_index u64`, then items of `sequence - first u32,
 //! side u8, offset u8`. One row holds what one run added to a history, or one entry to another list (at most 64 items,
 //! then the next row begins); the log index is that of its first item. In a history the side is 0 for debit and 1 for credit, plus 2
-//! for an expiry, whose event has the sequence; elsewhere it is 0. A transfer's block has the key `sequence - offset`;
-//! the offset of an event is 0.
+//! for an expiry, whose event has the sequence; elsewhere it is 0. The offset is a transfer's place in a block
+//! of version 1 or 2, and otherwise 0.
 //!
 //! An empty value stands for one item with side and offset 0, which is the row of a unique metadata pair.
+//!
+//! A value of odd length is the compact form, for items without offsets: each is a varint of `4 x (sequence - previous) + side`. A zero
+//! byte pads it if need be.
+
+use prost::encoding::{decode_varint, encode_varint};
 
 /// Items in a row, at most.
 pub(crate) const ITEMS_MAX: usize = 64;
@@ -54,6 +59,38 @@ pub(crate) fn write_value(
     }
 }
 
+/// The same in the compact form, which drops their offsets.
+pub(crate) fn write_compact(postings: impl IntoIterator<Item = Posting>, out: &mut Vec<u8>) {
+    out.clear();
+    let mut previous = None;
+    for Posting { sequence, side, .. } in postings {
+        let step = sequence - previous.replace(sequence).unwrap_or(sequence);
+        encode_varint(step << 2 | u64::from(side), out);
+    }
+    out.resize(out.len() | 1, 0);
+}
+
+pub(crate) fn is_compact(value: &[u8]) -> bool {
+    !value.len().is_multiple_of(2)
+}
+
+fn read_compact(mut sequence: u64, mut value: &[u8]) -> Option<Vec<Posting>> {
+    let mut postings = Vec::new();
+    while !value.is_empty() && (value != [0] || postings.is_empty()) {
+        let item = decode_varint(&mut value).ok()?;
+        if (item >> 2 == 0) != postings.is_empty() || postings.len() == ITEMS_MAX {
+            return None;
+        }
+        sequence = sequence.checked_add(item >> 2)?;
+        postings.push(Posting {
+            sequence,
+            side: item as u8 & 3,
+            offset: 0,
+        });
+    }
+    Some(postings)
+}
+
 /// The postings in a value: the first has the sequence of the key, and each comes after the one before.
 pub(crate) fn read_value(first_sequence: u64, value: &[u8]) -> Option<Vec<Posting>> {
     if value.is_empty() {
@@ -62,6 +99,9 @@ pub(crate) fn read_value(first_sequence: u64, value: &[u8]) -> Option<Vec<Postin
             side: 0,
             offset: 0,
         }]);
+    }
+    if is_compact(value) {
+        return read_compact(first_sequence, value);
     }
     let items = value.get(8..)?;
     if items.is_empty()
@@ -114,7 +154,7 @@ mod tests {
         assert_eq!(value.len(), 8 + 3 * 6);
         assert_eq!(super::super::log_index(&value), Some(5));
         assert_eq!(read_value(7, &value).unwrap(), postings);
-        assert_eq!(read_value(7, &value[..13]), None);
+        assert_eq!(read_value(7, &value[..12]), None);
         assert_eq!(read_value(7, &value[..8]), None);
         // Another key's value, and one whose second change is as early as its first.
         let mut shifted = value.clone();
@@ -123,5 +163,13 @@ mod tests {
         let mut still = value.clone();
         still[14] = 0;
         assert_eq!(read_value(7, &still), None);
+
+        let postings = postings.map(|old| Posting { offset: 0, ..old });
+        for (count, bytes) in [(1, &[0][..]), (2, &[0, 9, 0]), (3, &[0, 9, 159, 139, 17])] {
+            write_compact(postings[..count].iter().copied(), &mut value);
+            assert_eq!(value, bytes);
+            assert_eq!(read_value(7, &value).unwrap(), postings[..count]);
+        }
+        assert_eq!(read_value(7, &[0, 0, 9]), None);
     }
 }

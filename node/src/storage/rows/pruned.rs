@@ -3,15 +3,21 @@
 //! Up to [`Pruned::sequence`], the family `events` keeps only [permanent](is_permanent) events, and `transfers` nothing. The few
 //! transfers that are still needed become [`Kept`] rows.
 
+use bincode::config::standard;
 use bincode::{Decode, Encode};
-use farthing_ledger::billing::BillingEvent;
+use farthing_ledger::billing::{BillingEvent, dated};
 use farthing_ledger::{AccountId, Event, EventBody};
 use farthing_proofs::Change;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::current::{TAG_KEPT, TAG_OPENING, id_key};
+use crate::storage::Error;
 
 const VERSION: u8 = 1;
+/// It ends with [`Expired`].
+const VERSION_WITH_EXPIRED: u8 = 2;
+/// The bytes of its default.
+const NONE_EXPIRED: [u8; 3] = [0; 3];
 
 /// The result of replaying the changes up to `sequence`. Sums are modulo 2^128.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Encode, Decode)]
@@ -31,6 +37,21 @@ pub(crate) struct Replayed {
     pub(crate) billing: [u128; 3],
 }
 
+/// The dated keys that a node has forgotten.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Encode, Decode)]
+pub(crate) struct Expired {
+    /// Their first second, and the one after their last.
+    pub(crate) seconds: (u64, u64),
+    /// The refused ids among them.
+    pub(crate) refused: u64,
+}
+
+impl Expired {
+    pub(crate) fn contains(&self, id: u128) -> bool {
+        dated::ids(self.seconds.0..self.seconds.1).contains(&id)
+    }
+}
+
 /// What verification and queries need to know of the deleted rows.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Encode, Decode)]
 pub(crate) struct Pruned {
@@ -48,6 +69,7 @@ pub(crate) struct Pruned {
     pub(crate) deleted_holds: u64,
     /// What the deleted refund totals add to [`Replayed::billing`].
     pub(crate) refund_totals: [u128; 3],
+    pub(crate) expired: Expired,
 }
 
 impl Pruned {
@@ -56,14 +78,24 @@ impl Pruned {
         self.replayed.sequence
     }
 
-    pub(crate) fn to_bytes(&self) -> Option<Vec<u8>> {
-        bincode::encode_to_vec((VERSION, self), bincode::config::standard()).ok()
+    pub(crate) fn to_bytes(&self) -> Result<Vec<u8>, Error> {
+        let mut bytes = bincode::encode_to_vec((VERSION_WITH_EXPIRED, self), standard())
+            .map_err(|error| Error::Broken(format!("cannot encode the pruning record: {error}")))?;
+        if self.expired == Expired::default() {
+            bytes[0] = VERSION;
+            bytes.truncate(bytes.len() - NONE_EXPIRED.len());
+        }
+        Ok(bytes)
     }
 
     pub(crate) fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        let ((version, pruned), length): ((u8, Self), _) =
-            bincode::decode_from_slice(bytes, bincode::config::standard()).ok()?;
-        (version == VERSION && length == bytes.len()).then_some(pruned)
+        let bytes = match bytes.split_first()? {
+            (&VERSION, rest) => [rest, &NONE_EXPIRED].concat(),
+            (&VERSION_WITH_EXPIRED, rest) => rest.to_vec(),
+            _ => return None,
+        };
+        let (pruned, length) = bincode::decode_from_slice(&bytes, standard()).ok()?;
+        (length == bytes.len()).then_some(pruned)
     }
 }
 
@@ -211,6 +243,7 @@ mod tests {
             ids: (14, 15),
             deleted_holds: 16,
             refund_totals: [17, 18, 19],
+            expired: Expired::default(),
         };
         let change = Change::Transfer(TransferRow {
             sequence: 9,
@@ -240,7 +273,15 @@ mod tests {
                 "0400000000000000010900000000000000010000004100000007000000000000000300000000000000",
             ]
         );
-        assert_eq!(Pruned::from_bytes(&rows[0]), Some(pruned));
+        assert_eq!(Pruned::from_bytes(&rows[0]).as_ref(), Some(&pruned));
+        let expired = Expired {
+            seconds: (20, 21),
+            refused: 22,
+        };
+        let later = Pruned { expired, ..pruned };
+        let bytes = later.to_bytes().unwrap();
+        assert_eq!(bytes, [&[2], &rows[0][1..], &[20, 21, 22]].concat());
+        assert_eq!(Pruned::from_bytes(&bytes), Some(later));
         assert_eq!(Kept::read(&Kept::key(9), &rows[1]), Some(kept));
         assert_eq!(Opening::read(&rows[2]), Some(opening));
     }

@@ -1,8 +1,7 @@
 //! Family `transfers`: key = first sequence of the block, u64 BE; value = block.
 //!
 //! A block is `version u8 (1), reserved u8, count u16, reserved u32, log_index u64`, then `count` packed rows of 256
-//! bytes (the transfer and both balances after it) of consecutive sequences. It never spans two entries. The ids and
-//! history families hold a row's place in its block, so that finding it takes one point read.
+//! bytes (the transfer and both balances after it) of consecutive sequences. It never spans two entries.
 //!
 //! Version 2 also holds the event before each keyed transaction, which would otherwise end the block. A `u64` after the header has
 //! a bit for each item that is such an event: `length u16` and its [`Details`]. A transfer always follows it in the same block.
@@ -91,6 +90,11 @@ pub(crate) fn write_blocks(
         }
     }
     held
+}
+
+/// Whether a value is of version 3, which [`super::compact`] reads.
+pub(crate) fn is_compact(value: &[u8]) -> bool {
+    value.first() == Some(&super::compact::VERSION)
 }
 
 /// What a block holds for one sequence.

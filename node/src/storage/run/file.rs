@@ -146,3 +146,9 @@ pub(crate) fn ingest(
         database.ingest(family, files)
     }
 }
+
+/// Compresses at once what a compaction would otherwise compress later.
+pub(super) fn use_zstandard(options: &mut Options) {
+    options.set_compression_type(rocksdb::DBCompressionType::Zstd);
+    options.set_compression_options(0, 1, 0, 0);
+}

@@ -8,7 +8,7 @@ use farthing_ledger::id_index::IdIndex;
 
 use super::super::error::{Error, step};
 use super::super::rows::history::{EXPIRY, key};
-use super::super::rows::postings::{ITEMS_MAX, Posting, write_value};
+use super::super::rows::postings::{ITEMS_MAX, Posting, write_compact, write_value};
 use super::super::rows::transfers::packed_accounts;
 use super::super::rows::{events, family};
 use super::super::window::chunk::Chunk;
@@ -84,7 +84,10 @@ pub(super) fn write(run: &mut Run<'_>, mut leftovers: Leftovers<'_>) -> Result<(
             let chunk = run.view.window().chunk(row[0].chunk as usize);
             let log_index = chunk.map_or(0, |chunk| chunk.log_index);
             let postings = row.iter().map(|&laid| touches.touch(laid));
-            write_value(log_index, postings, &mut value);
+            match run.is_compact && row.iter().all(|laid| laid.offset == 0) {
+                true => write_compact(postings, &mut value),
+                false => write_value(log_index, postings, &mut value),
+            }
             file.put(&key(id, first), &value, &mut run.pace)?;
         }
         for old in left {

@@ -1,7 +1,7 @@
 //! The index of open holds by account. A hold that ends in the run it began in never enters it.
 
-use farthing_ledger::PendingStatus;
 use farthing_ledger::billing::Row;
+use farthing_ledger::{Pending, PendingStatus};
 use rocksdb::ReadOptions;
 
 use super::write::Run;
@@ -36,23 +36,20 @@ pub(super) fn indexed_after(
     }
 }
 
-/// What a run with these sorted mutable rows changes in the index, by key.
-pub(super) fn changes(run: &Run<'_>, rows: &[(&[u8], &[u8])]) -> Result<Vec<Change>, Error> {
-    let start = |tag| rows.partition_point(|(key, _)| key.first() < Some(&tag));
+/// What a run that begins or ends these holds changes in the index, by key.
+pub(super) fn changes(run: &Run<'_>, holds: &[Pending]) -> Vec<Change> {
     let mut changes = vec![];
-    for (_, value) in &rows[start(current::TAG_PENDING)..start(current::TAG_PENDING + 1)] {
-        let hold = current::read_pending(value)
-            .ok_or_else(|| Error::Broken("a pending row cannot be read back".into()))?;
+    for hold in holds {
         let is_open = hold.status == PendingStatus::Pending;
         if hold.sequence > run.holds_after
             && (is_open || hold.sequence <= run.sealed.began.clock.sequence)
         {
             changes.extend(
-                billing::open_hold_keys(&hold)
+                billing::open_hold_keys(hold)
                     .map(|key| (key, is_open.then_some(hold.transfer.id.0))),
             );
         }
     }
     changes.sort_unstable();
-    Ok(changes)
+    changes
 }

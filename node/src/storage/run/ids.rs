@@ -3,6 +3,8 @@
 //! A row costs a microsecond to write and as much again each time it is merged, whatever is in it. But a list has no filter, so that every
 //! new id between its first and its last has to read it. Lists are therefore only made where no more ids are likely to come.
 
+use farthing_ledger::billing::{TransactionDetails, dated};
+
 use super::super::error::{Error, step};
 use super::super::id_filter::IdFilter;
 use super::super::id_lists::IdLists;
@@ -10,7 +12,8 @@ use super::super::id_ranges::IdRanges;
 use super::super::rows::ids::{self, NEAR, Place};
 use super::super::rows::transfers::packed_id;
 use super::super::rows::{family, id_lists};
-use super::file::{RunFile, ingest};
+use super::super::window::chunk::Chunk;
+use super::file::{RunFile, ingest, use_zstandard};
 use super::write::Run;
 
 /// Ids in a list, at least: so many random ones do not arrive together by chance.
@@ -35,12 +38,14 @@ pub(super) fn write(
     has_leftovers: bool,
 ) -> Result<IdRanges, Error> {
     let mut used = used(run)?;
-    let ranges = ranges.with_run(used.iter().map(|it| it.id), run.shared.config.id_ranges_max);
+    let legs = used.iter().flat_map(|it| it.place.legs(it.id));
+    let ranges = ranges.with_run(legs.map(|(id, _)| id), run.shared.config.id_ranges_max);
     used.retain(|it| {
         !(crate::planted::is("id-row-lost") && it.id.is_multiple_of(16)
             || crate::planted::is("refused-id-row-lost") && it.place.refused())
     });
-    let mut alone: Vec<Used> = used.extract_if(.., |it| it.place.refused()).collect();
+    let is_alone = |it: &mut Used| it.place.refused() || it.place.dated_legs != 0;
+    let mut alone: Vec<Used> = used.extract_if(.., is_alone).collect();
 
     let changes = run.sealed.end.clock.sequence - run.sealed.began.clock.sequence;
     // What the other run left in rows of their own would stand in a list as well.
@@ -80,11 +85,17 @@ pub(super) fn write(
     filter(run, &alone)?;
     // Two ascending stretches, which this sort merges.
     alone.sort_by_key(|it| it.id);
-    let options = run.shared.resources.family(family::IDS);
+    let mut options = run.shared.resources.family(family::IDS);
+    if run.is_mostly_compact {
+        use_zstandard(&mut options);
+    }
     let mut rows = RunFile::new(&options, usize::MAX, run.path(family::IDS));
     for it in &alone {
         let key = it.id.to_be_bytes();
         match ids::short_value(it.place).filter(|_| run.is_dense) {
+            _ if it.place.dated_legs != 0 => {
+                rows.put(&key, &ids::dated_value(it.place), &mut run.pace)?;
+            }
             Some(value) => rows.put(&key, &value, &mut run.pace)?,
             None => rows.put(&key, &ids::value(it.log_index, it.place), &mut run.pace)?,
         }
@@ -123,12 +134,32 @@ fn used(run: &mut Run<'_>) -> Result<Vec<Used>, Error> {
         let of = |id, sequence, offset| Used {
             id,
             log_index: chunk.log_index,
-            place: Place { sequence, offset },
+            place: Place::new(sequence, offset),
         };
         let rows = chunk.packed_rows();
-        used.extend(rows.map(|(sequence, offset, row)| of(packed_id(row), sequence, offset)));
+        let rows = rows.map(|(sequence, offset, row)| of(packed_id(row), sequence, offset));
+        match chunk.is_compact {
+            true => add_compact(chunk, rows, &mut used),
+            false => used.extend(rows),
+        }
         used.extend(chunk.refused().iter().map(|&id| of(id, 0, 0)));
     }
     ids::sort_by_id(&mut used, |it| it.id);
     Ok(used)
+}
+
+/// Adds the ids of a compact chunk. The dated ones of a transaction become one, because pruning keeps or deletes its legs together.
+fn add_compact(chunk: &Chunk, mut rows: impl Iterator<Item = Used>, used: &mut Vec<Used>) {
+    let mut transactions = chunk.details().peekable();
+    while let Some(mut first) = rows.next() {
+        let details = transactions.next_if(|(sequence, _)| sequence + 1 == first.place.sequence);
+        if dated::id_second(first.id).is_some() {
+            let legs = details
+                .filter(|_| first.id == dated::first_leg(first.id))
+                .and_then(|(_, details)| TransactionDetails::from_bytes(details.value))
+                .map_or(1, |details| details.refunds.len());
+            first.place.dated_legs = 1 + rows.by_ref().take(legs.saturating_sub(1)).count() as u8;
+        }
+        used.push(first);
+    }
 }

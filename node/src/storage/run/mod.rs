@@ -8,6 +8,7 @@ mod holds;
 mod ids;
 mod leftovers;
 pub(super) mod pace;
+mod transfers;
 mod user_data;
 mod write;
 

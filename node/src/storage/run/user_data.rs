@@ -3,10 +3,10 @@
 use farthing_ledger::EventBody;
 
 use super::super::error::{Error, step};
-use super::super::rows::postings::{ITEMS_MAX, Posting, write_value};
+use super::super::rows::postings::{ITEMS_MAX, Posting, write_compact, write_value};
 use super::super::rows::user_data::{Field, Of};
 use super::super::rows::{billing, events};
-use super::file::{RunFile, ingest};
+use super::file::{RunFile, ingest, use_zstandard};
 use super::write::Run;
 
 /// A value and what carries it; sorts by value, then by sequence.
@@ -106,7 +106,10 @@ fn write_rows(
     items: &[Item],
 ) -> Result<Vec<std::path::PathBuf>, Error> {
     let before = run.sealed.began.clock.sequence;
-    let options = run.shared.resources.family(field.family());
+    let mut options = run.shared.resources.family(field.family());
+    if run.is_mostly_compact {
+        use_zstandard(&mut options);
+    }
     let mut file = RunFile::new(&options, usize::MAX, run.path(field.family()));
     let mut value = vec![];
     // A row is what one entry added to one list, at most so many.
@@ -124,6 +127,9 @@ fn write_rows(
             });
             match row {
                 [only] if run.is_dense && only.offset == 0 => value.clear(),
+                _ if run.is_compact && row.iter().all(|item| item.offset == 0) => {
+                    write_compact(postings, &mut value);
+                }
                 _ => write_value(log_index, postings, &mut value),
             }
             let first = before + u64::from(row[0].sequence);

@@ -8,12 +8,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use farthing_ledger::{EventBody, PendingStatus};
+use farthing_ledger::{EventBody, Pending, PendingStatus};
 
 use super::super::database::Database;
 use super::super::error::{Error, step};
 use super::super::id_ranges::IdRanges;
 use super::super::recent::queue_place;
+use super::super::rows::compact::FinalName;
 use super::super::rows::{account_times, commit, current, events, family, merkle};
 use super::super::shared::Shared;
 use super::super::window::WindowView;
@@ -21,10 +22,11 @@ use super::Sealed;
 use super::file::{RunFile, ingest, warm};
 use super::leftovers::Leftovers;
 use super::pace::Pace;
-use super::{history, ids, user_data};
+use super::transfers::Finals;
+use super::{history, ids, transfers, user_data};
 
 /// Files of families in log order, which never overlap, are cut at this size, so that each is synced soon.
-const ORDERED_FILE_BYTES: usize = 32 << 20;
+pub(super) const ORDERED_FILE_BYTES: usize = 32 << 20;
 
 /// A place in the expiry queue, as its key, and the id that is there from now on.
 type QueueChange = ([u8; 17], Option<u128>);
@@ -41,6 +43,10 @@ pub(super) struct Run<'a> {
     pub(super) holds_after: u64,
     /// Whether the feature level allows the dense forms.
     pub(super) is_dense: bool,
+    /// Whether it has compact blocks, and so may use the compact form of lists.
+    pub(super) is_compact: bool,
+    /// Whether they have most of its transfers. Its indexes are then worth compressing at once.
+    pub(super) is_mostly_compact: bool,
 }
 
 /// Writes and commits a run.
@@ -49,8 +55,12 @@ pub(super) fn write(shared: &Shared, sealed: &Sealed) -> Result<(), Error> {
     let view = sealed.window.view(sealed.window.chunk_count());
     let pace = Pace::new(shared);
     let is_dense = view.chunks().any(|chunk| chunk.is_dense);
+    let compact = view.chunks().filter(|chunk| chunk.is_compact);
+    let compact_transfers: usize = compact.map(|chunk| chunk.transfer_count()).sum();
     let mut run = Run {
         is_dense,
+        is_compact: compact_transfers != 0,
+        is_mostly_compact: 2 * compact_transfers > sealed.window.transfer_count(),
         holds_after: super::holds::indexed_after(shared, &published.database, &view)?,
         shared,
         database: Arc::clone(&published.database),
@@ -67,7 +77,7 @@ pub(super) fn write(shared: &Shared, sealed: &Sealed) -> Result<(), Error> {
     let began = Instant::now();
     step("storage.run.begin")?;
     let leftovers = Leftovers::behind(&published.database, sealed.began.clock.sequence)?;
-    run.transfers()?;
+    let finals = transfers::write(&mut run)?;
     step("storage.run.transfers")?;
     let id_ranges = ids::write(&mut run, &published.id_ranges, leftovers.may_exist())?;
     step("storage.run.ids")?;
@@ -81,7 +91,7 @@ pub(super) fn write(shared: &Shared, sealed: &Sealed) -> Result<(), Error> {
     step("storage.run.account_times")?;
     run.merkle(published.generation)?;
     step("storage.run.merkle")?;
-    run.current(&id_ranges)?;
+    run.current(&id_ranges, finals)?;
     step("storage.run.committed")?;
 
     let committed = sealed.end.log_id;
@@ -161,30 +171,6 @@ impl Run<'_> {
         move |part| dir.join(format!("{number:08}-{family}-{part}.sst"))
     }
 
-    fn transfers(&mut self) -> Result<(), Error> {
-        let mut options = self.shared.resources.family(family::TRANSFERS);
-        // Keys and metadata are text, which gains enough to be worth it at once.
-        let keyed = self
-            .view
-            .chunks()
-            .filter(|chunk| chunk.has_details)
-            .map(|chunk| chunk.transfer_count());
-        if 2 * keyed.sum::<usize>() > self.sealed.window.transfer_count() {
-            options.set_compression_type(rocksdb::DBCompressionType::Zstd);
-            options.set_compression_options(0, 1, 0, 0);
-        }
-        let mut file = RunFile::new(&options, ORDERED_FILE_BYTES, self.path(family::TRANSFERS));
-        for (first_sequence, block) in self.view.chunks().flat_map(|chunk| chunk.blocks()) {
-            file.put(&first_sequence.to_be_bytes(), block, &mut self.pace)?;
-        }
-        let files = file.finish()?;
-        step("storage.run.transfers.written")?;
-        if self.sealed.window.was_listed() {
-            warm(&files, &mut self.pace)?;
-        }
-        ingest(&self.database, family::TRANSFERS, &files)
-    }
-
     fn events(&mut self) -> Result<(), Error> {
         let options = self.shared.resources.family(family::EVENTS);
         let mut file = RunFile::new(&options, ORDERED_FILE_BYTES, self.path(family::EVENTS));
@@ -241,10 +227,27 @@ impl Run<'_> {
     }
 
     /// Every mutable row and the commit record, in one file and one manifest edit.
-    fn current(&mut self, id_ranges: &IdRanges) -> Result<(), Error> {
-        let rows = self.view.rows();
-        let queue = self.queue(&rows)?;
-        let holds = super::holds::changes(self, &rows)?;
+    fn current(&mut self, id_ranges: &IdRanges, finals: Finals) -> Result<(), Error> {
+        let is_final =
+            |key: &[u8]| FinalName::of(key).is_some_and(|row| finals.names.contains(&row));
+        let mut rows = self.view.rows(|key| !is_final(key));
+        let start = |tag| rows.partition_point(|(key, _)| key.first() < Some(&tag));
+        let mut holds = finals.older_holds;
+        for (_, value) in &rows[start(current::TAG_PENDING)..start(current::TAG_PENDING + 1)] {
+            let broken = || Error::Broken("a pending row cannot be read back".into());
+            holds.push(current::read_pending(value).ok_or_else(broken)?);
+        }
+        let (queue, holds) = (self.queue(&holds), super::holds::changes(self, &holds));
+        if !finals.older_keys.is_empty() {
+            // No row is empty, so that stands for a deletion.
+            rows.extend(finals.older_keys.iter().map(|key| (&key[..], &[][..])));
+            rows.sort_by_key(|&(key, _)| key);
+        }
+        let put =
+            |file: &mut RunFile<'_>, key: &[u8], value: &[u8], pace: &mut Pace<'_>| match value {
+                [] => file.delete(key, pace),
+                _ => file.put(key, value, pace),
+            };
         let mut catalog = super::catalog::Additions::default();
         for (sequence, value) in self.view.chunks().flat_map(|chunk| chunk.events()) {
             catalog.add(sequence, value)?;
@@ -267,7 +270,7 @@ impl Run<'_> {
                 std::hint::black_box((key.first().copied(), value.last().copied()));
             }
             for (key, value) in group {
-                file.put(key, value, pace)?;
+                put(&mut file, key, value, pace)?;
             }
         }
         for (key, id) in queue {
@@ -277,7 +280,7 @@ impl Run<'_> {
             }
         }
         for (key, value) in &rows[queue_at..] {
-            file.put(key, value, pace)?;
+            put(&mut file, key, value, pace)?;
         }
         for (key, id) in holds {
             match id {
@@ -294,14 +297,10 @@ impl Run<'_> {
     }
 
     /// What the run changes in the expiry queue, by place: ids that enter it, and places that leave it.
-    fn queue(&self, rows: &[(&[u8], &[u8])]) -> Result<Vec<QueueChange>, Error> {
+    fn queue(&self, holds: &[Pending]) -> Vec<QueueChange> {
         let mut queue = vec![];
-        let start = |tag| rows.partition_point(|(key, _)| key.first() < Some(&tag));
-        for (_, value) in &rows[start(current::TAG_PENDING)..start(current::TAG_PENDING + 1)] {
-            let pending = current::read_pending(value);
-            let pending =
-                pending.ok_or_else(|| Error::Broken("a pending row cannot be read back".into()))?;
-            let Some((expires_at, timestamp)) = queue_place(&pending) else {
+        for pending in holds {
+            let Some((expires_at, timestamp)) = queue_place(pending) else {
                 continue;
             };
             let key = current::due_key(expires_at, timestamp);
@@ -313,6 +312,6 @@ impl Run<'_> {
             }
         }
         queue.sort_unstable_by_key(|&(key, _)| key);
-        Ok(queue)
+        queue
     }
 }

@@ -1,10 +1,12 @@
 //! A cut of storage equals the reference: every row, found by every way there is.
 
+use farthing_ledger::billing::Row;
 use farthing_ledger::{AccountId, MemoryState, TransferId, View};
 
 use super::super::digest;
 use super::super::{Digest, Lead, Reader};
 use crate::storage::reader::Change;
+use crate::storage::rows::compact::Final;
 
 /// The digest of a reference, from its rows.
 pub(crate) fn reference_digest(state: &MemoryState) -> Digest {
@@ -35,7 +37,8 @@ pub(crate) fn reference_digest(state: &MemoryState) -> Digest {
         .events()
         .iter()
         .for_each(|event| sum.add(digest::event(event)));
-    for namespace in 0..32 {
+    let used = state.records().map(|(key, _)| key.namespace());
+    for namespace in std::collections::BTreeSet::from_iter(used.chain(0..32)) {
         if let Some(totals) = state.namespace(namespace) {
             sum.add(digest::namespace(namespace, &totals));
         }
@@ -57,14 +60,33 @@ pub(crate) fn assert_equal(reader: &Reader, state: &MemoryState) {
     assert_eq!(found, accounts);
     let mut pendings = state.pendings().to_vec();
     pendings.sort_unstable_by_key(|pending| pending.transfer.id);
-    let found: Vec<_> = reader.all_pendings().unwrap().map(Result::unwrap).collect();
-    assert_eq!(found, pendings);
-    let found: Vec<_> = reader.all_records().unwrap().map(Result::unwrap).collect();
+    let mut holds: Vec<_> = reader.all_pendings().unwrap().map(Result::unwrap).collect();
+    let mut found: Vec<_> = reader.all_records().unwrap().map(Result::unwrap).collect();
+    let add = |row: &Final| {
+        match row.clone() {
+            Final::Hold(hold) => holds.push(hold),
+            Final::Draw(id, record) => found.push((Row::Draw(id).key(), record)),
+        }
+        Ok(())
+    };
+    reader.each_final(reader.span_of_finals(), add).unwrap();
+    holds.sort_unstable_by_key(|pending| pending.transfer.id);
+    found.sort_unstable_by_key(|(key, _)| *key);
+    assert_eq!(holds, pendings);
     let records: Vec<_> = state
         .records()
         .map(|(key, record)| (*key, record.clone()))
         .collect();
     assert_eq!(found, records);
+    // Not in the order of the log, so that most blocks are not cached.
+    for row in state.transfers().iter().rev().step_by(3) {
+        let (id, draw) = (row.transfer.id, Row::Draw(row.transfer.id).key());
+        assert_eq!(reader.pending(id).unwrap(), state.pending(id));
+        assert_eq!(reader.record(&draw).unwrap(), state.record(&draw));
+    }
+    let ids = Vec::from_iter(pendings.iter().map(|hold| hold.transfer.id));
+    let holds = reader.pendings(&ids).unwrap();
+    assert!(holds.into_iter().eq(pendings.into_iter().map(Some)));
     assert_eq!(
         reader.ledgers().unwrap(),
         state.ledgers().copied().collect::<Vec<_>>()

@@ -10,15 +10,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::compare::assert_equal;
 use super::install::{receive, snapshot_of};
-use super::workload::{Ids, log, with_billing};
+use super::workload::{Ids, log, with_billing, with_payments};
 use super::*;
 use crate::storage::FAILPOINTS;
 
 const ENTRIES: usize = 130;
 const VARIABLE: &str = "FARTHING_STORAGE_VICTIM";
 
-fn the_log() -> Vec<Entry> {
-    with_billing(log(11, ENTRIES, 30, Ids::TimeOrdered), 11)
+/// Its blocks are compact from the entry that a file in the state's directory names, or else never.
+fn the_log(dir: &Path) -> Vec<Entry> {
+    let log = with_billing(log(11, ENTRIES, 30, Ids::TimeOrdered), 11);
+    let raised_at = std::fs::read_to_string(dir.join("raised-at"));
+    with_payments(log, 11, raised_at.map_or(ENTRIES, |at| at.parse().unwrap()))
 }
 
 #[test]
@@ -33,7 +36,7 @@ fn victim() {
     if let Ok(bug) = std::fs::read_to_string(Path::new(dir).with_extension("planted")) {
         farthing_ledger::plant(&bug);
     }
-    let log = the_log();
+    let log = the_log(Path::new(dir));
     let (mut writer, handle) = open(config(Path::new(dir), transfers_max.parse().unwrap()));
     let (nth, hits) = (nth.parse::<u64>().unwrap(), AtomicU64::new(0));
     let die = move || {
@@ -87,7 +90,7 @@ fn kill_at(dir: &Path, source: Option<&Path>, point: &str, nth: u64, transfers_m
 
 /// The state is that of some commit, and the log repeats the rest.
 fn assert_recovers(dir: &Path, transfers_max: usize, what: &str) {
-    let log = the_log();
+    let log = the_log(dir);
     // Most of the time goes to the files of each run, so the short form writes fewer and larger ones.
     let transfers_max = transfers_max * farthing_testkit::sized(5, 1);
     let (mut writer, handle) = open(config(dir, transfers_max));
@@ -125,9 +128,19 @@ fn points(prefix: &str) -> impl Iterator<Item = &'static str> {
 
 #[test]
 fn killed_at_every_step_of_a_run() {
+    kill_at_every_step_of_a_run(ENTRIES);
+}
+
+#[test]
+fn killed_at_every_step_of_a_run_with_compact_blocks() {
+    kill_at_every_step_of_a_run(6);
+}
+
+fn kill_at_every_step_of_a_run(raised_at: usize) {
     for (number, point) in points("storage.run.").enumerate() {
         for nth in farthing_testkit::sized(vec![1 + 3 * (number as u64 % 2)], vec![1, 4]) {
             let dir = tempfile::tempdir().unwrap();
+            std::fs::write(dir.path().join("raised-at"), raised_at.to_string()).unwrap();
             let what = format!("{point} ({nth})");
             assert!(
                 kill_at(dir.path(), None, point, nth, 150 + 31 * number),
@@ -156,8 +169,8 @@ fn killed_at_every_step_of_a_checkpoint() {
 
 #[test]
 fn killed_at_every_step_of_an_installation() {
-    let log = the_log();
     let source = tempfile::tempdir().unwrap();
+    let log = the_log(source.path());
     let checkpoint = snapshot_of(source.path(), &log, 100);
     for point in points("storage.install.").chain(points("storage.generation.")) {
         let dir = tempfile::tempdir().unwrap();
@@ -205,7 +218,7 @@ fn planted_billing_and_stream_bugs_are_found_after_a_kill() {
         assert!(kill_at(&dir, None, point, 4, 200));
         let (writer, handle) = open(config(&dir, 200));
         let applied = writer.applied().log_id.unwrap().index as usize + 1;
-        let expected = super::compare::reference_digest(&reference(&the_log(), applied));
+        let expected = super::compare::reference_digest(&reference(&the_log(&dir), applied));
         assert_ne!(writer.applied().digest, expected, "{bug}");
         let findings = handle.verify().unwrap().findings;
         assert!(findings.concat().contains(finding), "{bug}: {findings:?}");

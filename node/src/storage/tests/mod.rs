@@ -3,7 +3,9 @@
 
 mod altered;
 mod checkpoint;
+mod compact;
 mod compare;
+mod dated;
 mod dense;
 mod ids;
 mod install;

@@ -14,7 +14,7 @@ use farthing_ledger::{
 };
 
 use super::install::receive;
-use super::workload::{Ids, Random, log, with_billing};
+use super::workload::{Ids, Random, log, with_billing, with_payments};
 use super::*;
 use crate::storage::query::{Mark, Page, Paging, Scope, StatementRows};
 use crate::storage::reader::Change;
@@ -26,8 +26,9 @@ use crate::storage::{Lead, Reader, unless_archived};
 const RAIL: AccountId = AccountId(999_999);
 /// Entries between two seals.
 const PERIOD: usize = 60;
+const COMPACT_SEEDS: u64 = 100;
 
-fn settings(values: &[(u32, u64)]) -> RequestBuilder {
+pub(super) fn settings(values: &[(u32, u64)]) -> RequestBuilder {
     let items: Vec<_> = values
         .iter()
         .map(|&(setting, value)| Setting {
@@ -50,6 +51,10 @@ fn pruning_log(seed: u64, confirmation: u32) -> Vec<Entry> {
     );
     let billed = with_billing(entries.split_off(25), seed);
     entries.extend(billed);
+    // From these seeds on, the pruned history has blocks of every version.
+    if seed >= COMPACT_SEEDS {
+        entries = with_payments(entries, seed, 50);
+    }
     let (mut state, mut clocks) = (MemoryState::new(), Vec::new());
     for (index, entry) in entries.iter_mut().enumerate() {
         if let Entry::Normal(bytes) = entry {
@@ -112,7 +117,7 @@ fn pruning_log(seed: u64, confirmation: u32) -> Vec<Entry> {
     entries
 }
 
-fn applied(writer: &mut Writer, index: usize, entry: &Entry) -> Option<Applied> {
+pub(super) fn applied(writer: &mut Writer, index: usize, entry: &Entry) -> Option<Applied> {
     let Entry::Normal(bytes) = entry else {
         apply_entry(writer, index as u64, entry).unwrap();
         return None;
@@ -127,7 +132,7 @@ fn applied(writer: &mut Writer, index: usize, entry: &Entry) -> Option<Applied> 
     Some(applied)
 }
 
-fn wait_for_pruning(writer: &mut Writer, handle: &Handle) {
+pub(super) fn wait_for_pruning(writer: &mut Writer, handle: &Handle) {
     drop(writer.seal().unwrap());
     let began = Instant::now();
     loop {
@@ -148,13 +153,13 @@ fn wait_for_pruning(writer: &mut Writer, handle: &Handle) {
     }
 }
 
-fn assert_sound(handle: &Handle) {
+pub(super) fn assert_sound(handle: &Handle) {
     assert_eq!(handle.verify().unwrap().findings, Vec::<String>::new());
     handle.scrub(&mut |_| Ok(())).unwrap();
 }
 
 /// Every page, and whether the last was reached.
-fn pages<T>(
+pub(super) fn pages<T>(
     order: Order,
     limit: usize,
     query: impl Fn(&Paging) -> Result<Page<T>, Error>,
@@ -332,7 +337,8 @@ fn unindexed_holds(state: &MemoryState, reader: &Reader) -> u64 {
 fn a_pruning_state_applies_and_reads_as_its_twin() {
     // Some seeds decline or end every early hold.
     let mut has_unindexed_holds = false;
-    for seed in farthing_testkit::sized(1..3, 1..21) {
+    let seeds = farthing_testkit::sized(1..3, 1..21);
+    for seed in seeds.flat_map(|seed| [seed, COMPACT_SEEDS + seed]) {
         let dirs = [0; 2].map(|_| tempfile::tempdir().unwrap());
         let ((mut writer, handle), (mut twin_writer, twin)) = (
             open(config(dirs[0].path(), 900)),
@@ -436,7 +442,7 @@ fn a_reader_of_the_first_run_keeps_its_rows() {
 #[test]
 fn a_snapshot_of_a_pruned_state_is_installed_and_pruned_further() {
     let (log, dirs) = (
-        pruning_log(3, SETTING_ARCHIVED),
+        pruning_log(COMPACT_SEEDS + 3, SETTING_ARCHIVED),
         [0; 2].map(|_| tempfile::tempdir().unwrap()),
     );
     let (mut writer, handle) = open(config(dirs[0].path(), 900));
@@ -536,14 +542,18 @@ mod kills {
         };
         fail::cfg_callback(format!("storage.prune.{point}"), die).unwrap();
         let (mut writer, _handle) = open(config(Path::new(dir), 900));
-        replay(&mut writer, &pruning_log(7, SETTING_ARCHIVED)[..3 * PERIOD]).unwrap();
+        replay(
+            &mut writer,
+            &pruning_log(COMPACT_SEEDS + 7, SETTING_ARCHIVED)[..3 * PERIOD],
+        )
+        .unwrap();
         drop(writer.seal().unwrap());
         std::thread::sleep(Duration::from_secs(60));
     }
 
     #[test]
     fn killed_at_every_step_of_pruning() {
-        let mut log = pruning_log(7, SETTING_ARCHIVED);
+        let mut log = pruning_log(COMPACT_SEEDS + 7, SETTING_ARCHIVED);
         // The short form ends after one more archive.
         log.truncate(farthing_testkit::sized(3 * PERIOD + 24, 5 * PERIOD));
         let digest = super::super::compare::reference_digest(&reference(&log, log.len()));

@@ -28,7 +28,7 @@ fn root(leaves: &[Hash]) -> Hash {
 }
 
 /// The tree once it covers everything that is applied.
-fn tree(handle: &Handle) -> crate::storage::Keeper {
+pub(super) fn tree(handle: &Handle) -> crate::storage::Keeper {
     let began = Instant::now();
     loop {
         let tree = handle.tree().unwrap();

@@ -87,6 +87,38 @@ pub(crate) fn with_billing(mut log: Vec<Entry>, seed: u64) -> Vec<Entry> {
     log
 }
 
+/// Raises the feature level to 5 at the entry `raised_at`, and adds typed payments from there on.
+pub(crate) fn with_payments(mut log: Vec<Entry>, seed: u64, raised_at: usize) -> Vec<Entry> {
+    let mut workload = farthing_testkit::wallets::Payments::new(seed);
+    for entry in &mut log[raised_at..] {
+        let Entry::Normal(bytes) = entry else {
+            continue;
+        };
+        let plain = farthing_ledger::EntryReader::new(bytes).unwrap();
+        let mut builder = EntryBuilder::new(plain.proposed_time());
+        let level = Setting {
+            setting: 1,
+            value: 5,
+            ..Setting::default()
+        };
+        let mut setup = Vec::new();
+        farthing_ledger::billing::Command::Setup(1).write_to(&mut setup);
+        let requests = [
+            RequestBuilder::new(b"").settings(&[level]),
+            RequestBuilder::new(b"").billing(1, &setup),
+            workload.batch(true).add_to(RequestBuilder::new(b"tester")),
+        ];
+        for request in requests {
+            builder.push(&request.finish().unwrap()).unwrap();
+        }
+        for request in plain.requests() {
+            builder.push(request.bytes()).unwrap();
+        }
+        *bytes = builder.finish();
+    }
+    log
+}
+
 impl Generator {
     fn entry(&mut self, index: usize, items: u64) -> Entry {
         if index == 0 {

@@ -6,6 +6,7 @@ use farthing_ledger::invariants::{BillingAudit, Rows};
 use farthing_ledger::{Account, AccountId, Record, Transfer, TransferId};
 
 use super::{Report, Watch};
+use crate::storage::rows::compact::{Final, FinalName};
 use crate::storage::rows::current;
 use crate::storage::{Error, Lead, Reader};
 
@@ -36,9 +37,11 @@ impl Rows for Reader {
 /// Transfers whose draws are yet to be checked.
 pub(super) struct Draws<'a> {
     reader: &'a Reader,
-    /// False spares a ledger without wallets every lookup.
-    exist: bool,
-    transfers: Vec<Transfer>,
+    /// Whether a window or `current` has any draw. False spares a ledger without wallets those lookups.
+    has_mutable: bool,
+    has_finals: bool,
+    /// With their sequences.
+    transfers: Vec<(Transfer, u64)>,
 }
 
 impl<'a> Draws<'a> {
@@ -46,13 +49,16 @@ impl<'a> Draws<'a> {
         let first = reader.records_with_prefix(NAMESPACE, b"u")?.next();
         Ok(Self {
             reader,
-            exist: first.transpose()?.is_some(),
+            has_mutable: first.transpose()?.is_some(),
+            has_finals: reader.has_finals()?,
             transfers: vec![],
         })
     }
 
-    pub(super) fn add(&mut self, transfer: &Transfer) {
-        self.transfers.extend(self.exist.then_some(*transfer));
+    pub(super) fn add(&mut self, transfer: &Transfer, sequence: u64) {
+        if self.has_mutable || self.has_finals {
+            self.transfers.push((*transfer, sequence));
+        }
     }
 
     pub(super) fn len(&self) -> usize {
@@ -60,16 +66,32 @@ impl<'a> Draws<'a> {
     }
 
     pub(super) fn check(&mut self, audit: &mut BillingAudit) -> Result<(), Error> {
-        self.transfers.sort_unstable_by_key(|transfer| transfer.id);
-        let key = |transfer: &Transfer| current::record_key(&Row::Draw(transfer.id).key());
-        let keys: Vec<Vec<u8>> = self.transfers.iter().map(key).collect();
-        let (reader, options) = (self.reader, self.reader.options());
-        let rows = reader.lookup().rows(reader.database(), &options, &keys)?;
-        for (transfer, row) in self.transfers.drain(..).zip(rows) {
-            let Some(row) = row else { continue };
-            let draw = Record::from_bytes(&row).and_then(|record| Draw::from_bytes(&record.value));
+        let (reader, mut transfers) = (self.reader, std::mem::take(&mut self.transfers));
+        let mut check = |record: Option<Record>, transfer: &Transfer| {
+            let draw = record.and_then(|record| Draw::from_bytes(&record.value));
             let draw = draw.ok_or_else(|| Error::damaged("record", "malformed billing row"))?;
-            audit.draw(&draw, &transfer);
+            audit.draw(&draw, transfer);
+            Ok::<_, Error>(())
+        };
+        if self.has_finals {
+            let (mut blocks, mut others) = (reader.blocks(), Vec::new());
+            for (transfer, sequence) in transfers {
+                match reader.final_at(&mut blocks, FinalName::Draw(transfer.id), sequence)? {
+                    Some(Final::Draw(_, record)) => check(Some(record), &transfer)?,
+                    _ => others.extend(self.has_mutable.then_some((transfer, sequence))),
+                }
+            }
+            transfers = others;
+        }
+        transfers.sort_unstable_by_key(|(transfer, _)| transfer.id);
+        let key =
+            |(transfer, _): &(Transfer, u64)| current::record_key(&Row::Draw(transfer.id).key());
+        let keys: Vec<Vec<u8>> = transfers.iter().map(key).collect();
+        let rows = (reader.lookup()).rows(reader.database(), &reader.options(), &keys)?;
+        for ((transfer, _), row) in transfers.iter().zip(rows) {
+            if let Some(row) = row {
+                check(Record::from_bytes(&row), transfer)?;
+            }
         }
         Ok(())
     }

@@ -148,7 +148,7 @@ fn open_holds(
                 format!("account {id} is open under a closing transfer")
             });
         }
-        draws.add(&hold.transfer);
+        draws.add(&hold.transfer, hold.sequence);
         match draws.len() < BATCH_ROWS {
             true => Ok(()),
             false => draws.check(audit),

@@ -198,7 +198,7 @@ impl<'a> History<'a> {
             self.point.holds += 1;
             self.point.unindexed_holds += u64::from(row.sequence <= self.holds_indexed_after);
         } else {
-            self.draws.add(transfer);
+            self.draws.add(transfer, row.sequence);
         }
         let stored = [row.debit_after, row.credit_after];
         let agrees = self
@@ -268,7 +268,7 @@ impl<'a> History<'a> {
         let is_unindexed = u64::from(hold.sequence <= self.holds_indexed_after);
         self.point.unindexed_holds = self.point.unindexed_holds.saturating_sub(is_unindexed);
         // A hold's draw changes until the hold ends.
-        self.draws.add(&hold.transfer);
+        self.draws.add(&hold.transfer, hold.sequence);
         hold.transfer.amount
     }
 

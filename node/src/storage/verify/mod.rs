@@ -16,6 +16,7 @@ mod scan;
 mod sets;
 mod tree;
 
+use farthing_ledger::billing::dated;
 use farthing_ledger::invariants::Violation;
 
 use super::error::Error;
@@ -132,7 +133,11 @@ pub(super) fn carry_over(
     );
     for change in changes {
         if let Change::Transfer(row) = change {
-            ids.add_id(row.transfer.id.0, row.sequence, offsets.of(change)?);
+            let (id, offset) = (row.transfer.id.0, offsets.of(change)?);
+            // A dated id is forgotten later.
+            if !offsets.is_compact || dated::id_second(id).is_none() {
+                ids.add_id(id, row.sequence, offset);
+            }
         }
     }
     pruned.ids = ids.into();

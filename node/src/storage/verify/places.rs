@@ -1,32 +1,34 @@
 //! The rows by time: the expiry queue and the accounts in the order in which they were created. What is in windows is
 //! found by other means, so both are compared as they are on disk.
 
-use farthing_ledger::{EventBody, PendingStatus, TransferFlags};
+use farthing_ledger::{EventBody, Pending, PendingStatus, TransferFlags};
 use rocksdb::DBRawIterator;
 
 use super::Report;
 use super::sets::SetSum;
 use crate::storage::error::Error;
 use crate::storage::reader::{Change, Reader, chunk_changes};
-use crate::storage::rows::{account_times, billing, current, family, u64_key};
+use crate::storage::rows::compact::Final;
+use crate::storage::rows::{account_times, billing, current, family, transfers, u64_key};
 use crate::storage::scrub::Pace;
 
-/// Where transfers stand in their blocks, which is what ids and lists lead to. In windows there are no blocks: 0.
+/// Where transfers stand in their blocks, which is what ids and lists lead to. In windows and compact blocks it is 0.
 pub(super) struct Offsets<'a> {
     reader: &'a Reader,
     blocks: DBRawIterator<'a>,
     /// First sequence of the block that the last transfer was in.
     first: u64,
+    /// Whether that block is compact.
+    pub(super) is_compact: bool,
 }
 
 impl<'a> Offsets<'a> {
     pub(super) fn new(reader: &'a Reader) -> Result<Self, Error> {
-        let mut blocks = reader.iterator(family::TRANSFERS, false)?;
-        blocks.seek((reader.pruned_sequence() + 1).to_be_bytes());
         Ok(Self {
             reader,
-            blocks,
+            blocks: reader.blocks_from(reader.pruned_sequence() + 1)?,
             first: 0,
+            is_compact: false,
         })
     }
 
@@ -39,17 +41,20 @@ impl<'a> Offsets<'a> {
         if row.sequence > self.reader.committed_sequence() {
             return Ok(0);
         }
-        while let Some(key) = self.blocks.key() {
+        while let Some((key, value)) = self.blocks.item() {
             let first = u64_key(key).ok_or_else(malformed)?;
             if first > row.sequence {
                 break;
             }
-            self.first = first;
+            (self.first, self.is_compact) = (first, transfers::is_compact(value));
             self.blocks.next();
         }
         self.blocks
             .status()
             .map_err(Error::database("scan blocks"))?;
+        if self.is_compact {
+            return Ok(0);
+        }
         u8::try_from(row.sequence - self.first).map_err(|_| malformed())
     }
 }
@@ -145,6 +150,11 @@ pub(super) fn check_holds(
         let is_hold = |change: &&Change| matches!(change, Change::Transfer(row) if row.transfer.flags.contains(TransferFlags::PENDING));
         hold_rows += chunk_changes(chunk)?.iter().filter(is_hold).count() as u64;
     }
+    let on_disk = reader.pruned_sequence() + 1..=reader.committed_sequence();
+    reader.each_final(on_disk, |row| {
+        hold_rows += u64::from(matches!(row, Final::Hold(_)));
+        pace(Pending::BYTES as u64)
+    })?;
     let mut rows = reader.iterator(family::CURRENT, false)?;
     for tag in [current::TAG_PENDING, current::TAG_OPEN_HOLD] {
         rows.seek([tag]);

@@ -24,6 +24,8 @@ enum Part {
     Changes(RangeInclusive<u64>),
     /// Keys of `current`, from the first up to but excluding the second.
     Current(Vec<u8>, Vec<u8>),
+    /// The final rows that are stored with the transfers of these sequences.
+    Finals(RangeInclusive<u64>),
     /// Refused ids on disk.
     Refused(RangeInclusive<u128>),
     /// Refused ids in the windows.
@@ -46,17 +48,21 @@ fn parts(reader: &Reader) -> Vec<Part> {
         parts.push(Part::Changes(pruned + u64::from(slice) * length + 1..=end));
         parts.push(Part::Refused(first..=first | u128::MAX >> 4));
     }
-    parts.extend(current_parts());
+    parts.extend(current_parts(reader));
     parts
 }
 
-fn current_parts() -> Vec<Part> {
+fn current_parts(reader: &Reader) -> Vec<Part> {
     let draws = [
         &current::number_key(current::TAG_RECORD, NAMESPACE)[..],
         b"u",
     ]
     .concat();
     let mut parts = vec![Part::Pruned];
+    let (first, last) = reader.span_of_finals().into_inner();
+    let length = (last + 1).saturating_sub(first) / u64::from(SLICES) + 1;
+    let starts = (0..SLICES).map(|slice| first + u64::from(slice) * length);
+    parts.extend(starts.map(|start| Part::Finals(start..=last.min(start + length - 1))));
     for tag in [
         current::TAG_ACCOUNT,
         current::TAG_PENDING,
@@ -129,6 +135,10 @@ impl Part {
                 }
                 Ok(())
             }
+            Self::Finals(sequences) => reader.each_final(sequences, |row| {
+                digest.add(row.term());
+                pace(Pending::BYTES as u64)
+            }),
             Self::Refused(ids) => reader.each_unlisted_id(ids, pace, |id, place| {
                 if place.refused() {
                     digest.add(digest::refused(id));
@@ -203,7 +213,7 @@ fn sum(
 
 /// The sum of the terms of all mutable rows and of the pruned history.
 pub(super) fn current_rows(reader: &Reader, pace: Pace<'_>) -> Result<u128, Error> {
-    sum(current_parts(), reader, pace).map(Digest::sum)
+    sum(current_parts(reader), reader, pace).map(Digest::sum)
 }
 
 /// The digest as recomputed from every row, after a look at the tree over the changes; `pace` is told of what is read.

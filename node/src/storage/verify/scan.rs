@@ -63,7 +63,7 @@ pub(super) fn check(
     watch.begin("stored rows", 0, 0);
     let pace = &mut |bytes| watch.row(bytes);
     digest.add(rehash::current_rows(reader, pace)?);
-    let mut refused = 0;
+    let mut refused = reader.pruned().expired.refused;
     reader.each_refused(pace, |id| {
         digest.add(digest::refused(id));
         refused += 1;

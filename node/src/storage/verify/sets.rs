@@ -161,7 +161,7 @@ pub(super) fn check_ids(
     transfers: &SetSum,
 ) -> Result<(), Error> {
     let mut indexed = SetSum::default();
-    let mut refused_count = 0_u64;
+    let mut refused_count = reader.pruned().expired.refused;
     let mut outside = 0_u64;
     let mut recent = vec![];
     for chunk in reader.recent_chunks() {
@@ -186,6 +186,7 @@ pub(super) fn check_ids(
         }
         match place.refused() {
             true => refused_count += 1,
+            false if place.dated_legs != 0 && place.sequence <= reader.pruned_sequence() => {}
             false => indexed.add_id(id, place.sequence, place.offset),
         }
     };

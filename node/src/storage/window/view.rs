@@ -128,14 +128,15 @@ impl WindowView {
         keys.get(ROWS).copied()
     }
 
-    /// Newest versions of all mutable rows, by key.
-    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
+    /// Newest versions of the wanted mutable rows, by key.
+    pub(crate) fn rows(&self, is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Row<'_>> {
         let mut heads: Vec<Locator> = self.rows.locators().collect();
         // In the order of memory first: the index knows none, and every row elsewhere is a wait.
         heads.sort_unstable();
         let mut rows: Vec<((u8, u128), Row<'_>)> = heads
             .into_iter()
             .filter_map(|head| self.version(head))
+            .filter(|(key, _)| is_wanted(key))
             .map(|row| (leading(row.0), row))
             .collect();
         // Most keys differ in their first bytes; the others are compared in full, where they are.

@@ -11,10 +11,11 @@ mod storage;
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use farthing_client::billing::{ItemResult, Leg, Money, Transaction, TransactionResult};
 use farthing_client::{AccountId, Client, Error, format_id};
+use farthing_ledger::billing::dated;
 use rand::Rng;
 
 pub(super) use self::audit::Audit;
@@ -47,6 +48,8 @@ pub(super) struct Charge {
     price: u64,
     product: u8,
     key: u128,
+    /// The date of its keys.
+    second: u32,
     request_id: u128,
 }
 
@@ -59,20 +62,25 @@ impl Charge {
             price: 10 * rng.random_range(1..900),
             product: rng.random_range(0..PRODUCTS),
             key: random_uuid(),
+            second: UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() as u32,
             request_id: random_uuid(),
         }
     }
 
+    fn key(&self) -> String {
+        dated::key(self.second, &format_id(self.key))
+    }
+
     fn hold(&self, books: Books) -> Transaction {
         let leg = Leg::hold(books.wallet(self.wallet), books.revenue(), money(ESTIMATE));
-        Transaction::new(format!("hold/{}", format_id(self.key)))
+        Transaction::new(self.key())
             .leg(leg.timeout_s(HOLD_TIMEOUT_S))
             .metadata("request", format_id(self.request_id))
             .metadata("product", format!("model-{}", self.product))
     }
 
     fn settlement(&self, books: Books, hold_id: &str) -> Transaction {
-        Transaction::new(format!("settle/{}", format_id(self.key))).legs([
+        Transaction::new(self.key() + ":cost").legs([
             Leg::settle(hold_id, money(self.price)),
             Leg::transfer(books.revenue(), books.provider(), money(share(self.price))),
         ])
@@ -248,7 +256,8 @@ mod tests {
         assert_eq!(first.price, second.price);
         assert_ne!(first.key, second.key);
         let hold = wire::Transaction::from(first.hold(Books::new(2)));
-        let key = hold.key.strip_prefix("hold/").unwrap();
+        let key = hold.key.rsplit_once('~').unwrap().1;
+        assert_eq!(dated::key_second(&hold.key), Some(first.second));
         assert_eq!((key.len(), &key[13..15]), (36, "-4"));
         assert_eq!(hold.metadata.len(), 2);
         assert!(hold.metadata.values().all(|value| !value.contains(key)));

@@ -89,7 +89,7 @@ fn by_key(
             (vec![call.principal.clone()], searched)
         }
     };
-    let secret = reader.setup()?.map(|setup| Secret(setup.secret));
+    let secret = Secret::read(reader)?;
     let (mut transactions, mut searched_spaces) = (Vec::new(), BTreeSet::new());
     for principal in principals {
         let key_space = key_space(views, &principal)?;
@@ -99,8 +99,9 @@ fn by_key(
         let may_see = |leg: &Transfer| is_own || supports(&call.rights, leg);
         let mut rows = reader.edge_payments(&principal, key, call.until, may_see)?;
         let mut found = Vec::new();
-        let ids = secret.map(|secret| secret.transaction_id(&key_space, key));
+        let ids = secret.map(|secret| secret.booked_id(reader, &key_space, key));
         for id in ids
+            .transpose()?
             .into_iter()
             .chain(secret.map(|_| payout_id::derive(&key_space, key)))
         {

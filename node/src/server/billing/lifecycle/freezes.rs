@@ -28,13 +28,12 @@ pub(in crate::server) async fn convert(context: &Context) -> Result<bool, Refuse
 
 async fn convert_all(context: &Context) -> Result<bool, Failure> {
     let reader = context.storage().reader()?;
-    let Some(setup) = reader
-        .setup()?
-        .filter(|_| level::has_payments(context, &reader).unwrap_or(false))
+    let Some(secret) =
+        Secret::read(&reader)?.filter(|_| level::has_payments(context, &reader).unwrap_or(false))
     else {
         return Ok(false);
     };
-    let (secret, ledgers) = (Secret(setup.secret), reader.ledgers()?);
+    let ledgers = reader.ledgers()?;
     drop(reader);
     for ledger in ledgers {
         let mut after = None;

@@ -14,6 +14,7 @@ use farthing_proto::v1::lifecycle_server::Lifecycle;
 use tonic::{Request, Response, Status};
 
 pub(super) use self::closure::State;
+use super::hashes::short;
 use super::results::{KEY_CONFLICT, Parts, status, stored};
 use super::{Failure, Service, Views, streams};
 use crate::server::access::Access;
@@ -28,7 +29,7 @@ fn replay(
     fingerprint: u128,
 ) -> Result<Option<v1::TransactionResults>, Failure> {
     Ok(stored(views, id, Parts::ALL)?.map(|(first, result)| {
-        let result = if first == fingerprint {
+        let result = if short(first) == short(fingerprint) {
             result
         } else {
             status(KEY_CONFLICT)

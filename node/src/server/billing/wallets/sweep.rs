@@ -71,7 +71,7 @@ async fn sweep(context: &Context) -> Result<bool, Failure> {
     let has_more = commands.len() == BATCH_SWEEPS || commands.is_empty();
     if commands.is_empty() {
         // A repeated setup only advances the time of an idle log.
-        commands.push(Prepared::setup(secret.0));
+        commands.push(Prepared::setup(secret.value));
     }
     call.propose(&Vec::from_iter(&commands), Priority::New)
         .await?;

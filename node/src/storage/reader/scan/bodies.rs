@@ -1,10 +1,12 @@
 //! Changes as they are stored, without reading what is in them: for whoever hashes or forwards them.
 
-use farthing_ledger::KIND_TRANSFER;
+use farthing_ledger::{KIND_TRANSFER, packed};
 use rocksdb::DBRawIterator;
 
+use crate::storage::blocks::Stored;
 use crate::storage::error::Error;
-use crate::storage::reader::Reader;
+use crate::storage::reader::{Change, Reader};
+use crate::storage::rows::compact::CompactBlock;
 use crate::storage::rows::transfers::{Block, Item};
 use crate::storage::rows::{events, family, log_index, u64_key};
 use crate::storage::window::chunk::Chunk;
@@ -47,47 +49,29 @@ impl Reader {
 
     /// The same for what is on disk; false when it was told to stop.
     fn each_body_on_disk(&self, from: u64, each: EachBody<'_>) -> Result<bool, Error> {
-        let mut blocks = self.iterator(family::TRANSFERS, false)?;
-        blocks.seek_for_prev(from.to_be_bytes());
-        if !blocks.valid() {
-            blocks.seek_to_first();
-        }
+        let mut blocks = self.blocks_from(from)?;
         let mut others = self.iterator(family::EVENTS, false)?;
         others.seek(from.to_be_bytes());
         loop {
-            let block = self.block(&blocks)?;
-            let other = self.other(&others)?;
-            match (block, other) {
-                (None, None) => return Ok(true),
-                (block, Some((sequence, kind, body)))
-                    if block.is_none_or(|(first, _)| sequence < first) =>
-                {
-                    if !each(sequence, kind, body) {
-                        return Ok(false);
-                    }
-                    others.next();
+            let block = Stored::at(&blocks)?.filter(|block| block.log_index() <= self.committed());
+            while let Some((sequence, kind, body)) = self.other(&others)?
+                && (block.as_ref()).is_none_or(|block| sequence < block.first_sequence())
+            {
+                if !each(sequence, kind, body) {
+                    return Ok(false);
                 }
-                (Some((first, block)), _) => {
-                    if !each_row(first, &block, from, each)? {
-                        return Ok(false);
-                    }
-                    blocks.next();
-                }
-                (None, Some(_)) => {}
+                others.next();
             }
+            let continues = match block {
+                None => return Ok(true),
+                Some(Stored::Packed(first, block)) => each_row(first, &block, from, each)?,
+                Some(Stored::Compact(block)) => each_compact_row(&block, from, each),
+            };
+            if !continues {
+                return Ok(false);
+            }
+            blocks.next();
         }
-    }
-
-    /// The block at the iterator and its first sequence; `None` at the end of what is committed.
-    fn block<'a>(&self, rows: &'a DBRawIterator<'_>) -> Result<Option<(u64, Block<'a>)>, Error> {
-        let malformed = || Error::damaged(family::TRANSFERS, "malformed block");
-        rows.status().map_err(Error::database("scan transfers"))?;
-        let Some((key, value)) = rows.item() else {
-            return Ok(None);
-        };
-        let first = u64_key(key).ok_or_else(malformed)?;
-        let block = Block::read(value).ok_or_else(malformed)?;
-        Ok((block.log_index <= self.committed()).then_some((first, block)))
     }
 
     /// Sequence, kind and body of the row at the iterator; `None` at the end of what is committed.
@@ -151,4 +135,23 @@ fn each_row(first: u64, block: &Block<'_>, from: u64, each: EachBody<'_>) -> Res
         return Err(Error::damaged(family::TRANSFERS, "malformed block"));
     }
     Ok(true)
+}
+
+fn each_compact_row(block: &CompactBlock, from: u64, each: EachBody<'_>) -> bool {
+    let mut body = Vec::new();
+    let mut changes = block.changes().filter(|change| change.sequence() >= from);
+    changes.all(|change| {
+        body.clear();
+        let kind = match &change {
+            Change::Transfer(row) => {
+                packed::pack(&row.to_bytes(), &mut body);
+                KIND_TRANSFER
+            }
+            Change::Event(event) => {
+                event.write_body(&mut body);
+                event.kind()
+            }
+        };
+        each(change.sequence(), kind, &body)
+    })
 }

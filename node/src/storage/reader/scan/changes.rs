@@ -4,9 +4,9 @@ use farthing_ledger::{Event, TransferRow};
 pub use farthing_proofs::Change;
 use rocksdb::DBRawIterator;
 
+use crate::storage::blocks::Stored;
 use crate::storage::error::Error;
 use crate::storage::reader::Reader;
-use crate::storage::rows::transfers::Block;
 use crate::storage::rows::{events, family, log_index, u64_key};
 use crate::storage::window::chunk::Chunk;
 
@@ -59,7 +59,7 @@ impl Changes<'_> {
         let block = if is_event_next {
             None
         } else {
-            next_block(&mut self.transfers, committed)?
+            next_block(self.reader, &self.transfers)?
         };
         match (self.event.take(), block) {
             (None, None) => self.recent = Some((0, 0)),
@@ -131,21 +131,10 @@ pub(crate) fn chunk_changes(chunk: &Chunk) -> Result<Vec<Change>, Error> {
 }
 
 /// The block at the iterator, or `None` at the end of what is committed.
-fn next_block(
-    blocks: &mut DBRawIterator<'_>,
-    committed: u64,
-) -> Result<Option<Vec<Change>>, Error> {
-    let malformed = || Error::damaged("transfers", "malformed block");
-    blocks.status().map_err(Error::database("scan transfers"))?;
-    let Some((key, value)) = blocks.item() else {
-        return Ok(None);
-    };
-    let first = u64_key(key).ok_or_else(malformed)?;
-    let block = Block::read(value).ok_or_else(malformed)?;
-    if block.log_index > committed {
-        return Ok(None);
-    }
-    block.changes(first).map(Some).ok_or_else(malformed)
+fn next_block(reader: &Reader, blocks: &DBRawIterator<'_>) -> Result<Option<Vec<Change>>, Error> {
+    let block = Stored::at(blocks)?.filter(|block| block.log_index() <= reader.committed());
+    let block = block.inspect(|block| reader.lookup().blocks.add(block));
+    block.map(|block| block.changes()).transpose()
 }
 
 /// The event at the iterator, or `None` at the end of what is committed.
@@ -176,14 +165,7 @@ impl Reader {
 
     /// The same with pruned changes whose rows are not deleted yet.
     pub(in crate::storage) fn stored_changes(&self, from: u64) -> Result<Changes<'_>, Error> {
-        let mut transfers = self.iterator(family::TRANSFERS, false)?;
-        transfers.seek_for_prev(from.to_be_bytes());
-        if !transfers.valid() {
-            transfers
-                .status()
-                .map_err(Error::database("scan transfers"))?;
-            transfers.seek_to_first();
-        }
+        let transfers = self.blocks_from(from)?;
         let mut events = self.iterator(family::EVENTS, false)?;
         events.seek(from.to_be_bytes());
         let ready = vec![];

@@ -150,7 +150,7 @@ impl Reader {
         })
     }
 
-    /// Every pending transfer whatever its status, by id.
+    /// Every open hold, and the ended ones that no block has taken, by id.
     ///
     /// # Errors
     /// As [`Reader::all_accounts`].
@@ -161,7 +161,7 @@ impl Reader {
         })
     }
 
-    /// Every record, deleted ones included, by namespace and key.
+    /// Every record but the draws that blocks have taken, deleted ones included, by namespace and key.
     ///
     /// # Errors
     /// As [`Reader::all_accounts`].

@@ -20,7 +20,7 @@ use crate::storage::rows::id_lists::IdList;
 use crate::storage::rows::ids::{self, Place};
 use crate::storage::rows::postings::{self, Posting};
 use crate::storage::rows::user_data::{Field, Of};
-use crate::storage::rows::{family, log_index, u128_key};
+use crate::storage::rows::{family, u128_key};
 use crate::storage::scrub::Pace;
 use crate::storage::window::chunk::Chunk;
 
@@ -94,8 +94,12 @@ impl Reader {
                 break;
             }
             let (index, place) = ids::read_value(value).ok_or_else(malformed)?;
-            if index <= self.committed() && place.sequence <= self.committed_sequence() {
-                each(id, place)?;
+            let is_forgotten = place.refused() && self.pruned().expired.contains(id);
+            if index <= self.committed()
+                && place.sequence <= self.committed_sequence()
+                && !is_forgotten
+            {
+                place.legs(id).try_for_each(|(id, place)| each(id, place))?;
             }
             pace((key.len() + value.len()) as u64)?;
             ids.next();
@@ -103,7 +107,7 @@ impl Reader {
         ids.status().map_err(Error::database("scan ids"))
     }
 
-    /// Calls `each` with account, log index and changes of every history row on disk.
+    /// Calls `each` with account, first sequence and changes of every history row on disk.
     pub(crate) fn each_history_on_disk(
         &self,
         pace: Pace<'_>,
@@ -114,13 +118,9 @@ impl Reader {
         rows.seek_to_first();
         while let Some((key, value)) = rows.item() {
             let (account, first) = history::split_key(key).ok_or_else(malformed)?;
-            let index = log_index(value).ok_or_else(malformed)?;
-            if index <= self.committed() {
-                each(
-                    account,
-                    index,
-                    postings::read_value(first, value).ok_or_else(malformed)?,
-                );
+            if first <= self.committed_sequence() {
+                let touches = postings::read_value(first, value).ok_or_else(malformed)?;
+                each(account, first, touches);
             }
             pace((key.len() + value.len()) as u64)?;
             rows.next();

@@ -6,8 +6,11 @@ use super::{Chunk, EventAt, ROW_HEADER_BYTES};
 use crate::storage::digest::{self, Digest};
 use crate::storage::error::Error;
 use crate::storage::rows::user_data::Field;
-use crate::storage::rows::{current, events, put, transfers};
+use crate::storage::rows::{COMPACT_LEVEL, DENSE_LEVEL, current, events, put, transfers};
 use crate::storage::window::index::POSITIONS_MAX;
+
+/// Plain transfers in an entry that keeps the blocks of version 1.
+const PLAIN_BATCH_MIN: usize = if cfg!(test) { 8 } else { 64 };
 
 impl Chunk {
     /// Encodes the changes of entry `log_index` and brings `digest` up to date with them.
@@ -15,9 +18,10 @@ impl Chunk {
     pub(crate) fn encode(
         log_index: u64,
         changes: &Changes,
-        is_dense: bool,
+        level: u64,
         digest: &mut Digest,
     ) -> Result<Self, Error> {
+        let is_dense = level >= DENSE_LEVEL;
         let mut bytes = Vec::with_capacity(encoded_estimate(changes));
         let mut blocks =
             Vec::with_capacity(changes.transfers.len() / transfers::BLOCK_ROWS_MAX + 1);
@@ -65,6 +69,11 @@ impl Chunk {
         Ok(Self {
             log_index,
             is_dense,
+            // Large batches of plain transfers would pay more in time than they gain in bytes.
+            is_compact: level >= COMPACT_LEVEL
+                && (!held.is_empty()
+                    || !changes.pendings.is_empty()
+                    || changes.transfers.len() < PLAIN_BATCH_MIN),
             has_details: !held.is_empty(),
             has_holds: !changes.pendings.is_empty(),
             bytes: bytes.into(),

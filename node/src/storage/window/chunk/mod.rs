@@ -31,6 +31,8 @@ pub(crate) struct Chunk {
     pub(crate) has_holds: bool,
     /// Whether the feature level allowed the dense forms.
     pub(crate) is_dense: bool,
+    /// Whether its run writes it as compact blocks. This depends on the log alone.
+    pub(crate) is_compact: bool,
     /// Whether its blocks hold events of transactions.
     pub(crate) has_details: bool,
     bytes: Box<[u8]>,
@@ -145,12 +147,13 @@ impl Chunk {
             .filter_map(|(sequence, offset, row)| Some((sequence, offset, packed::unpack(row)?.0)))
     }
 
-    /// Every transfer as it is packed, with its sequence and its place in its block, in order.
+    /// Every transfer as it is packed, with its sequence and the offset that the indexes store, in order.
     pub(crate) fn packed_rows(&self) -> impl Iterator<Item = (u64, u8, &[u8])> {
-        self.blocks().flat_map(|(first, block)| {
+        let kept = if self.is_compact { 0 } else { u8::MAX };
+        self.blocks().flat_map(move |(first, block)| {
             let rows = Block::read(block);
             let rows = rows.into_iter().flat_map(|block| block.packed_rows());
-            rows.map(move |(offset, row)| (first + u64::from(offset), offset, row))
+            rows.map(move |(offset, row)| (first + u64::from(offset), offset & kept, row))
         })
     }
 
