@@ -15,6 +15,8 @@ def test_an_archived_repeat_has_its_own_error(drivers: dict[str, Driver], tmp_pa
         books = Books(first)
         keyed, plain = books.call("transactions"), books.call("transfers")
         assert succeeded(first.call(**keyed)) and succeeded(first.call(**plain))
+        dated = books.transaction() | {"key": f"dated~{int(time.time()) - 60}~paid"}
+        assert first.statuses("create_transactions", dated) == ["ok"]
         for _ in range(3):
             assert succeeded(first.call(**books.call("transfers", count=200)))
         cluster.run("archive", "retention", "1s", "--allow-short")
@@ -41,6 +43,12 @@ def test_an_archived_repeat_has_its_own_error(drivers: dict[str, Driver], tmp_pa
             assert all(map(succeeded, others)), others
             check(sdk.call("transact", item=refund), "ORIGINAL_ARCHIVED", "refused")
 
+            check(sdk.call("transact", item=dated), "KEY_EXPIRED", "refused")
+            assert sdk.statuses("create_transactions", dated, books.transaction()) == ["refused", "ok"]
+            metered = sdk.ok("meter", key=dated["key"], debit=books.payer, credit=books.payee, estimate="1")
+            assert not metered.get("ran")
+            check(metered["failure"], "KEY_EXPIRED", "refused")
+
             repeat, others = among_others(plain, "transfers")
             check(repeat, "ARCHIVED", "archived")
             assert all(map(succeeded, others)), others
@@ -48,4 +56,4 @@ def test_an_archived_repeat_has_its_own_error(drivers: dict[str, Driver], tmp_pa
         started = time.monotonic()
         together(drivers.values(), scenario)
         assert time.monotonic() - started < 100, "an SDK retried until its deadline of two minutes"
-        assert books.received() == 602 + 60 * len(drivers)
+        assert books.received() == 603 + 61 * len(drivers)

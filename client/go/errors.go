@@ -31,6 +31,7 @@ var (
 	// ErrDeadline means that the call timed out or was cancelled, with no more specific cause.
 	ErrDeadline error = errorKind("timed out or cancelled")
 	// ErrRefused means that the server refused the call for Error.Reason, such as PERMISSION_DENIED. It did not use its key.
+	// With KEY_EXPIRED, an earlier call may have applied the dated key: check the archive before you use a new one.
 	ErrRefused error = errorKind("refused")
 	// ErrClosed means that the client was closed.
 	ErrClosed error = errorKind("closed")
@@ -44,10 +45,11 @@ const (
 	keyConflict            = "key_conflict"
 	reasonArchived         = "ARCHIVED"
 	reasonOriginalArchived = "ORIGINAL_ARCHIVED"
+	reasonKeyExpired       = "KEY_EXPIRED"
 )
 
 func isArchiveReason(reason string) bool {
-	return reason == reasonArchived || reason == reasonOriginalArchived
+	return reason == reasonArchived || reason == reasonOriginalArchived || reason == reasonKeyExpired
 }
 
 // errorKind is text, so that JSON shows the kind of an [Error].

@@ -20,9 +20,9 @@ type Result struct {
 	Cause string
 }
 
-// Refusal says why this request did not use an item's key. With ARCHIVED, an earlier one applied it.
+// Refusal says why this request did not use an item's key. With ARCHIVED, an earlier one applied it. With KEY_EXPIRED, one may have.
 type Refusal struct {
-	Reason     string // INVALID_FIELD, PERMISSION_DENIED, ARCHIVED or ORIGINAL_ARCHIVED.
+	Reason     string // INVALID_FIELD, PERMISSION_DENIED, ARCHIVED, ORIGINAL_ARCHIVED or KEY_EXPIRED.
 	Message    string
 	Violations []Violation
 }

@@ -62,7 +62,7 @@ func refusal(reason, message string, code codes.Code) *failure {
 		f.separate = true
 	case "DISK_FULL":
 		f.retryable, f.separate = true, true
-	case reasonArchived, reasonOriginalArchived:
+	case reasonArchived, reasonOriginalArchived, reasonKeyExpired:
 		// The other items of the request were processed.
 		f.doubt, f.separate = true, true
 	case "INDEX_NOT_REACHED":

@@ -151,6 +151,12 @@ def test_events_resume_after_the_last_page(server: Server) -> None:
     assert [pb.PollEventsRequest.FromString(it).after_sequence for it in server.requests] == [2, 5, 5]
 
 
+def test_an_expired_key_is_refused_even_after_a_lost_response(server: Server) -> None:
+    server.script = [LOST, pb.TransactionsReply(results=[{"status": "refused", "refusal": {"reason": "KEY_EXPIRED"}}])]
+    with pytest.raises(f.Refused, match="KEY_EXPIRED"):
+        done(server.client.transact(f.dated_key(), f.Leg.refund(7, Decimal(0))))
+
+
 def test_a_refused_token_does_not_end_doubt(server: Server) -> None:
     def answer(name: str) -> edge_pb2.AuthoriseReply:
         return edge_pb2.AuthoriseReply(decisions=[{"answer": f"ANSWER_{name}"}])

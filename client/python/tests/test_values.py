@@ -1,12 +1,26 @@
 """Ids and amounts, without a cluster."""
 
 import pickle
+import time
 from dataclasses import replace
+from datetime import datetime, timedelta
 from decimal import Decimal
 from uuid import uuid4
 
 import pytest
-from farthing import ALL, AS_MUCH_AS_POSSIBLE, Account, AsyncClient, Client, Leg, Transaction, Transfer, _packed, ids
+from farthing import (
+    ALL,
+    AS_MUCH_AS_POSSIBLE,
+    Account,
+    AsyncClient,
+    Client,
+    Leg,
+    Transaction,
+    Transfer,
+    _packed,
+    dated_key,
+    ids,
+)
 from farthing._billing_wire import transaction_to
 
 
@@ -20,6 +34,17 @@ def test_a_uuid_equals_its_integer() -> None:
     assert transfer == Transfer(one.int, two.int, one.int, 5, two.int, user_data_128=one.int)
     assert pickle.loads(pickle.dumps(transfer)) == replace(transfer) == transfer
     assert Account(one).id == one.int and ids.format_id(one) == str(one)
+
+
+def test_a_dated_key_has_its_second() -> None:
+    epoch = datetime.fromisoformat("1970-01-01T02:00+02:00")
+    for seconds, digits in [(0, "0000000000"), (1_799_233_933.999, "1799233933"), (2**32 - 1, "4294967295")]:
+        assert dated_key("order-7", epoch + timedelta(seconds=seconds)) == f"dated~{digits}~order-7"
+    for bad in (None, datetime(2027, 1, 1), epoch - timedelta(milliseconds=1), epoch + timedelta(seconds=2**32)):
+        with pytest.raises(ValueError):
+            dated_key("order-7", bad)
+    assert dated_key() != dated_key()
+    assert abs(int(dated_key().split("~")[1]) - time.time()) < 60
 
 
 def test_only_an_omitted_id_is_generated() -> None:

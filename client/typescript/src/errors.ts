@@ -1,6 +1,9 @@
 import type { DeclineCause, TransactionResult } from "./billing/types.js";
 
-/** Only after `unknown_outcome`, `archived`, `already_metered` or `unsettled` may money have moved. */
+/**
+ * Only after `unknown_outcome`, `archived`, `already_metered` or `unsettled` may money have moved.
+ * After `refused` with `KEY_EXPIRED`, an earlier call may have applied the dated key: check the archive before you use a new one.
+ */
 export type ErrorKind =
   | "unknown_outcome"
   | "archived"
@@ -33,7 +36,7 @@ export class FarthingError extends Error {
 
 /** Whether an item met archived history, so that a retry gets the same error. */
 export function isArchiveReason(reason: string | undefined): boolean {
-  return reason === "ARCHIVED" || reason === "ORIGINAL_ARCHIVED";
+  return reason === "ARCHIVED" || reason === "ORIGINAL_ARCHIVED" || reason === "KEY_EXPIRED";
 }
 
 /**

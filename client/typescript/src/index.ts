@@ -4,6 +4,7 @@ export { ALL, type Decimal, formatUnits, parseUnits } from "./amounts.js";
 export type * from "./billing/types.js";
 export type * from "./books/types.js";
 export { Client } from "./client.js";
+export { datedKey } from "./dated.js";
 export type { Edge, Paid, Receipt } from "./edge/pay.js";
 export { Payment } from "./edge/payment.js";
 export type * from "./edge/types.js";

@@ -47,6 +47,16 @@ test("terms that cannot be settled hold nothing", async (t) => {
   assert.deepEqual(sent(), []);
 });
 
+test("an expired key is refused even after an unknown outcome, and runs no work", async (t) => {
+  const { client, serveTransactions } = await start(t);
+  serveTransactions(
+    { refusal: { reason: "OUTCOME_UNKNOWN" } },
+    { results: [{ status: "refused", refusal: { reason: "KEY_EXPIRED" } }] },
+  );
+  const metered = client.meter(terms, () => assert.fail());
+  await assert.rejects(metered, { kind: "refused", reason: "KEY_EXPIRED" });
+});
+
 test("work that returns early on its signal is voided", async (t) => {
   const { client, sent } = await connect(t);
   const controller = new AbortController();

@@ -4,13 +4,23 @@ import { test } from "node:test";
 import { add } from "../src/amounts.js";
 import * as requests from "../src/billing/requests.js";
 import { secondId } from "../src/edge/pay.js";
-import { ALL, Client, formatId, formatUnits, newId, parseId, parseUnits } from "../src/index.js";
+import { ALL, Client, datedKey, formatId, formatUnits, newId, parseId, parseUnits } from "../src/index.js";
 import { ACCOUNT_FLAGS, packTransfers, TRANSFER_FLAGS, unpackTransfer, viewOf } from "../src/ledger/packed.js";
 import { AccountFlag } from "../src/wire/farthing/v1/accounts.js";
 import { TransferFlag } from "../src/wire/farthing/v1/transfers.js";
 
 const INVALID = { kind: "invalid" };
 const vectors = JSON.parse(readFileSync("../vectors.json", "utf8"));
+
+test("a dated key has its second", () => {
+  assert.equal(datedKey("order-7", new Date(0)), "dated~0000000000~order-7");
+  assert.equal(datedKey("order-7", new Date(1_799_233_933_999)), "dated~1799233933~order-7");
+  for (const bad of [undefined, new Date(-1), new Date(2 ** 32 * 1000), new Date(Number.NaN)]) {
+    assert.throws(() => datedKey("order-7", bad), INVALID);
+  }
+  assert.match(datedKey(), /^dated~[1-4]\d{9}~.{36}$/);
+  assert.notEqual(datedKey(), datedKey());
+});
 
 test("ids and amounts follow the shared vectors", () => {
   for (const { text, value } of vectors.ids) {

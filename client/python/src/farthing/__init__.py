@@ -23,6 +23,7 @@ Account, Transfer and Outcome belong to plain transfers, the fast path with nume
 """
 
 from . import amounts, errors, ids
+from ._dated import dated_key
 from ._edge import Paid, Payment
 from ._headers import trace
 from ._identity import Certificates
@@ -210,6 +211,7 @@ __all__ = [
     "WalletChange",
     "WalletView",
     "amounts",
+    "dated_key",
     "errors",
     "ids",
     "jsonable",

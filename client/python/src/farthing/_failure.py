@@ -41,7 +41,7 @@ _NOTHING_HAPPENED = (_RETRYABLE - {"OUTCOME_UNKNOWN"}) | {
     "PERMISSION_DENIED",
 }
 # A retry gets these again. The other items of a plain request were processed, so they leave a write in doubt.
-ARCHIVE_REASONS = {"ARCHIVED", "ORIGINAL_ARCHIVED"}
+ARCHIVE_REASONS = {"ARCHIVED", "ORIGINAL_ARCHIVED", "KEY_EXPIRED"}
 # What passes by itself is no refusal.
 _PASSES = {
     "DEADLINE": errors.DeadlineExceeded,

@@ -88,6 +88,7 @@ class Refused(FarthingError):
 
     A keyed write that names a missing or closed account is invalid.
     As the ``refusal`` of a result, the reason ``ARCHIVED`` means that an earlier call applied the key.
+    With ``KEY_EXPIRED``, an earlier call may have applied the dated key: check the archive before you use a new one.
     """
 
     def __init__(self, reason: str, message: str, violations: list[FieldViolation] | None = None) -> None:

@@ -40,6 +40,7 @@ const REASONS = new Map<string, [ErrorKind, Partial<Failure>]>([
   // The other items of the request were processed.
   ["ARCHIVED", ["refused", { split: true, doubt: true }]],
   ["ORIGINAL_ARCHIVED", ["refused", { split: true, doubt: true }]],
+  ["KEY_EXPIRED", ["refused", { split: true, doubt: true }]],
   ["CLUSTER_ID_MISMATCH", ["cluster_mismatch", { leave: true }]],
   ["UNAUTHENTICATED", ["refused", { leave: true }]],
   ["HISTORY_MISMATCH", ["refused", { leave: true }]],

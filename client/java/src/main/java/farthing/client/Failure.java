@@ -58,7 +58,7 @@ record Failure(
           case "PERMISSION_DENIED" -> of(Kind.REFUSED, message, Effect.SEPARATE);
           case "DISK_FULL" -> of(Kind.REFUSED, message, Effect.SEPARATE, Effect.RETRY);
           // The other items of the request were processed.
-          case "ARCHIVED", "ORIGINAL_ARCHIVED" ->
+          case "ARCHIVED", "ORIGINAL_ARCHIVED", "KEY_EXPIRED" ->
               of(Kind.REFUSED, message, Effect.SEPARATE, Effect.DOUBT);
           case "INDEX_NOT_REACHED" -> of(Kind.REFUSED, message, Effect.RETRY);
           case "CLUSTER_ID_MISMATCH" -> of(Kind.CLUSTER_MISMATCH, message, Effect.RECONNECT);

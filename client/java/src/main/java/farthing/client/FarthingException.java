@@ -39,7 +39,8 @@ public sealed class FarthingException extends RuntimeException
     DEADLINE,
     /**
      * The server refused the call for another reason, such as PERMISSION_DENIED. It did not use its
-     * key.
+     * key. With KEY_EXPIRED, an earlier call may have applied the dated key: check the archive
+     * before you use a new one.
      */
     REFUSED,
     /** The client was closed. */
@@ -77,7 +78,9 @@ public sealed class FarthingException extends RuntimeException
 
   /** Whether an item met archived history, so that a retry gets the same error. */
   boolean metArchive() {
-    return reason.equals("ARCHIVED") || reason.equals("ORIGINAL_ARCHIVED");
+    return reason.equals("ARCHIVED")
+        || reason.equals("ORIGINAL_ARCHIVED")
+        || reason.equals("KEY_EXPIRED");
   }
 
   static boolean mayBeApplied(Throwable error) {

@@ -110,6 +110,18 @@ class MeterTest extends ServerFixture {
   }
 
   @Test
+  void anExpiredKeyIsRefusedEvenAfterAnUnknownOutcome() throws Exception {
+    var result = client.meterAsync(METER, MeterTest::chargeTen);
+    server.next("CreateTransactionsStream").lose();
+    var reply = TransactionsReply.newBuilder();
+    reply.addResultsBuilder().setStatus("refused").getRefusalBuilder().setReason("KEY_EXPIRED");
+    server.next("CreateTransactionsStream").replyOnStream(reply);
+    var error = assertInstanceOf(FarthingException.class, failure(result));
+    assertEquals(FarthingException.Kind.REFUSED, error.kind());
+    assertEquals("KEY_EXPIRED", error.reason());
+  }
+
+  @Test
   void interruptedWorkWithoutACostIsVoided() throws Exception {
     var result =
         meter(

@@ -2,6 +2,7 @@ package farthing.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import farthing.v1.Accounts.AccountFlag;
 import farthing.v1.TransfersOuterClass.TransferFlag;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -19,6 +21,17 @@ import org.junit.jupiter.api.function.Executable;
 class ValuesTest {
   private static void assertInvalid(Executable action) {
     assertEquals(Kind.INVALID, assertThrows(FarthingException.class, action).kind());
+  }
+
+  @Test
+  void aDatedKeyHasItsSecond() {
+    assertEquals("dated~0000000000~order-7", DatedKeys.of("order-7", Instant.EPOCH));
+    Instant time = Instant.ofEpochMilli(1_799_233_933_999L);
+    assertEquals("dated~1799233933~order-7", DatedKeys.of("order-7", time));
+    assertInvalid(() -> DatedKeys.of("order-7", Instant.ofEpochMilli(-1)));
+    assertInvalid(() -> DatedKeys.of("order-7", Instant.ofEpochSecond(1L << 32)));
+    assertTrue(DatedKeys.next().matches("dated~[1-4]\\d{9}~.{36}"));
+    assertNotEquals(DatedKeys.next(), DatedKeys.next());
   }
 
   @Test
