@@ -105,6 +105,6 @@ pub use farthing_proto::limits::ITEMS_MAX;
 pub use farthing_proto::v1::{
     LedgerTotals, Member, MemberRole, Role, StatusReply, VerifyCheck, VerifyProgress, VerifyReport,
 };
-pub use farthing_proto::{access, audit, services};
+pub use farthing_proto::{access, audit, services, usage_sums};
 pub use rust_decimal::Decimal;
 pub use trace::TraceParent;

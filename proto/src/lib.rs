@@ -35,6 +35,7 @@ pub mod metadata;
 pub mod packed;
 pub mod resent;
 pub mod services;
+pub mod usage_sums;
 
 mod generated {
     #![allow(missing_docs, unreachable_pub, rust_2018_idioms)]

@@ -251,6 +251,7 @@ pub async fn serve(
         ));
     forward::accept(&context, routes.clone());
     let sweep_task = tokio::spawn(billing::keep_sweeping(context.clone()));
+    let summing_task = tokio::spawn(billing::keep_summing(context.clone()));
     let freeing_task = tokio::spawn(archives::keep_freeing(context.clone()));
     let growth_task = tokio::spawn(growth::watch(context.clone()));
     let result = listener::server(limits)
@@ -267,6 +268,7 @@ pub async fn serve(
     freeing_task.abort();
     growth_task.abort();
     sweep_task.abort();
+    summing_task.abort();
     health_task.abort();
     level_task.abort();
     keys_task.abort();

@@ -53,6 +53,7 @@ mod throttle;
 mod tree;
 mod types;
 mod uncached;
+pub(crate) mod usage_sums;
 pub mod verify;
 mod window;
 pub mod writer;

@@ -2,6 +2,7 @@
 
 mod balances;
 mod by;
+mod sums;
 mod totals;
 mod trial_balance;
 mod usage;
@@ -29,8 +30,11 @@ pub(super) enum ReportCommand {
     Periods(balances::Periods),
     /// Divide balances into cash, credit, suspense, what streams have earned, and debt. By default it covers wallets, streams and suspense accounts.
     Liabilities(balances::Liabilities),
-    /// Sum transfers and their quantities by period, transaction, spender or metadata, net of refunds. It reads every transfer of its range.
+    /// Sum transfers and their quantities by period, transaction, spender or metadata, net of refunds. Without stored sums, it reads every transfer of its range.
     Usage(usage::UsageArgs),
+    /// Keep sums, so that usage reports by account do not read every transfer.
+    #[command(subcommand)]
+    Sums(sums::SumsCommand),
     /// Write balanced summary entries for a general ledger, as a table, CSV or for hledger.
     Journal(balances::Journal),
     /// List each account's posted debit or credit balance, with totals per ledger.
@@ -123,6 +127,7 @@ impl ReportCommand {
             Self::Periods(args) => args.run(globals, printer).await?,
             Self::Liabilities(args) => args.run(globals, printer).await?,
             Self::Usage(args) => args.run(globals, printer).await?,
+            Self::Sums(command) => command.run(globals, printer).await?,
             Self::Journal(args) => args.run(globals, printer).await?,
             Self::TrialBalance(scope) => {
                 let page = scope.read(globals, Grouping::Account, None).await?;

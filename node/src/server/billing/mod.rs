@@ -45,7 +45,7 @@ use farthing_proto::v1;
 use farthing_proto::v1::billing_server::Billing;
 use tonic::{Request, Response, Status, Streaming};
 
-pub(super) use self::books::Pacing;
+pub(super) use self::books::{Pacing, keep_summing};
 pub(super) use self::commit::set_up;
 pub(super) use self::lifecycle::freezes::convert as convert_freezes;
 use self::views::Views;

@@ -361,4 +361,4 @@ impl Pruner<'_> {
 }
 
 /// The most first-level files that a family can have before RocksDB compacts it.
-const FILES_AT_REST: u64 = 10;
+pub(super) const FILES_AT_REST: u64 = 10;

@@ -38,6 +38,8 @@ pub(crate) const TAG_CATALOG: u8 = 24;
 pub(crate) const TAG_KEPT: u8 = 25;
 /// Account id u128 BE -> its last pruned change.
 pub(crate) const TAG_OPENING: u8 = 26;
+/// Grouping u64 BE, account id u128 BE, quarter hour u32 BE -> sums of usage. Not part of the logical state.
+pub(crate) const TAG_USAGE_SUMS: u8 = 27;
 
 /// Key of a tag with a 128-bit id.
 #[inline]

@@ -82,6 +82,7 @@ mod transactions;
 #[cfg(feature = "failpoints")]
 mod upgrade;
 mod usage;
+mod usage_sums;
 
 use std::collections::BTreeMap;
 

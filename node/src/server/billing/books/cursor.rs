@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ethnum::I256;
 
 use super::super::Failure;
 use super::super::input::invalid;
 use super::amount::Sum;
 
-const GROUPS_MAX: usize = 10_000;
+pub(super) const GROUPS_MAX: usize = 10_000;
 /// Of all groups' texts. With their sums, the token and a page of rows then each fit a message.
 const TEXT_BYTES_MAX: usize = 768 << 10;
 /// Of the names of all groups' quantities, and about 8 for each sum.
@@ -56,6 +57,34 @@ pub(super) struct Tally {
     pub(super) quantities: BTreeMap<String, Sum>,
     /// The timestamp of the last transaction whose quantities were added.
     pub(super) quantified: u64,
+}
+
+impl Tally {
+    /// Returns the bytes that it takes, if the quantity is new.
+    pub(super) fn add_quantity(&mut self, name: &str, value: I256) -> usize {
+        if let Some(sum) = self.quantities.get_mut(name) {
+            sum.add(value);
+            return 0;
+        }
+        self.quantities
+            .entry(name.to_owned())
+            .or_default()
+            .add(value);
+        name.len() + 8
+    }
+
+    /// Adds a tally of other transactions. Returns the bytes of the new quantities.
+    pub(super) fn merge(&mut self, other: &Self) -> usize {
+        self.count = self.count.saturating_add(other.count);
+        self.credit.add(other.credit.get());
+        for (sum, other) in self.sums.iter_mut().zip(other.sums) {
+            sum.add(other.get());
+        }
+        let quantities = other.quantities.iter();
+        quantities
+            .map(|(name, sum)| self.add_quantity(name, sum.get()))
+            .sum()
+    }
 }
 
 #[derive(Default, bincode::Encode, bincode::Decode)]
@@ -116,6 +145,8 @@ pub(super) struct Scan {
     pub(super) account: u64,
     /// Which of a usage report's sources it reads.
     pub(super) part: usize,
+    /// The last sequence that stored sums stood for, or 0, once a usage report has read them.
+    pub(super) summed: Option<u64>,
     /// The last sequence that it has passed.
     pub(super) sequence: Option<u64>,
     /// Replayed credit: each grant's id, expiry and amount.

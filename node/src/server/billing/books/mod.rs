@@ -16,8 +16,11 @@ mod payment;
 mod periods;
 mod report;
 mod selection;
+mod summing;
 mod usage;
+mod usage_part;
 mod usage_sources;
+mod usage_sums;
 
 use std::time::Instant;
 
@@ -26,6 +29,7 @@ use farthing_proto::v1::books_server::Books;
 use tonic::{Request, Response, Status};
 
 pub(in crate::server) use self::pacing::Pacing;
+pub(in crate::server) use self::summing::keep_summing;
 use super::lifecycle::payouts;
 use super::{Call, Failure, Service, Views};
 use crate::server::access::Access;

@@ -1,39 +1,35 @@
-//! Sums posted transfers by their details, which takes a scan.
+//! Sums posted transfers by their details. It scans those that no stored sums cover.
 
 use std::collections::HashMap;
 
 use ethnum::I256;
-use farthing_ledger::billing::wallet::DrawKind;
 use farthing_ledger::billing::{METADATA_KEY_BYTES_MAX, TransactionDetails};
-use farthing_ledger::{AccountId, Record, Transfer, TransferId, TransferRow};
+use farthing_ledger::{AccountId, Record, TransferRow};
 use farthing_proto::convert::id::format_optional_id;
+use farthing_proto::usage_sums::METADATA_KEYS_MAX;
 use farthing_proto::v1;
 
 use super::super::input::invalid;
-use super::super::wallets::details::WalletDetails;
 use super::super::{Failure, Views};
 use super::amount::text;
 use super::calendar::Calendar;
 use super::cursor::{Group, Key};
 use super::report::{Period, Report, balance};
 use super::selection::Selection;
+use super::usage_part::{CREDITS, DEBITS, Division, Part, REFUNDED_CREDITS, REFUNDED_DEBITS};
 use super::usage_sources::{Sources, before_first_transfer};
+use super::usage_sums::StoredSums;
 use crate::server::queries::token::Kind;
 use crate::storage::Error;
 use crate::storage::query::{Mark, Paging};
 
-const METADATA_KEYS_MAX: usize = 4;
 /// Transfers whose details are read together.
-const BATCH: usize = 2_048;
-
-/// The positions of a tally's sums.
-const DEBITS: usize = 0;
-const CREDITS: usize = 1;
-const REFUNDED_DEBITS: usize = 2;
-const REFUNDED_CREDITS: usize = 3;
+pub(super) const BATCH: usize = 2_048;
 
 struct Usage<'q> {
     request: &'q v1::ListUsageRequest,
+    division: Division<'q>,
+    stored: Option<StoredSums>,
     /// The group of each account that this page has met, if it is selected.
     groups: HashMap<AccountId, Option<Group>>,
     /// The opening balance of a statement.
@@ -66,8 +62,16 @@ pub(super) fn list(
     let mut report = Report::open(views, &selection, (Kind::ListUsage, &request, page), range)?;
     let [start, end] = report.cursor.range;
     let [low, high] = [report.sequence_before(start)?, report.sequence_before(end)?];
+    let division = Division {
+        metadata_keys: &request.metadata_keys,
+        spender_prefix: Some(request.spender_prefix.as_str())
+            .filter(|prefix| request.by_spender || !prefix.is_empty()),
+        by_transaction: request.by_transaction,
+    };
     let mut usage = Usage {
         request: &request,
+        stored: StoredSums::find(&report, &division, request.by_booking_time)?,
+        division,
         groups: HashMap::new(),
         opening: None,
         rows: Vec::new(),
@@ -128,6 +132,16 @@ impl Usage<'_> {
         only: Option<AccountId>,
     ) -> Result<bool, Failure> {
         let (reader, period) = (report.views.reader, sources.period);
+        if report.cursor.scan.summed.is_none() {
+            let mut summed = 0;
+            if let Some(account) = only.or(report.selection.account.map(|account| account.id))
+                && let Some(group) = self.group(report, account)?
+                && let Some(stored) = &self.stored
+            {
+                summed = stored.add(report, period, account, &group)?;
+            }
+            report.cursor.scan.summed = Some(summed);
+        }
         loop {
             let after = report.cursor.scan.sequence.map(|sequence| Mark {
                 sequence,
@@ -138,7 +152,7 @@ impl Usage<'_> {
                 limit: BATCH,
                 ..report.paging
             };
-            let Some(page) = sources.page(reader, report.cursor.scan.part, listed, &paging)? else {
+            let Some(page) = sources.page(reader, &report.cursor.scan, listed, &paging)? else {
                 return self.flush(report, period).map(|()| true);
             };
             let (mut rows, mut sides) = (Vec::new(), Vec::new());
@@ -231,102 +245,19 @@ impl Usage<'_> {
             self.flush(report, period)?;
             report.cursor.scan.transaction = (id, timestamp, details.notes.description.to_owned());
         }
-        let refund_of = details.refunds.get(leg).copied().flatten();
-        let key = self.key(report.views, transfer, (&details, leg), refund_of)?;
-        let sums = match refund_of {
-            None => [DEBITS, CREDITS],
-            Some(_) => [REFUNDED_CREDITS, REFUNDED_DEBITS],
-        };
-        let draw = report.views.draw(transfer)?;
-        let paid_by_credit = match draw.kind {
-            DrawKind::Spent => I256::from(draw.credit()),
-            DrawKind::Restored | DrawKind::Unspent => -I256::from(draw.credit()),
-            _ => I256::ZERO,
-        };
+        let transaction = (&details, leg, timestamp);
+        let part = Part::of(report.views, &self.division, transfer, transaction)?;
         let is_one_row = debit == credit;
-        for (group, sum) in [debit, credit].into_iter().zip(sums) {
+        for (side, group) in [debit, credit].into_iter().enumerate() {
             let Some(group) = group else { continue };
             let tally = report.cursor.tallies.of(Key {
                 group,
-                ..key.clone()
+                ..part.key.clone()
             })?;
-            tally.sums[sum].add(transfer.amount);
-            if !is_one_row || sum == sums[0] {
-                tally.credit.add(paid_by_credit);
-            }
-            if refund_of.is_none() && std::mem::replace(&mut tally.counted, timestamp) != timestamp
-            {
-                tally.count = tally.count.saturating_add(1);
-            }
-            if std::mem::replace(&mut tally.quantified, timestamp) == timestamp {
-                continue;
-            }
-            let (sign, mut bytes) = (if refund_of.is_some() { -1 } else { 1 }, 0);
-            for (name, value) in &details.usage.quantities {
-                let sum = tally
-                    .quantities
-                    .entry((*name).to_owned())
-                    .or_insert_with(|| {
-                        bytes += name.len() + 8;
-                        Default::default()
-                    });
-                sum.add(sign * i128::from(*value));
-            }
+            let bytes = part.add_to(tally, side, is_one_row);
             report.cursor.tallies.note_quantities(bytes)?;
         }
         Ok(())
-    }
-
-    /// All of a transfer's key but its group.
-    fn key(
-        &self,
-        views: &mut Views<'_>,
-        transfer: &Transfer,
-        (details, leg): (&TransactionDetails<'_>, usize),
-        refund_of: Option<u128>,
-    ) -> Result<Key, Error> {
-        let reader = views.reader;
-        let original = refund_of
-            .map(|id| reader.transfer(TransferId(id)))
-            .transpose()?;
-        let original = original.flatten().and_then(|lead| lead.row());
-        let record = original
-            .map(|row| reader.transaction_of(row.transfer.id, row.sequence))
-            .transpose()?;
-        let (record, position) = record.flatten().unwrap_or_default();
-        let refunded = TransactionDetails::from_bytes(&record.value).unwrap_or_default();
-        let inherited = &refunded.notes.metadata;
-        let value = |wanted: &String| {
-            let mut pairs = inherited.iter().chain(&details.notes.metadata);
-            pairs
-                .find(|(key, _)| key == wanted)
-                .map(|(_, value)| (*value).to_owned())
-        };
-        let prefix = &self.request.spender_prefix;
-        let spender = match self.request.by_spender || !prefix.is_empty() {
-            true => {
-                // A share belongs to the row of its payment, which then has the quantities once.
-                let (id, details, position) = match &original {
-                    Some(row) => (row.transfer.id.0, &refunded, position),
-                    None => (transfer.id.0, details, leg),
-                };
-                let collector = details.collector(position);
-                let payment = collector.map(|collector| id - (position - collector) as u128);
-                WalletDetails::of(views, transfer, payment.or(refund_of))?.spender(prefix)
-            }
-            false => String::new(),
-        };
-        let labelled = original.as_ref().map_or(transfer, |row| &row.transfer);
-        let label = match views.labels.transfer(labelled)? {
-            "" if self.request.by_transaction && refund_of.is_some() => "Refund",
-            label => label,
-        };
-        Ok(Key {
-            group: Group::default(),
-            label: label.to_owned(),
-            spender,
-            metadata: self.request.metadata_keys.iter().map(value).collect(),
-        })
     }
 
     fn flush(&mut self, report: &mut Report<'_, '_>, period: Period) -> Result<(), Failure> {

@@ -6,6 +6,7 @@ use farthing_ledger::billing::USAGE_AGE_MAX_NS;
 use farthing_ledger::{AccountId, Order, TransferRow};
 
 use super::super::Views;
+use super::cursor::Scan;
 use super::report::{Period, Report};
 use crate::storage::query::{DAY_NS, LATE_AFTER_NS, Page, Paging};
 use crate::storage::{Error, Reader};
@@ -48,20 +49,22 @@ impl Sources {
         self.scanned + 1..=self.newest
     }
 
-    /// A page of one part, counted from 0; `None` after the last part.
+    /// A page of the scan's part, without what it has read from sums; `None` after the last part.
     pub(super) fn page(
         &self,
         reader: &Reader,
-        part: usize,
+        scan: &Scan,
         accounts: Option<&[AccountId]>,
         paging: &Paging,
     ) -> Result<Option<Page<TransferRow>>, Error> {
-        let Some(position) = part.checked_sub(1) else {
-            let scanned = self.period.opening + 1..=self.scanned;
+        let unsummed =
+            |after: u64, last: u64| after.max(scan.summed.unwrap_or(0).min(last)) + 1..=last;
+        let Some(position) = scan.part.checked_sub(1) else {
+            let scanned = unsummed(self.period.opening, self.scanned);
             return reader.posted_transfers(accounts, scanned, paging).map(Some);
         };
-        let day = self.days.get(position);
-        day.map(|day| reader.late_transfers(*day, accounts, self.late(), paging))
+        let (day, late) = (self.days.get(position), unsummed(self.scanned, self.newest));
+        day.map(|day| reader.late_transfers(*day, accounts, late, paging))
             .transpose()
     }
 }

@@ -1,0 +1,134 @@
+//! What one posted transfer adds to a usage report. Scans and stored sums both count with it.
+
+use ethnum::I256;
+use farthing_ledger::billing::TransactionDetails;
+use farthing_ledger::billing::wallet::DrawKind;
+use farthing_ledger::{Transfer, TransferId};
+
+use super::super::Views;
+use super::super::wallets::details::WalletDetails;
+use super::cursor::{Group, Key, Tally};
+use crate::storage::Error;
+
+/// The positions of a tally's sums.
+pub(super) const DEBITS: usize = 0;
+pub(super) const CREDITS: usize = 1;
+pub(super) const REFUNDED_DEBITS: usize = 2;
+pub(super) const REFUNDED_CREDITS: usize = 3;
+
+/// What divides the transfers of a group into rows.
+pub(super) struct Division<'a> {
+    pub(super) metadata_keys: &'a [String],
+    pub(super) spender_prefix: Option<&'a str>,
+    pub(super) by_transaction: bool,
+}
+
+pub(super) struct Part<'a> {
+    /// Without its group.
+    pub(super) key: Key,
+    amount: u128,
+    is_refund: bool,
+    paid_by_credit: I256,
+    /// Of the transaction, which it identifies.
+    timestamp: u64,
+    details: &'a TransactionDetails<'a>,
+}
+
+impl<'a> Part<'a> {
+    /// `transfer` is that `leg` of the transaction with these `details` and this `timestamp`.
+    pub(super) fn of(
+        views: &mut Views<'_>,
+        division: &Division<'_>,
+        transfer: &Transfer,
+        (details, leg, timestamp): (&'a TransactionDetails<'a>, usize, u64),
+    ) -> Result<Self, Error> {
+        let refund_of = details.refunds.get(leg).copied().flatten();
+        let draw = views.draw(transfer)?;
+        Ok(Self {
+            key: key(views, division, transfer, (details, leg), refund_of)?,
+            amount: transfer.amount,
+            is_refund: refund_of.is_some(),
+            paid_by_credit: match draw.kind {
+                DrawKind::Spent => I256::from(draw.credit()),
+                DrawKind::Restored | DrawKind::Unspent => -I256::from(draw.credit()),
+                _ => I256::ZERO,
+            },
+            timestamp,
+            details,
+        })
+    }
+
+    /// Adds its debit (`side` 0) or credit. `is_one_row` if both go to this tally. Returns the bytes of the quantities that are new to it.
+    pub(super) fn add_to(&self, tally: &mut Tally, side: usize, is_one_row: bool) -> usize {
+        let (sums, sign) = match self.is_refund {
+            false => ([DEBITS, CREDITS], 1),
+            true => ([REFUNDED_CREDITS, REFUNDED_DEBITS], -1),
+        };
+        tally.sums[sums[side]].add(self.amount);
+        if !is_one_row || side == 0 {
+            tally.credit.add(self.paid_by_credit);
+        }
+        let is_first = |last: &mut u64| std::mem::replace(last, self.timestamp) != self.timestamp;
+        if !self.is_refund && is_first(&mut tally.counted) {
+            tally.count = tally.count.saturating_add(1);
+        }
+        if !is_first(&mut tally.quantified) {
+            return 0;
+        }
+        let quantities = self.details.usage.quantities.iter();
+        quantities
+            .map(|(name, value)| tally.add_quantity(name, (sign * i128::from(*value)).into()))
+            .sum()
+    }
+}
+
+/// All of a transfer's key but its group.
+fn key(
+    views: &mut Views<'_>,
+    division: &Division<'_>,
+    transfer: &Transfer,
+    (details, leg): (&TransactionDetails<'_>, usize),
+    refund_of: Option<u128>,
+) -> Result<Key, Error> {
+    let reader = views.reader;
+    let original = refund_of
+        .map(|id| reader.transfer(TransferId(id)))
+        .transpose()?;
+    let original = original.flatten().and_then(|lead| lead.row());
+    let record = original
+        .map(|row| reader.transaction_of(row.transfer.id, row.sequence))
+        .transpose()?;
+    let (record, position) = record.flatten().unwrap_or_default();
+    let refunded = TransactionDetails::from_bytes(&record.value).unwrap_or_default();
+    let inherited = &refunded.notes.metadata;
+    let value = |wanted: &String| {
+        let mut pairs = inherited.iter().chain(&details.notes.metadata);
+        pairs
+            .find(|(key, _)| key == wanted)
+            .map(|(_, value)| (*value).to_owned())
+    };
+    let spender = match division.spender_prefix {
+        Some(prefix) => {
+            // A share belongs to the row of its payment, which then has the quantities once.
+            let (id, details, position) = match &original {
+                Some(row) => (row.transfer.id.0, &refunded, position),
+                None => (transfer.id.0, details, leg),
+            };
+            let collector = details.collector(position);
+            let payment = collector.map(|collector| id - (position - collector) as u128);
+            WalletDetails::of(views, transfer, payment.or(refund_of))?.spender(prefix)
+        }
+        None => String::new(),
+    };
+    let labelled = original.as_ref().map_or(transfer, |row| &row.transfer);
+    let label = match views.labels.transfer(labelled)? {
+        "" if division.by_transaction && refund_of.is_some() => "Refund",
+        label => label,
+    };
+    Ok(Key {
+        group: Group::default(),
+        label: label.to_owned(),
+        spender,
+        metadata: division.metadata_keys.iter().map(value).collect(),
+    })
+}
