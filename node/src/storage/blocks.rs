@@ -10,12 +10,12 @@ use rocksdb::{DBRawIterator, ReadOptions};
 use super::database::Database;
 use super::error::Error;
 use super::mutex::lock;
-use super::rows::compact::CompactBlock;
+use super::rows::compact::{CompactBlock, SEQUENCES};
 use super::rows::transfers::{self, Block};
 use super::rows::{family, u64_key};
 
-/// Decoded blocks that one cut remembers, about 30 KiB each.
-const CACHED_MAX: usize = if cfg!(test) { 4 } else { 96 };
+/// Decoded rows that one cut remembers, about 500 bytes each.
+const CACHED_MAX: usize = if cfg!(test) { 64 } else { 8_192 };
 
 pub(super) fn malformed() -> Error {
     Error::damaged(family::TRANSFERS, "malformed block")
@@ -114,7 +114,7 @@ impl<'a> Stored<'a> {
     }
 }
 
-/// The compact blocks that a cut has decoded. Whoever reads a transfer soon asks for its details, its other legs and their draws.
+/// The compact blocks that a cut has decoded, whole or in part. Whoever reads a transfer soon asks for its details, its other legs and their draws.
 #[derive(Default)]
 pub(crate) struct BlockCache(Mutex<Cached>);
 
@@ -131,7 +131,7 @@ impl BlockCache {
             return;
         };
         let mut cached = lock(&self.0);
-        if cached.by_last_sequence.len() >= CACHED_MAX {
+        if cached.sequences.len() >= CACHED_MAX {
             cached.by_last_sequence.clear();
             cached.sequences.clear();
         }
@@ -139,6 +139,11 @@ impl BlockCache {
         let sequences = rows.map(|row| (row.transfer.id, row.sequence));
         cached.sequences.extend(sequences);
         let last = stored.last_sequence();
+        let parts = stored.first_sequence()..last;
+        cached
+            .by_last_sequence
+            .extract_if(parts, |_, _| true)
+            .for_each(drop);
         cached.by_last_sequence.insert(last, Arc::clone(block));
     }
 
@@ -146,6 +151,14 @@ impl BlockCache {
         let cached = lock(&self.0);
         let (_, block) = cached.by_last_sequence.range(sequence..).next()?;
         (block.rows[0].first_sequence() <= sequence).then(|| Arc::clone(block))
+    }
+
+    /// Whether it has other rows of the block with this sequence.
+    fn is_near(&self, sequence: u64) -> bool {
+        let first = sequence - sequence % SEQUENCES;
+        let cached = lock(&self.0);
+        let mut near = cached.by_last_sequence.range(first..first + SEQUENCES);
+        near.next().is_some()
     }
 
     pub(crate) fn sequence(&self, id: TransferId) -> Option<u64> {
@@ -177,9 +190,20 @@ impl<'a> Blocks<'a> {
 
     /// The last block that begins at or before a committed sequence.
     pub(crate) fn at(&mut self, sequence: u64) -> Result<Option<Stored<'_>>, Error> {
-        if let Some(block) = self.cache.block(sequence) {
-            return Ok(Some(Stored::Compact(block)));
+        self.read(sequence, false)
+    }
+
+    /// The same, or a part of it that has this sequence.
+    ///
+    /// One account's rows are far apart, so the first read of a compact block builds only the rows around this one. The next builds all.
+    pub(crate) fn around(&mut self, sequence: u64) -> Result<Option<Stored<'_>>, Error> {
+        match self.cache.block(sequence) {
+            Some(block) => Ok(Some(Stored::Compact(block))),
+            None => self.read(sequence, !self.cache.is_near(sequence)),
         }
+    }
+
+    fn read(&mut self, sequence: u64, in_part: bool) -> Result<Option<Stored<'_>>, Error> {
         let (db, transfers) = (
             self.database.db()?,
             self.database.family(family::TRANSFERS)?,
@@ -190,7 +214,14 @@ impl<'a> Blocks<'a> {
         if !self.spanned.contains(&sequence) {
             rows.seek_for_prev(sequence.to_be_bytes());
         }
-        let block = Stored::at(rows)?;
+        let part = rows.item().filter(|_| in_part).and_then(|(key, value)| {
+            let wanted = sequence.saturating_sub(2)..=sequence + 1;
+            CompactBlock::read_part(u64_key(key)?, value, wanted)
+        });
+        let block = match part.filter(|part| part.row(sequence).is_some()) {
+            Some(part) => Some(Stored::Compact(Arc::new(part))),
+            None => Stored::at(rows)?,
+        };
         self.spanned = 0..0;
         if let Some(block) = &block {
             self.spanned = block.first_sequence()..block.last_sequence() + 1;
@@ -201,7 +232,9 @@ impl<'a> Blocks<'a> {
 
     /// `None` if no block has this sequence.
     pub(crate) fn change(&mut self, sequence: u64) -> Result<Option<Change>, Error> {
-        Ok(self.at(sequence)?.and_then(|block| block.change(sequence)))
+        Ok(self
+            .around(sequence)?
+            .and_then(|block| block.change(sequence)))
     }
 
     /// The transfer that an index leads to.

@@ -14,7 +14,7 @@ use super::bloom::Bloom;
 use super::compare::lookup;
 use super::derive::numbered;
 use super::directory::Directory;
-use super::listing::{retained_page, visit_all};
+use super::listing::{is_worth_listing, retained_page, visit_all};
 use super::parties::Parties;
 use super::plan::Options;
 use super::repeats::PARTITION_ROWS;
@@ -83,12 +83,18 @@ pub(super) async fn collect(
     let query = |token: String| async move {
         retained_page(client, &TransferFilter::default(), is_pruned, &token).await
     };
-    let complete = visit_all(options, new.count, query, |transfer: Transfer| {
-        ids.insert(transfer.id.0);
-        has_hashed_ids |= numbered(transfer.id.0).is_none();
-        search.offer(&transfer)
-    })
-    .await?;
+    let statuses = client.statuses().await;
+    let mut nodes = statuses
+        .iter()
+        .filter_map(|(_, status)| status.as_ref().ok());
+    let is_small = nodes.all(|node| is_worth_listing(node.transfer_count, new.count));
+    let complete = is_small
+        && visit_all(options, new.count, query, |transfer: Transfer| {
+            ids.insert(transfer.id.0);
+            has_hashed_ids |= numbered(transfer.id.0).is_none();
+            search.offer(&transfer)
+        })
+        .await?;
     if complete && !is_pruned {
         search.by_spelling(Some(&ids), has_hashed_ids).await?;
     } else {

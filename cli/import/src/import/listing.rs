@@ -10,10 +10,16 @@ use crate::failure::Failure;
 
 /// A full page is taken to cost as much as the indexed searches for this many rows or names.
 const SEARCHES_PER_PAGE: u64 = 16;
+const PAGE_ROWS: u16 = 1_000;
+
+/// Whether reading this many rows could be cheaper than the searches.
+pub(super) fn is_worth_listing(rows: u64, searches: u64) -> bool {
+    rows <= searches / SEARCHES_PER_PAGE * u64::from(PAGE_ROWS)
+}
 
 pub(super) fn full_pages() -> QueryOptions {
     QueryOptions {
-        page_size: 1_000,
+        page_size: PAGE_ROWS.into(),
         ..QueryOptions::default()
     }
 }

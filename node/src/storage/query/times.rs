@@ -127,7 +127,7 @@ impl Reader {
             return Ok(None);
         }
         let mut blocks = self.blocks();
-        let Some(block) = blocks.at(from)? else {
+        let Some(block) = blocks.around(from)? else {
             return Ok(None);
         };
         match block.last_transfer_up_to(from) {

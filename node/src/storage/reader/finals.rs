@@ -104,7 +104,8 @@ impl Reader {
             return Ok(None);
         }
         if on_disk.contains(&sequence)
-            && let ControlFlow::Break(row) = with_own_transfer(blocks.at(sequence)?, name, sequence)
+            && let ControlFlow::Break(row) =
+                with_own_transfer(blocks.around(sequence)?, name, sequence)
         {
             return Ok(row);
         }
@@ -112,7 +113,7 @@ impl Reader {
         let Some(end) = end.filter(|end| on_disk.contains(end)) else {
             return Ok(None);
         };
-        Ok(match blocks.at(end)? {
+        Ok(match blocks.around(end)? {
             Some(Stored::Compact(block)) => block.row(end).and_then(|row| row.find(name).cloned()),
             _ => None,
         })

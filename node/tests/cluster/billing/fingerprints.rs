@@ -62,7 +62,8 @@ async fn requests_keep_their_fingerprints() {
         fingerprints,
         [
             0xcaa2_66e4_2e31_b377_36a5_5e85_4af8_d248,
-            0x1310_5633_2307_6380_b816_ee59_c13d_67cc
+            // Below feature level 5, its high half is 0x1310_5633_2307_6380.
+            0xb816_ee59_c13d_67cc
         ]
     );
 }

@@ -180,7 +180,7 @@ impl CompactRow<'_> {
     }
 }
 
-/// A decoded block. Its sequences are consecutive, and it has at least one row.
+/// A decoded block, or part of one. Its sequences are consecutive.
 #[derive(PartialEq, Eq, Debug)]
 pub(crate) struct CompactBlock {
     pub(crate) rows: Vec<CompactRow<'static>>,

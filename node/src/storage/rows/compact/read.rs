@@ -1,5 +1,7 @@
 //! Decodes compact blocks. Every function returns `None` for malformed bytes.
 
+use std::ops::RangeInclusive;
+
 use farthing_ledger::billing::wallet::{Draw, Part};
 use farthing_ledger::{
     AccountId, Balances, Pending, PendingStatus, Record, Transfer, TransferId, TransferRow, packed,
@@ -16,6 +18,11 @@ const DETAILS_BYTES_MAX: usize = u16::MAX as usize;
 impl CompactBlock {
     /// `first` is the block's key.
     pub(crate) fn read(first: u64, value: &[u8]) -> Option<Self> {
+        Self::read_part(first, value, 0..=u64::MAX).filter(|block| !block.rows.is_empty())
+    }
+
+    /// Only the rows whose transfers have these sequences, which may be none. It builds nothing for the others.
+    pub(crate) fn read_part(first: u64, value: &[u8], wanted: RangeInclusive<u64>) -> Option<Self> {
         let mut rest = value.strip_prefix(&[VERSION])?;
         let length = usize::try_from(decode_varint(&mut rest).ok()?).ok()?;
         let (fields, random) = rest.split_at_checked(length)?;
@@ -24,18 +31,21 @@ impl CompactBlock {
             random,
             ids: Vec::with_capacity(SEQUENCES as usize * 2),
             words: Vec::with_capacity(32),
+            is_wanted: true,
+            sequence: first.checked_sub(1)?,
+            last: (0, 0, 0),
         };
-        let mut rows: Vec<CompactRow<'static>> = Vec::with_capacity(SEQUENCES as usize * 5 / 8);
-        while !decoder.fields.is_empty() && rows.len() < SEQUENCES as usize {
-            let next = match rows.last() {
-                Some(last) => last.row.sequence.checked_add(1)?,
-                None => first,
-            };
-            let row = decoder.row(next, rows.last())?;
-            rows.push(row);
+        let count = wanted.end().saturating_sub(*wanted.start());
+        let mut rows = Vec::with_capacity(count.min(SEQUENCES * 5 / 8) as usize);
+        for _ in 0..SEQUENCES {
+            if decoder.sequence >= *wanted.end() {
+                return Some(Self { rows });
+            }
+            if !decoder.fields.is_empty() {
+                decoder.row(&wanted, &mut rows)?;
+            }
         }
-        let is_whole = decoder.fields.is_empty() && decoder.random.is_empty();
-        (is_whole && first != 0 && !rows.is_empty()).then_some(Self { rows })
+        (decoder.fields.is_empty() && decoder.random.is_empty()).then_some(Self { rows })
     }
 }
 
@@ -44,34 +54,49 @@ struct Decoder<'a> {
     random: &'a [u8],
     ids: Vec<(u128, [u128; 4])>,
     words: Vec<&'a [u8]>,
+    /// These describe the current row, or else the last.
+    is_wanted: bool,
+    sequence: u64,
+    /// Its log index, id and timestamp.
+    last: (u64, u128, u64),
 }
 
 impl<'a> Decoder<'a> {
-    fn row(&mut self, sequence: u64, last: Option<&CompactRow<'_>>) -> Option<CompactRow<'static>> {
-        let (mut log_index, last_id, last_time) = last.map_or((0, 0, 0), |last| {
-            let transfer = &last.row.transfer;
-            (last.log_index, transfer.id.0, transfer.timestamp)
-        });
+    fn row(
+        &mut self,
+        wanted: &RangeInclusive<u64>,
+        rows: &mut Vec<CompactRow<'static>>,
+    ) -> Option<()> {
+        let (mut log_index, last_id, last_time) = self.last;
         let head = *self.fields.split_off_first()?;
+        let has_details = head & head::DETAILS != 0;
+        self.sequence = self.sequence.checked_add(1 + u64::from(has_details))?;
+        self.is_wanted = wanted.contains(&self.sequence);
         if head & head::NEW_ENTRY != 0 {
             log_index = log_index.wrapping_add(self.number()?);
         }
         let timestamp = last_time.wrapping_add(self.number()?);
-        let details = match head & head::DETAILS {
-            0 => None,
-            _ => Some(self.details()?.into()),
+        let details = match has_details {
+            false => None,
+            true => Some(self.details()?.into()),
         };
         let id = match head & head::NEXT_ID {
             0 => self.id()?.0,
             _ => last_id.wrapping_add(1),
         };
-        let (mut bytes, shape) = ([0; Transfer::BYTES], self.word()?);
-        (shape.len() == SHAPE.len()).then(|| bytes[SHAPE].copy_from_slice(shape))?;
+        self.last = (log_index, id, timestamp);
+        let shape = self.word().filter(|shape| shape.len() == SHAPE.len())?;
         let (pending_id, amount) = (self.id()?.0, self.amount()?);
         let (debit, debit_after) = self.side(amount)?;
         let (credit, credit_after) = self.side(amount)?;
+        let mut finals = 0..head >> head::FINALS_SHIFT;
+        if !self.is_wanted {
+            return finals.try_for_each(|_| self.skip_final());
+        }
+        let mut bytes = [0; Transfer::BYTES];
+        bytes[SHAPE].copy_from_slice(shape);
         let row = TransferRow {
-            sequence: sequence.checked_add(u64::from(details.is_some()))?,
+            sequence: self.sequence,
             transfer: Transfer {
                 id: TransferId(id),
                 debit_account_id: debit,
@@ -84,15 +109,18 @@ impl<'a> Decoder<'a> {
             debit_after,
             credit_after,
         };
-        let finals = (0..head >> head::FINALS_SHIFT).map(|_| self.final_row(&row));
-        Some(CompactRow {
+        rows.push(CompactRow {
             log_index,
             details,
-            finals: finals.collect::<Option<_>>()?,
+            finals: finals
+                .map(|_| self.final_row(&row))
+                .collect::<Option<_>>()?,
             row,
-        })
+        });
+        Some(())
     }
 
+    #[inline]
     fn number(&mut self) -> Option<u64> {
         decode_varint(&mut self.fields).ok()
     }
@@ -132,10 +160,18 @@ impl<'a> Decoder<'a> {
         Some(word)
     }
 
+    /// Empty for a row that is not wanted.
     fn details(&mut self) -> Option<Vec<u8>> {
-        let (mut value, fingerprint) = (Vec::with_capacity(192), self.length()?);
-        value.extend_from_slice(self.random.split_off(..fingerprint)?);
-        let mut text = Uuid::encode_buffer();
+        let length = self.length()?;
+        let fingerprint = self.random.split_off(..length)?;
+        if !self.is_wanted {
+            while self.word().and_then(|_| self.number())? != ending::LAST {
+                self.id()?;
+            }
+            return Some(Vec::new());
+        }
+        let (mut value, mut text) = (Vec::with_capacity(192), Uuid::encode_buffer());
+        value.extend_from_slice(fingerprint);
         while value.len() <= DETAILS_BYTES_MAX {
             value.extend_from_slice(self.word()?);
             let ending = self.number()?;
@@ -204,15 +240,33 @@ impl<'a> Decoder<'a> {
         })
     }
 
+    /// Its ids and words still count, because later rows refer to them.
+    fn skip_final(&mut self) -> Option<()> {
+        match self.number()? {
+            kind::OWN_HOLD => self.number().map(drop),
+            kind::ENDED_HOLD => self
+                .random
+                .split_off(..packed::length(self.random)?)
+                .map(drop),
+            _ => {
+                self.number()?;
+                (0..self.number()?).try_for_each(|_| self.part(0).map(drop))?;
+                self.word().map(drop)
+            }
+        }
+    }
+
+    fn part(&mut self, transferred: u128) -> Option<Part> {
+        Some(Part {
+            grant: self.id()?.0,
+            expires_at: self.number()?,
+            amount: transferred.wrapping_sub(self.amount()?),
+        })
+    }
+
     fn draw(&mut self, transfer: &Transfer) -> Option<Record> {
         let timestamp = transfer.timestamp.wrapping_add(self.number()?);
-        let parts = (0..u16::try_from(self.number()?).ok()?).map(|_| {
-            Some(Part {
-                grant: self.id()?.0,
-                expires_at: self.number()?,
-                amount: transfer.amount.wrapping_sub(self.amount()?),
-            })
-        });
+        let parts = (0..u16::try_from(self.number()?).ok()?).map(|_| self.part(transfer.amount));
         let draw = Draw {
             parts: parts.collect::<Option<_>>()?,
             ..Draw::from_bytes(self.word()?)?

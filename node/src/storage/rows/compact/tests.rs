@@ -130,6 +130,18 @@ fn rows_come_back_whatever_they_contain() {
 }
 
 #[test]
+fn a_part_of_a_block_has_the_same_rows() {
+    for (first, value) in (0..20).flat_map(|seed| blocks(&rows(seed), seed)) {
+        let whole = CompactBlock::read(first, &value).unwrap().rows;
+        for wanted in (first - 1..first + SEQUENCES + 2).map(|start| start..=start + 2) {
+            let expected = whole.iter().filter(|it| wanted.contains(&it.row.sequence));
+            let part = CompactBlock::read_part(first, &value, wanted.clone()).unwrap();
+            assert!(part.rows.iter().eq(expected), "{first}, {wanted:?}");
+        }
+    }
+}
+
+#[test]
 fn a_run_that_starts_anywhere_cuts_its_later_blocks_in_the_same_places() {
     let rows = rows(1);
     let whole = blocks(&rows, 0);
