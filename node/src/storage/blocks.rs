@@ -15,7 +15,9 @@ use super::rows::transfers::{self, Block};
 use super::rows::{family, u64_key};
 
 /// Decoded rows that one cut remembers, about 500 bytes each.
-const CACHED_MAX: usize = if cfg!(test) { 64 } else { 8_192 };
+const CACHED_MAX: usize = if cfg!(test) { 64 } else { 16_384 };
+/// Parts of a compact block that are decoded alone. Decoding all of it costs about as much as ten.
+const PARTS_MAX: usize = 4;
 
 pub(super) fn malformed() -> Error {
     Error::damaged(family::TRANSFERS, "malformed block")
@@ -138,12 +140,10 @@ impl BlockCache {
         let rows = block.rows.iter().map(|row| &row.row);
         let sequences = rows.map(|row| (row.transfer.id, row.sequence));
         cached.sequences.extend(sequences);
-        let last = stored.last_sequence();
-        let parts = stored.first_sequence()..last;
-        cached
-            .by_last_sequence
-            .extract_if(parts, |_, _| true)
-            .for_each(drop);
+        let (first, last) = (stored.first_sequence(), stored.last_sequence());
+        let is_within = |_: &u64, part: &mut Arc<CompactBlock>| part.rows[0].row.sequence >= first;
+        let parts = cached.by_last_sequence.extract_if(first..last, is_within);
+        parts.for_each(drop);
         cached.by_last_sequence.insert(last, Arc::clone(block));
     }
 
@@ -153,12 +153,12 @@ impl BlockCache {
         (block.rows[0].first_sequence() <= sequence).then(|| Arc::clone(block))
     }
 
-    /// Whether it has other rows of the block with this sequence.
-    fn is_near(&self, sequence: u64) -> bool {
+    /// How many parts it has of the block with this sequence.
+    fn parts_near(&self, sequence: u64) -> usize {
         let first = sequence - sequence % SEQUENCES;
         let cached = lock(&self.0);
-        let mut near = cached.by_last_sequence.range(first..first + SEQUENCES);
-        near.next().is_some()
+        let near = cached.by_last_sequence.range(first..first + SEQUENCES);
+        near.count()
     }
 
     pub(crate) fn sequence(&self, id: TransferId) -> Option<u64> {
@@ -195,11 +195,11 @@ impl<'a> Blocks<'a> {
 
     /// The same, or a part of it that has this sequence.
     ///
-    /// One account's rows are far apart, so the first read of a compact block builds only the rows around this one. The next builds all.
+    /// One account's rows are far apart, so the first few reads of a compact block build only the rows around theirs.
     pub(crate) fn around(&mut self, sequence: u64) -> Result<Option<Stored<'_>>, Error> {
         match self.cache.block(sequence) {
             Some(block) => Ok(Some(Stored::Compact(block))),
-            None => self.read(sequence, !self.cache.is_near(sequence)),
+            None => self.read(sequence, self.cache.parts_near(sequence) < PARTS_MAX),
         }
     }
 
