@@ -69,7 +69,7 @@ impl TransferList {
             refund_of: self.refund_of.map(uuid).unwrap_or_default(),
             spender: self.spender.unwrap_or_default(),
             page: Some(self.extent.page()),
-            consistency: None,
+            ..Default::default()
         });
         let found = self.extent.history(found).await.map_err(range_failure)?;
         printer.print(&Listed(Transfers::from_views(found.rows)?))?;

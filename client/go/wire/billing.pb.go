@@ -2662,6 +2662,7 @@ type ListTransfersRequest struct {
 	Page          *PageRequest           `protobuf:"bytes,4,opt,name=page,proto3" json:"page,omitempty"`
 	Consistency   *Consistency           `protobuf:"bytes,5,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	Spender       string                 `protobuf:"bytes,6,opt,name=spender,proto3" json:"spender,omitempty"`
+	OmitDetails   bool                   `protobuf:"varint,7,opt,name=omit_details,json=omitDetails,proto3" json:"omit_details,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2736,6 +2737,13 @@ func (x *ListTransfersRequest) GetSpender() string {
 		return x.Spender
 	}
 	return ""
+}
+
+func (x *ListTransfersRequest) GetOmitDetails() bool {
+	if x != nil {
+		return x.OmitDetails
+	}
+	return false
 }
 
 type ListHoldsRequest struct {
@@ -3757,14 +3765,15 @@ const file_farthing_v1_billing_proto_rawDesc = "" +
 	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf6\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x99\x03\n" +
 	"\x14ListTransfersRequest\x123\n" +
 	"\x06filter\x18\x01 \x01(\v2\x1b.farthing.v1.TransferFilterR\x06filter\x12K\n" +
 	"\bmetadata\x18\x02 \x03(\v2/.farthing.v1.ListTransfersRequest.MetadataEntryR\bmetadata\x12\x1b\n" +
 	"\trefund_of\x18\x03 \x01(\tR\brefundOf\x12,\n" +
 	"\x04page\x18\x04 \x01(\v2\x18.farthing.v1.PageRequestR\x04page\x12:\n" +
 	"\vconsistency\x18\x05 \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\x12\x18\n" +
-	"\aspender\x18\x06 \x01(\tR\aspender\x1a;\n" +
+	"\aspender\x18\x06 \x01(\tR\aspender\x12!\n" +
+	"\fomit_details\x18\a \x01(\bR\vomitDetails\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x96\x01\n" +

@@ -97,6 +97,7 @@ impl Client {
             filter: Some(convert::query::transfers_to_wire(filter)),
             page: Some(options.page(token)),
             consistency: options.consistency.into(),
+            omit_details: true,
             ..Default::default()
         };
         let reply = self.billing().page(request).await?;

@@ -160,6 +160,7 @@ pub(super) fn transfers(
 ) -> Result<v1::TransferPage, Failure> {
     let page = request.page.take().unwrap_or_default();
     request.consistency = None;
+    let omits_details = std::mem::take(&mut request.omit_details);
     let asked = page_of(call, Kind::ListTransfers, &request, &page)?;
     input::notes("", &request.metadata)?;
     let filter = transfer_filter(views, request.filter.unwrap_or_default())?;
@@ -202,12 +203,12 @@ pub(super) fn transfers(
         }
     };
     call.access.charge(found.rows.len());
+    let view = |row: &TransferRow| match omits_details {
+        true => views.bare_transfer(&row.transfer),
+        false => views.transfer(&row.transfer, Some(row.sequence)),
+    };
     Ok(v1::TransferPage {
-        transfers: found
-            .rows
-            .iter()
-            .map(|it| views.transfer(&it.transfer, Some(it.sequence)))
-            .collect::<Result<_, _>>()?,
+        transfers: found.rows.iter().map(view).collect::<Result<_, _>>()?,
         next_page_token: asked.token(found.next),
         applied_index: views.reader.applied_index(),
     })

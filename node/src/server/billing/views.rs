@@ -325,6 +325,16 @@ impl<'a> Views<'a> {
         })
     }
 
+    /// A view that needs no other row.
+    pub(super) fn bare_transfer(&mut self, transfer: &Transfer) -> Result<v1::TransferView, Error> {
+        let scale = self.scale(transfer.ledger)?;
+        Ok(v1::TransferView {
+            transfer: Some(convert::transfer::to_wire(transfer, scale)),
+            scale: scale.into(),
+            ..Default::default()
+        })
+    }
+
     /// The view of a transfer without what changes later. The sequence of an expired hold is looked up.
     pub(super) fn described_transfer(
         &mut self,

@@ -216,6 +216,23 @@ async fn lists(client: &Client, scenario: &Scenario, paging: (u32, bool)) {
                 refund_of: original.into()
             }
         );
+        let bare = list!(
+            client,
+            paging,
+            list_transfers.transfers,
+            ListTransfersRequest {
+                filter: of_account(account),
+                metadata: pairs(&metadata),
+                refund_of: original.into(),
+                omit_details: true
+            }
+        );
+        let without_details = found.iter().map(|view| farthing_proto::v1::TransferView {
+            transfer: view.transfer.clone(),
+            scale: view.scale,
+            ..Default::default()
+        });
+        assert_eq!(bare, Vec::from_iter(without_details));
         assert_eq!(
             forward(ids(found)),
             expected,

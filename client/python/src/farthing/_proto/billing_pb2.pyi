@@ -572,7 +572,7 @@ class ListAccountsRequest(_message.Message):
     def __init__(self, filter: _Optional[_Union[_queries_pb2.AccountFilter, _Mapping]] = ..., name_prefix: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class ListTransfersRequest(_message.Message):
-    __slots__ = ("filter", "metadata", "refund_of", "page", "consistency", "spender")
+    __slots__ = ("filter", "metadata", "refund_of", "page", "consistency", "spender", "omit_details")
     class MetadataEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -586,13 +586,15 @@ class ListTransfersRequest(_message.Message):
     PAGE_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     SPENDER_FIELD_NUMBER: _ClassVar[int]
+    OMIT_DETAILS_FIELD_NUMBER: _ClassVar[int]
     filter: _queries_pb2.TransferFilter
     metadata: _containers.ScalarMap[str, str]
     refund_of: str
     page: _queries_pb2.PageRequest
     consistency: _common_pb2.Consistency
     spender: str
-    def __init__(self, filter: _Optional[_Union[_queries_pb2.TransferFilter, _Mapping]] = ..., metadata: _Optional[_Mapping[str, str]] = ..., refund_of: _Optional[str] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ..., spender: _Optional[str] = ...) -> None: ...
+    omit_details: bool
+    def __init__(self, filter: _Optional[_Union[_queries_pb2.TransferFilter, _Mapping]] = ..., metadata: _Optional[_Mapping[str, str]] = ..., refund_of: _Optional[str] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ..., spender: _Optional[str] = ..., omit_details: bool = ...) -> None: ...
 
 class ListHoldsRequest(_message.Message):
     __slots__ = ("account", "page", "consistency")
