@@ -133,8 +133,11 @@ fn those_put_off_hold_the_cursor_and_not_the_others() {
         let last = tokio::spawn(last.run(async {
             let _ = stopped.await;
         }));
-        until(&progress, "it finds them", |now| now.found == others).await;
-        assert_eq!(progress.get().open, 40);
+        // The worker publishes these two counts separately.
+        until(&progress, "it finds them", |now| {
+            (now.found, now.open) == (others, 40)
+        })
+        .await;
         let_go.store(true, Ordering::SeqCst);
         until(&progress, "all are settled", |now| {
             now.posted == others + 40
