@@ -146,3 +146,38 @@ def test_ten_periods_leave_a_flat_state_and_no_repeat_pays_twice(site: Site, tmp
         assert client.get_transactions([future])[0].status == "key_not_found"
         assert revenue() == paid + 1
     assert site.run("verify")["ok"]
+
+
+def test_an_expired_key_moves_no_money_but_that_of_an_open_hold(site: Site, tmp_path: Path) -> None:
+    with Client(site.endpoints(), identity=site.identity, deadline_s=60) as client:
+        assert all(client.create_ledgers([Ledger(840, "USD", scale=2)]))
+        assert all(client.open_accounts(NewAccount(name, 840) for name in ("bank", "revenue")))
+        assert all(client.open_accounts(NewAccount(name, 840, overdraft_limit="0") for name in ("wallet", "empty")))
+        client.transact("top-up", Leg.transfer("bank", "wallet", "100000"))
+        at = datetime.now(UTC) - timedelta(seconds=1)
+        paid, early, excessive, refund = (dated_key(name, at) for name in ("paid", "early", "excessive", "refund"))
+        client.transact("hold", HOLD)
+        client.transact(paid, CHARGE)
+        client.transact("to refund", CHARGE)
+        client.refund_transaction(refund, ByKey("to refund"))
+        declined = Transaction(excessive, [Leg.capture(ByKey("hold"), "3")])
+        assert outcomes(client, [declined]) == {"exceeds_pending_transfer_amount"}
+        site.run("archive retention 1s --allow-short")
+        site.run(f"backup create {tmp_path / 'store'}")
+        book_period(client, 0)
+        time.sleep(1.1)
+        site.wait_for_pruning(site.run(f"archive create {tmp_path / 'store'}")["archived_sequence"])
+        revenue = client.get_accounts(["revenue"])[0].balance
+
+        # An open hold does not revive the other legs of a key, or a key that was declined.
+        settle = Leg.settle(ByKey("hold"), "1")
+        assert outcomes(client, [Transaction(paid, [CHARGE, settle])]) == {"KEY_EXPIRED"}
+        assert outcomes(client, [declined]) == {"replayed"}
+        with pytest.raises(Refused, match="KEY_EXPIRED"):
+            client.refund_transaction(refund, ByKey("to refund"))
+        assert client.get_accounts(["revenue"])[0].balance == revenue
+
+        assert outcomes(client, [Transaction(early, [settle])]) == {"ok"}
+        assert client.get_accounts(["revenue"])[0].balance == revenue + 1
+        assert site.run(f"transaction get --key {early}")
+    assert site.run("verify")["ok"]

@@ -39,6 +39,11 @@ pub fn id(second: u32, hash: u128) -> u128 {
     TAG << 96 | u128::from(second) << 64 | first_leg(hash & u128::from(u64::MAX))
 }
 
+/// The permanent id that stands in for a dated one, if its key ends open holds after it has expired.
+pub fn late_id(id: u128) -> u128 {
+    id ^ 1 << 96
+}
+
 /// The date of an id, if it has the dated form.
 #[inline]
 pub fn id_second(id: u128) -> Option<u64> {
@@ -97,6 +102,6 @@ mod tests {
         assert_eq!(id_second(first + 63), Some(1_799_233_933));
         assert!(ids(1_799_233_933..1_799_233_934).contains(&(first + 63)));
         assert!(!ids(0..1_799_233_933).contains(&id(1_799_233_933, 0)));
-        assert_eq!([0, first ^ 1 << 96, u128::MAX].map(id_second), [None; 3]);
+        assert_eq!([0, late_id(first), u128::MAX].map(id_second), [None; 3]);
     }
 }

@@ -440,6 +440,14 @@ impl Leg {
         }
     }
 
+    /// Whether it settles, captures or voids a hold.
+    pub fn ends_hold(&self) -> bool {
+        matches!(
+            self.intent,
+            Intent::Settle(_) | Intent::Capture(_) | Intent::Void(_)
+        )
+    }
+
     /// What it does if its payer cannot cover it.
     pub fn shortfall(&self) -> Shortfall {
         match &self.intent {

@@ -56,7 +56,7 @@ pub(in crate::state) struct Outcome {
 pub(in crate::state) fn store<V: View>(
     overlay: &mut Overlay<'_, V>,
     outcome: &Outcome,
-    result: LegResult,
+    result: &LegResult,
     now: u64,
 ) {
     let head = billing::Outcome {
@@ -69,6 +69,7 @@ pub(in crate::state) fn store<V: View>(
         sequence: overlay.clock.sequence,
         exceeded: result
             .exceeded
+            .clone()
             .and_then(|exceeded| limits::after_decline(overlay, outcome.payer, *exceeded)),
         added_legs: outcome.added_legs,
         cause: outcome.cause,

@@ -91,7 +91,7 @@ pub(in crate::state) fn apply<V: View>(
                 payer: transfer.debit_account_id,
                 cause: declines::cause(overlay, &transfer, &result),
             };
-            declines::store(overlay, &outcome, result, now);
+            declines::store(overlay, &outcome, &result, now);
         }
     }
     Ok(status)

@@ -104,7 +104,7 @@ fn check_date<V: View>(
     let is_expired = seal.expired_seconds().contains(&second);
     match id.map(TransferId) {
         Some(id) if seal.expires(id) => overlay.is_archived(id).then_some(dated::KEY_EXPIRED),
-        // The leader gives an expired key a permanent id if it ends an open hold.
+        // The leader gives an expired key its late id if it only ends open holds.
         Some(_) if is_expired => None,
         Some(id) if dated::id_second(id.0) == Some(second) => {
             (second > now / NS_PER_S + dated::AHEAD_MAX_S).then_some(dated::KEY_AHEAD)

@@ -16,9 +16,9 @@ use super::{Broken, Overlay, View, wallet};
 use crate::archive::ORIGINAL_ARCHIVED;
 use crate::billing::{
     ACCOUNT_UNUSABLE, BillingStatus as Status, DeclinedPayment, Intent, Leg, Refund, Row,
-    Transaction, TransactionDetails,
+    Transaction, TransactionDetails, dated,
 };
-use crate::{EventBody, ItemResult, Transfer, TransferId};
+use crate::{CreateTransferStatus, EventBody, ItemResult, Transfer, TransferId};
 
 /// Returns the transaction's status. `results` has an item for each transfer, and that at a failed leg's number gets its status.
 pub(super) fn apply<V: View>(
@@ -88,7 +88,17 @@ fn decide<V: View>(
         payer: transfer.debit_account_id,
         cause,
     };
-    declines::store(overlay, &outcome, result, now);
+    // Such a key could end its holds after it has expired, so its decline is kept for ever. Nobody can guess the late id.
+    if dated::id_second(id.0).is_some()
+        && (status == CreateTransferStatus::PendingTransferNotFound.code()
+            || transaction.legs.iter().all(Leg::ends_hold))
+    {
+        let id = dated::late_id(id.0);
+        overlay.refuse(TransferId(id))?;
+        let late = declines::Outcome { id, ..outcome };
+        declines::store(overlay, &late, &result, now);
+    }
+    declines::store(overlay, &outcome, &result, now);
     if !matches!(tried[0].intent, Intent::Expire(_)) {
         let listed = DeclinedPayment {
             principal,

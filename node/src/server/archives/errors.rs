@@ -60,7 +60,7 @@ pub(in crate::server) fn of_read(storage: &storage::Handle, sequence: u64) -> Re
 pub(in crate::server) fn of_repeat(storage: &storage::Handle, sequence: u64) -> Refused {
     if sequence == 0 {
         let message = "this dated key is older than the retention, so nothing was booked now. An earlier attempt may have been: \
-            look the key up with `farthing archive serve` before you send it under a new one";
+            before you send it under a new key, look it up with `farthing archive serve` in every archive that ends after its date";
         return Refused::new(Reason::KeyExpired, message);
     }
     let message = format!(

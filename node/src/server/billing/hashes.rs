@@ -38,15 +38,10 @@ impl Secret {
     }
 
     pub(super) fn transaction_id(self, principal: &str, key: &str) -> u128 {
-        let permanent = self.permanent_id(principal, key);
+        let permanent = self.derive(b't', principal, key);
         let is_dated = |second: &u32| self.dated_from.is_some_and(|from| from <= (*second).into());
         let second = dated::key_second(key).filter(is_dated);
         second.map_or(permanent, |second| dated::id(second, permanent))
-    }
-
-    /// The id of a key that is not dated. An expired key gets it if it ends a hold that is still open.
-    pub(super) fn permanent_id(self, principal: &str, key: &str) -> u128 {
-        self.derive(b't', principal, key)
     }
 
     /// The id under which a key was booked, if it was.
@@ -60,9 +55,9 @@ impl Secret {
         if !is_expired(reader, id)? {
             return Ok(id);
         }
-        let permanent = self.permanent_id(principal, key);
-        let is_used = reader.find_ids(&[TransferId(permanent)])? != [None];
-        Ok(if is_used { permanent } else { id })
+        let late = dated::late_id(id);
+        let is_used = reader.find_ids(&[TransferId(late)])? != [None];
+        Ok(if is_used { late } else { id })
     }
 
     pub(super) fn update_id(self, principal: &str, key: &str) -> u128 {

@@ -139,7 +139,10 @@ fn refused(refusal: Refused) -> v1::TransactionResult {
 }
 
 /// One archived key must not fail the others in its request.
-fn refuse_if_archived(views: &Views<'_>, error: Error) -> Result<v1::TransactionResult, Error> {
+pub(super) fn refuse_if_archived(
+    views: &Views<'_>,
+    error: Error,
+) -> Result<v1::TransactionResult, Error> {
     let sequence = error.archived_sequence().ok_or(error)?;
     Ok(refused(archives::of_repeat(
         views.call.context.storage(),

@@ -1,7 +1,7 @@
 //! Turns keyed transactions into commands.
 
 use farthing_ledger::archive::ORIGINAL_ARCHIVED;
-use farthing_ledger::billing::{Command, LEGS_MAX, Leg, Transaction};
+use farthing_ledger::billing::{Command, LEGS_MAX, Leg, Transaction, dated};
 use farthing_ledger::{Pending, PendingStatus, TransferId};
 use farthing_proto::v1;
 
@@ -132,7 +132,7 @@ fn prepare<'a>(
     }
 }
 
-/// An expired key is refused, unless it ends a hold that is still open. No earlier attempt can have done that.
+/// An expired key is refused, unless every leg ends a hold that is still open. No earlier attempt can have done that.
 fn id_of(views: &mut Views<'_>, secret: Secret, key: &str, draft: &Draft) -> Result<u128, Failure> {
     let (reader, key_space) = (views.reader, &views.call.key_space);
     let id = secret.booked_id(reader, key_space, key)?;
@@ -141,15 +141,19 @@ fn id_of(views: &mut Views<'_>, secret: Secret, key: &str, draft: &Draft) -> Res
     }
     // A stale read could miss such an attempt.
     views.has_missed = true;
+    if draft.legs.is_empty() || !draft.legs.iter().all(Leg::ends_hold) {
+        return Ok(id);
+    }
     let holds = Vec::from_iter(draft.legs.iter().filter_map(Leg::original));
-    let is_open = |hold: &Pending| hold.status == PendingStatus::Pending;
-    let ends_open_hold = reader.pendings(&holds)?.iter().flatten().any(is_open);
+    let is_open =
+        |hold: &Option<Pending>| hold.is_some_and(|it| it.status == PendingStatus::Pending);
+    let are_open = reader.pendings(&holds)?.iter().all(is_open);
     let is_retained = matches!(
         reader.find_ids(&[TransferId(id)])?[..],
         [Some(Found::Lead(Lead::Transfer(_)))]
     );
-    Ok(match ends_open_hold && !is_retained {
-        true => secret.permanent_id(key_space, key),
+    Ok(match are_open && !is_retained {
+        true => dated::late_id(id),
         false => id,
     })
 }

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
 use farthing_ledger::billing::wallet::Draw;
-use farthing_ledger::billing::{AccountDetails, LegKind, Notes, TransactionDetails, is_name};
+use farthing_ledger::billing::{
+    AccountDetails, LegKind, Notes, TransactionDetails, dated, is_name,
+};
 use farthing_ledger::{
     Account, AccountFlags, AccountId, Ledger, PendingStatus, Record, Transfer, TransferFlags,
     TransferId, TransferRow,
@@ -165,8 +167,8 @@ impl<'a> Views<'a> {
         let call = self.call;
         let is_shared = call.rights.everything || call.rights.key_space.is_some();
         let is_derived = |secret: Secret| {
-            id == secret.transaction_id(&call.key_space, details.key)
-                || id == secret.permanent_id(&call.key_space, details.key)
+            let derived = secret.transaction_id(&call.key_space, details.key);
+            id == derived || id == dated::late_id(derived)
         };
         let secret = || {
             let known = call.context.secret().get().copied();

@@ -91,6 +91,7 @@ fn by_key(
     };
     let secret = Secret::read(reader)?;
     let (mut transactions, mut searched_spaces) = (Vec::new(), BTreeSet::new());
+    let mut is_expired = false;
     for principal in principals {
         let key_space = key_space(views, &principal)?;
         let is_own = key_space == call.key_space;
@@ -105,10 +106,14 @@ fn by_key(
             .into_iter()
             .chain(secret.map(|_| payout_id::derive(&key_space, key)))
         {
-            match reader.transfer(TransferId(id))? {
-                Some(Lead::Transfer(row)) => rows.push(row),
-                Some(Lead::Refused) => found.extend(declined(views, id, is_own)?),
-                None => {}
+            match reader.transfer(TransferId(id)) {
+                // Another key space may still have this key.
+                Err(Error::Archived(0)) => is_expired = true,
+                lead => match lead? {
+                    Some(Lead::Transfer(row)) => rows.push(row),
+                    Some(Lead::Refused) => found.extend(declined(views, id, is_own)?),
+                    None => {}
+                },
             }
         }
         // A stream command's payment has its id, and its deposit or refund the next.
@@ -142,6 +147,9 @@ fn by_key(
                 format!("more than {MATCHES_MAX} clients have used this key: name one"),
             ));
         }
+    }
+    if is_expired && transactions.is_empty() {
+        return Err(Error::Archived(0).into());
     }
     Ok(v1::FoundTransactions {
         transactions,

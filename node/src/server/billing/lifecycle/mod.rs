@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 
 pub(super) use self::closure::State;
 use super::hashes::short;
-use super::results::{KEY_CONFLICT, Parts, status, stored};
+use super::results::{KEY_CONFLICT, Parts, refuse_if_archived, status, stored};
 use super::{Failure, Service, Views, streams};
 use crate::server::access::Access;
 use crate::server::forward;
@@ -28,14 +28,13 @@ fn replay(
     id: u128,
     fingerprint: u128,
 ) -> Result<Option<v1::TransactionResults>, Failure> {
-    Ok(stored(views, id, Parts::ALL)?.map(|(first, result)| {
-        let result = if short(first) == short(fingerprint) {
-            result
-        } else {
-            status(KEY_CONFLICT)
-        };
-        response((vec![result], views.reader.applied_index()))
-    }))
+    let result = match stored(views, id, Parts::ALL) {
+        Ok(None) => return Ok(None),
+        Ok(Some((first, result))) if short(first) == short(fingerprint) => result,
+        Ok(Some(_)) => status(KEY_CONFLICT),
+        Err(error) => refuse_if_archived(views, error)?,
+    };
+    Ok(Some(response((vec![result], views.reader.applied_index()))))
 }
 
 pub(super) fn response(

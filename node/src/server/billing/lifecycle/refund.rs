@@ -41,9 +41,12 @@ pub(super) async fn create(
     let replayed = call.read(None, |views| {
         // First, because the original may have been archived since.
         let reply = replay(views, transaction.id, transaction.fingerprint)?;
-        if reply.is_none() {
-            // A request that names no valid original fails as a whole.
-            plan(views, secret, request).map_err(|failure| failure.of_original(&call.context))?;
+        // A request that names no valid original fails as a whole. An archived one is refused in the result.
+        if reply.is_none()
+            && let Err(failure) = plan(views, secret, request)
+            && failure.archived_sequence().is_none()
+        {
+            return Err(failure);
         }
         Ok(reply)
     });
