@@ -299,7 +299,8 @@ def test_risk_verdicts_replay_across_an_upgrade(tmp_path: Path, model: str) -> N
                 for number in range(1, 10):
                     pay_at_edge(first + number, number)
         with today.running("farthing-edge", flags):
-            wait_until("all verdicts", lambda: replayed() == 20)
+            # The released built-in model is retired.
+            wait_until("all verdicts", lambda: replayed() == (20 if model else 10))
 
 
 def test_the_gateway_keeps_each_key_to_its_role_on_released_nodes(tmp_path):

@@ -67,12 +67,8 @@ pub(super) struct GatewayArgs {
     /// Refuse a customer's payment that has no `risk_context`.
     #[arg(long, requires = "customer_prefixes")]
     require_scoring: bool,
-    /// A client that may approve payments although scoring is required, such as client/support. Repeatable.
-    #[arg(
-        long = "reviewer",
-        requires = "require_scoring",
-        value_name = "PRINCIPAL"
-    )]
+    /// A client that may approve a flagged payment, such as client/support. Repeatable.
+    #[arg(long = "reviewer", requires = "scorer", value_name = "PRINCIPAL")]
     reviewers: Vec<String>,
     #[command(flatten)]
     pub(super) state: StateFlags,

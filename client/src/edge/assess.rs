@@ -7,6 +7,7 @@ use farthing_proto::edge::v1::{
 use tokio::time::timeout_at;
 
 use super::EdgeClient;
+use super::scoring::PaymentKind;
 use crate::transport::failure::Failure;
 use crate::{Error, TransferId, format_id};
 
@@ -21,10 +22,31 @@ impl EdgeClient {
     /// # Errors
     /// When the edge runs without `--risk`, or the caller is neither trusted nor an operator. Otherwise see [`Error`].
     pub async fn assess(&self, payments: &[NamedPayment]) -> Result<Vec<Assessment>, Error> {
-        let mut all = Vec::with_capacity(payments.len());
+        self.assess_as(payments, &[]).await
+    }
+
+    /// Like [`EdgeClient::assess`], with a kind for each payment or for none.
+    ///
+    /// # Errors
+    /// As [`EdgeClient::assess`].
+    pub async fn assess_as(
+        &self,
+        payments: &[NamedPayment],
+        kinds: &[PaymentKind],
+    ) -> Result<Vec<Assessment>, Error> {
+        let (mut all, mut kinds) = (
+            Vec::with_capacity(payments.len()),
+            kinds.chunks(ASSESSED_MAX),
+        );
         for chunk in payments.chunks(ASSESSED_MAX) {
             let request = AssessRequest {
                 payments: chunk.to_vec(),
+                kinds: kinds
+                    .next()
+                    .into_iter()
+                    .flatten()
+                    .map(|kind| i32::from(*kind))
+                    .collect(),
             };
             let reply = self
                 .once(request, |_, request| async move {

@@ -2,7 +2,7 @@
 
 use farthing_proto::edge::v1::scoring_client::ScoringClient;
 pub use farthing_proto::edge::v1::{
-    AccountFacts, DescribeReply, GetAdviceReply, PurchaseDetails, TransferFacts,
+    AccountFacts, DescribeReply, GetAdviceReply, PaymentKind, PurchaseDetails, TransferFacts,
 };
 use farthing_proto::edge::v1::{ApproveRequest, DescribeRequest, GetAdviceRequest};
 use tonic::transport::Channel;

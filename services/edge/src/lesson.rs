@@ -1,8 +1,8 @@
 //! What the baselines learn from besides the payments that are accepted here, as it waits on this machine's disk for the ledger.
 
 use farthing_client::edge::{Lesson, LessonRow};
-use farthing_ledger::Transfer;
-use farthing_risk::{Baselines, Context, Label};
+use farthing_ledger::{Transfer, TransferFlags};
+use farthing_risk::{Baselines, Context, Label, PaymentKind, Verdict};
 
 use crate::note::{self, Note};
 use crate::risk::PaymentTime;
@@ -40,6 +40,20 @@ impl Taught {
         })
     }
 
+    /// `None` for a label.
+    pub(crate) fn verdict(&self) -> Option<Verdict> {
+        match self.row.lesson {
+            Lesson::Elsewhere { verdict, .. } => Verdict::from_bytes(&verdict),
+            Lesson::Fraud | Lesson::Genuine => None,
+        }
+    }
+
+    pub(crate) fn kind(&self) -> PaymentKind {
+        self.verdict()
+            .map(|verdict| verdict.kind)
+            .unwrap_or_default()
+    }
+
     /// Lets baselines learn from it. Whoever does so in the same order has the same baselines.
     pub(crate) fn teach(&self, baselines: &mut Baselines, time: PaymentTime, note: Option<Note>) {
         let context = note::apply(note, baselines);
@@ -54,7 +68,8 @@ impl Taught {
         context: &Context,
     ) {
         if let Lesson::Elsewhere { decided_at, .. } = self.row.lesson {
-            return baselines.learn(&time.payment(&self.transfer, decided_at), context);
+            let payment = time.payment(&self.transfer, decided_at);
+            return baselines.learn_as(self.kind(), &payment, context);
         }
         let label = Label {
             payment: time.payment(&self.transfer, self.transfer.timestamp),
@@ -62,7 +77,11 @@ impl Taught {
         };
         baselines.label_with_context(&label, context);
         if !label.fraud && !context.is_empty() {
-            baselines.approve(&label.payment, context);
+            let kind = match self.transfer.flags.contains(TransferFlags::PENDING) {
+                true => PaymentKind::Hold,
+                false => PaymentKind::Charge,
+            };
+            baselines.approve_as(kind, &label.payment, context);
         }
     }
 }

@@ -19,7 +19,7 @@ use crate::scorer::origin::Origin;
 pub struct Replayed {
     /// Verdicts that came out as they stand in the ledger, to the last bit.
     pub equal: u64,
-    /// Verdicts that were not checked because they precede the upgrade of the baselines, and so used version 1 features.
+    /// Verdicts that were not checked because they used version 1 features or an earlier built-in model.
     pub skipped: u64,
     /// Complaints, and payments known to be genuine, that the baselines have learned from in between.
     pub labels: u64,
@@ -47,9 +47,13 @@ impl Judge<'_> {
             return false;
         };
         let payment = self.time.payment(&taught.transfer, decided_at);
-        let inputs = baselines.inputs(self.model, &payment, &note::context(note));
+        let inputs = baselines.inputs_of(taught.kind(), &payment, &note::context(note));
         Verdict::of(self.model, self.policy, &inputs).to_bytes() == verdict
     }
+}
+
+fn is_of_retired_model(taught: &Taught) -> bool {
+    (taught.verdict()).is_some_and(|verdict| Model::is_retired(verdict.model))
 }
 
 /// Makes the verdicts of an edge again, from a place on, with the model and the policy that it had since.
@@ -98,7 +102,7 @@ pub async fn replay(
             }
         }
         for (taught, note) in due.into_iter().filter(|_| sequence >= from) {
-            if !learned.baselines.is_upgraded() {
+            if !learned.baselines.is_upgraded() || is_of_retired_model(&taught) {
                 replayed.skipped += 1;
                 continue;
             }

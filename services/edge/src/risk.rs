@@ -3,6 +3,7 @@
 //! The baselines learn from the payments that were accepted here and from what this edge was told of others, in one order, and from
 //! nothing else: so whoever has those, from this disk or from the ledger's events, comes to the same verdicts again.
 
+mod holds;
 mod sharing;
 
 use std::collections::{HashMap, VecDeque};
@@ -10,10 +11,11 @@ use std::collections::{HashMap, VecDeque};
 use farthing_client::edge::{Lesson, LessonRow, PaymentContext};
 use farthing_ledger::{Transfer, TransferId};
 use farthing_risk::{
-    Baselines, Context, ContextText, Decision, Frozen, Model, Payment, Policy, Reason,
+    Baselines, Context, ContextText, Decision, Frozen, Model, Payment, PaymentKind, Policy, Reason,
     VERDICT_BYTES, Verdict,
 };
 
+use self::holds::OpenHolds;
 use crate::accepted::Accepted;
 use crate::answer::{Answer, Refusal};
 use crate::clock::Now;
@@ -70,6 +72,7 @@ pub struct Risk {
     referred: HashMap<TransferId, (Transfer, Lesson, Context)>,
     /// Their ids, the oldest first, and some that are there no more.
     order: VecDeque<TransferId>,
+    pub(crate) holds: OpenHolds,
     /// What the ledger has not been told yet.
     untold: VecDeque<Untold>,
     /// The first seed is that of the baselines.
@@ -118,6 +121,7 @@ impl Risk {
             saved: learned,
             referred: HashMap::new(),
             order: VecDeque::new(),
+            holds: OpenHolds::default(),
             untold: VecDeque::new(),
         }
     }
@@ -155,6 +159,7 @@ impl Risk {
     /// The verdict that a payment would get, with reasons whatever the advice.
     pub(crate) fn score(
         &self,
+        kind: PaymentKind,
         transfer: &Transfer,
         context: &PaymentContext,
         now: &Now,
@@ -162,16 +167,22 @@ impl Risk {
         let payment = self.time.payment(transfer, now.unix_ns);
         let inputs = self
             .baselines
-            .inputs(&self.model, &payment, &self.hash(transfer, context));
+            .inputs_of(kind, &payment, &self.hash(transfer, context));
         Verdict {
             reasons: Reason::of(&self.model, &inputs),
             ..Verdict::of(&self.model, &self.policy, &inputs)
         }
     }
 
-    fn judge(&self, transfer: &Transfer, context: &Context, now: &Now) -> Judged {
+    fn judge(
+        &self,
+        kind: PaymentKind,
+        transfer: &Transfer,
+        context: &Context,
+        now: &Now,
+    ) -> Judged {
         let payment = self.time.payment(transfer, now.unix_ns);
-        let inputs = self.baselines.inputs(&self.model, &payment, context);
+        let inputs = self.baselines.inputs_of(kind, &payment, context);
         let verdict = Verdict::of(&self.model, &self.policy, &inputs);
         Judged {
             payment,
@@ -192,7 +203,7 @@ impl Risk {
         note: Option<Note>,
         now: &Now,
     ) -> Result<[u8; VERDICT_BYTES], (Refusal, [u8; VERDICT_BYTES])> {
-        let judged = self.judge(transfer, &note::context(note), now);
+        let judged = self.judge(PaymentKind::Charge, transfer, &note::context(note), now);
         if let Some(why) = judged.refusal {
             return Err((why, judged.verdict));
         }
@@ -211,7 +222,7 @@ impl Risk {
         why: Refusal,
         now: &Now,
     ) -> Answer {
-        let judged = self.judge(transfer, &context, now);
+        let judged = self.judge(PaymentKind::Charge, transfer, &context, now);
         let verdict = Some(judged.verdict);
         if let Some(why) = judged.refusal {
             return Answer::Refused { why, verdict };
@@ -234,17 +245,16 @@ impl Risk {
     /// What there is to learn of a payment that was booked without this edge.
     pub(crate) fn booked(
         &self,
+        kind: PaymentKind,
         transfer: &Transfer,
-        context: &PaymentContext,
+        context: &Context,
         now: &Now,
-    ) -> (Lesson, Context) {
-        let context = self.hash(transfer, context);
-        let lesson = Lesson::Elsewhere {
+    ) -> Lesson {
+        Lesson::Elsewhere {
             after: self.learned,
             decided_at: now.unix_ns,
-            verdict: self.judge(transfer, &context, now).verdict,
-        };
-        (lesson, context)
+            verdict: self.judge(kind, transfer, context, now).verdict,
+        }
     }
 
     /// Payments that the ledger may have made by now; those that were asked for before `since` are given up.

@@ -13,7 +13,7 @@ use farthing_client::events::{EventBody, EventFilter, EventKind, EventsOptions};
 use farthing_ledger::billing::wallet::SUSPENSE_CODE;
 use farthing_ledger::edge::has_reservation_mark;
 use farthing_ledger::{Transfer, TransferFlags, TransferId};
-use farthing_risk::{Context, Label};
+use farthing_risk::{Context, Label, PaymentKind};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
@@ -35,6 +35,9 @@ pub struct WarmStart {
     through: u64,
     codes: Vec<u16>,
     label_delay_s: u32,
+    /// False for a scorer of 0.4.0, which learned a hold's amount and no settlement. Replay must do the same.
+    #[serde(default)]
+    learns_costs: bool,
 }
 
 impl WarmStart {
@@ -44,6 +47,7 @@ impl WarmStart {
         Self {
             through: 0,
             codes,
+            learns_costs: true,
             label_delay_s: label_delay_days.saturating_mul(86_400),
         }
     }
@@ -55,6 +59,18 @@ impl WarmStart {
             ..self.clone()
         })
         .map_err(failed)
+    }
+
+    /// `None` if the transfer is no payment.
+    fn kind(&self, transfer: &Transfer) -> Option<PaymentKind> {
+        let is = |flag| self.learns_costs && transfer.flags.contains(flag);
+        if is(TransferFlags::PENDING) {
+            Some(PaymentKind::Hold)
+        } else if is(TransferFlags::POST_PENDING_TRANSFER) {
+            Some(PaymentKind::Settlement)
+        } else {
+            (!transfer.flags.resolves_pending()).then_some(PaymentKind::Charge)
+        }
     }
 
     fn includes(&self, transfer: &Transfer) -> bool {
@@ -140,11 +156,12 @@ pub(crate) async fn initial(
                 EventBody::TransferCreated(created) => {
                     let transfer = created.transfer;
                     if start.includes(&transfer)
-                        && !transfer.flags.resolves_pending()
+                        && let Some(kind) = start.kind(&transfer)
                         && !is_edge_hold(&transfer)
                         && !settlement.is_some_and(|base| is_bookkeeping(base, transfer.id))
                     {
-                        learned.baselines.learn(
+                        learned.baselines.learn_as(
+                            kind,
                             &time.payment(&transfer, transfer.timestamp),
                             &Context::default(),
                         );

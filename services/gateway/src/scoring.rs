@@ -10,6 +10,7 @@ mod purchases;
 mod screen;
 
 use axum::http::StatusCode;
+use farthing_client::edge::scoring::PaymentKind;
 use farthing_client::edge::{Advice, Assessment, EdgeClient, NamedPayment, PaymentContext};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::registry::Registry;
@@ -40,7 +41,7 @@ pub struct ScoringRules {
     pub customer_prefixes: Vec<String>,
     /// A customer's payment without a context is refused.
     pub is_required: bool,
-    /// The principals that may approve a payment while scoring is required.
+    /// The principals that may approve a payment.
     pub reviewers: Vec<String>,
 }
 
@@ -60,7 +61,7 @@ impl ScoringRules {
 }
 
 /// A request's `risk_context`.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Context {
     pub(crate) fields: PaymentContext,
     pub(crate) is_approved: bool,
@@ -101,6 +102,11 @@ impl Scorer {
         (self.edge, self.when_down) = (Some(edge), when_down);
     }
 
+    /// Whether a request must pass scoring. One with a context fails there if the gateway has no scorer.
+    pub(crate) fn screens(&self, has_context: bool) -> bool {
+        has_context || self.edge.is_some()
+    }
+
     pub(crate) fn register(&self, registry: &mut Registry) {
         registry.register(
             "gateway_scorer_failures",
@@ -138,9 +144,10 @@ impl Scorer {
     pub(crate) async fn assess(
         &self,
         payments: &[NamedPayment],
+        kinds: &[PaymentKind],
     ) -> Result<Vec<Assessment>, Problem> {
         self.edge()?
-            .assess(payments)
+            .assess_as(payments, kinds)
             .await
             .map_err(|error| self.failed(&error))
     }

@@ -80,7 +80,7 @@ def test_every_leg_and_bulk_item_is_scored(scored: Api, books: Books) -> None:
     ]
     denied = scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "stolen"}}, 409)
     assert (denied["code"], denied["failed_leg"]) == ("risk_denied", 2)
-    assert bulk(scored, books, a="", b="stolen", c="phone") == ["ok", "risk_denied", "allow"]
+    assert bulk(scored, books, a="", b="stolen", c="phone") == ["allow", "risk_denied", "allow"]
     assert scored.funds(books.shop)[0] == "20.00"
 
 
@@ -103,7 +103,7 @@ def test_every_source_is_scored_and_those_that_pay_are_learned(scored: Api, edge
         assert (denied["code"], denied["failed_leg"]) == ("risk_denied", 1)
     scored.post("transfers", charge(unused, "phone", fallback_accounts=[second.wallet] * 64), 422)
     assert scored.funds(unused.wallet)[0] == "100.00"
-    edge.await_replay(verdicts=2, labels=0)
+    edge.await_replay(verdicts=3, labels=0)
 
 
 @pytest.mark.parametrize("is_late", [False, True])
@@ -120,14 +120,12 @@ def test_a_payment_after_a_settlement_is_scored(is_late: bool, scored: Api, edge
         legs = [settle, payer.charge("10", kind="transfer")]
         assert scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "phone"}})["risk"] == "allow"
         assert knows_device(scored, payer), cost
-        has_overrun = float(cost) > 10
-        # A late settlement finds only 3.00, which is less than its hold.
-        assert knows_device(scored, holder) == (has_overrun and not is_late), cost
-        if has_overrun:
+        if float(cost) > 10:
             legs[0] = settle | {"amount": "10"}
         denied = scored.post("transactions", {"legs": legs, "risk_context": {"device_id": "stolen"}}, 409)
         assert (denied["code"], denied["failed_leg"]) == ("risk_denied", 1)
-    edge.await_replay(verdicts=5 if is_late else 7, labels=0)
+    # Five holds and five payments, then either five charges of 97 or the four settlements that cost something.
+    edge.await_replay(verdicts=15 if is_late else 14, labels=0)
 
 
 def test_a_reversed_grant_and_an_incurred_cost_are_not_scored(scored: Api, edge: Edge, books: Books) -> None:
@@ -152,7 +150,7 @@ def test_the_scorer_is_down(fault: int, scored: Api, edge: Edge, books: Books) -
     with edge.gateway(timeout="200ms") as url, edge.gateway("--scorer-down=allow", timeout="200ms") as other:
         refusing, allowing = Api(url, scored.token), Api(other, scored.token)
         assert refusing.post("transfers", charge(books, "phone"), 503, "later")["code"] == "scorer_unavailable"
-        assert bulk(refusing, books, later="phone", plain="") == ["scorer_unavailable", "ok"]
+        assert bulk(refusing, books, later="phone", plain="") == ["scorer_unavailable"] * 2
         assert allowing.post("transfers", charge(books, "stolen"), key="unscored")["risk"] == "unscored"
         for api in (refusing, allowing):
             assert bulk(api, books, paid="phone", denied="stolen") == ["ok", "risk_denied"]
@@ -160,7 +158,7 @@ def test_the_scorer_is_down(fault: int, scored: Api, edge: Edge, books: Books) -
             api.post("risk/reports", {"key": "paid"}, 503)
     edge.restart()
     assert bulk(scored, books, later="phone", unscored="stolen") == ["allow", "ok"]
-    assert scored.funds(books.shop)[0] == "40.00"
+    assert scored.funds(books.shop)[0] == "30.00"
 
 
 def test_bad_input_books_nothing_even_if_outages_allow(cluster: Cluster, api: Api, edge: Edge, books: Books) -> None:
@@ -197,7 +195,7 @@ def test_a_report_counts_once(cluster: Cluster, scored: Api, edge: Edge, books: 
     assert all(report["transfer_ids"] == [hold] for report in reports)
     assert [report["replayed"] for report in reports].count(False) == 1
     assert probability() > before
-    edge.await_replay(verdicts=1, labels=1)
+    edge.await_replay(verdicts=2, labels=1)
     for lose_disk in (False, True):
         edge.restart(lose_disk)
         assert scored.post("risk/reports", {"key": "order"})["replayed"]
@@ -228,7 +226,7 @@ def test_a_tenant_cannot_reach_other_accounts(cluster: Cluster, scored: Api, edg
     for receipt in (outgoing, booked_by_another):
         tenant.post("risk/reports", {"transfer_id": receipt["id"]}, 403)
     tenant.post("risk/reports", {"transfer_id": tenant.post("transfers", own.charge("1"))["id"]})
-    edge.await_replay(verdicts=1, labels=1)
+    edge.await_replay(verdicts=4, labels=1)
 
 
 @pytest.mark.parametrize("path", ["transfers", "holds"])

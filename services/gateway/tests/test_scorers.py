@@ -4,6 +4,7 @@ import csv
 import math
 import pathlib
 import random
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -129,7 +130,7 @@ def test_reviews_and_reports_decide_which_device_is_familiar(cluster: Cluster, a
         watched.post("risk/reports", {"transfer_id": probe})
         assert score(edge, books, "tablet")["advice"] == "deny"
 
-        unscored = watched.post("transfers", books.charge("0.01"))["id"]
+        unscored = api.post("transfers", books.charge("0.01"))["id"]
         watched.get(f"risk/advice/{unscored}", 404)
         assert "device" in edge.run("risk", "approve", unscored, status=2)
         edge.run("risk", "approve", unscored, "--device=laptop")
@@ -144,7 +145,25 @@ def test_reviews_and_reports_decide_which_device_is_familiar(cluster: Cluster, a
         edge.await_replay(verdicts=5, labels=3)
 
 
-def test_the_defaults_stop_a_burst_and_the_export_has_it(fresh: Cluster) -> None:
+def test_the_defaults_limit_a_burst_and_the_owner_can_still_pay(fresh: Cluster) -> None:
+    with fresh.gateway() as url:
+        books = open_books(Api(url, token := fresh.key()))
+    for days_ago in range(12, 0, -1):
+        made_at = time.time_ns() - days_ago * 87_000 * 10**9
+        fresh.run("transfer", "create", *payment(books, "0.10"), "--code=7", f"--user-data-64={made_at}")
+    history = ["--load-history", "--history-code=7", "--payment-time=user-data-64"]
+    with Edge(fresh, "--risk=act", *history) as edge, edge.gateway() as url:
+        api = Api(url, token)
+        pay(api, books, "server", "0.10")
+        burst = calls(api, books, "stolen", ["0.10"] * 200)
+        assert all("receipt" in result for result in burst[:32])
+        assert all(result["error"]["code"] in ("risk_review", "risk_denied") for result in burst[64:])
+        assert score(edge, books, "stolen")["advice"] == "deny"
+        assert pay(api, books, "server", "0.10")["risk"] == "allow"
+        edge.await_replay(verdicts=2 + sum("receipt" in result for result in burst), labels=0)
+
+
+def test_the_export_has_what_the_scorer_served(fresh: Cluster) -> None:
     prices = random.Random(1)
     with Edge(fresh, "--risk=act") as edge, edge.gateway() as url:
         api, paid = Api(url, fresh.key()), []
@@ -156,7 +175,6 @@ def test_the_defaults_stop_a_burst_and_the_export_has_it(fresh: Cluster) -> None
             honest = calls(api, books, "server", [f"{prices.lognormvariate(-6.9, 1):.6f}" for _ in range(600)])
             assert [result for result in honest if "error" in result] == []
             burst = calls(api, books, "stolen", ["0.001"] * 200)
-            assert all(result["error"]["code"] in ("risk_review", "risk_denied") for result in burst[100:])
             paid += [result["receipt"] for result in honest + burst if "receipt" in result]
         edge.run("risk", "report", paid[-1]["id"])
         assert edge.run("risk", "advice", paid[700]["id"])["advice"] == "allow"

@@ -64,7 +64,7 @@ def test_fee_splits_and_top_ups_are_one_purchase(cluster: Cluster, api: Api, edg
     assert edge.replay()["equal"] >= len(wallets)
 
 
-def test_a_settlement_adds_only_its_overrun_and_a_share_nothing(
+def test_the_scorer_learns_a_settlements_cost_and_no_share(
     cluster: Cluster, api: Api, edge: Edge, books: Books
 ) -> None:
     shares, key = {"shares": [{"account": books.bank, "percent": "70"}]}, unique()
@@ -86,8 +86,27 @@ def test_a_settlement_adds_only_its_overrun_and_a_share_nothing(
         rows = csv.DictReader(cluster.run("risk", "export").splitlines())
         return [row["amount"] for row in rows if row["transfer_id"] in booked]
 
-    wait_until(lambda: len(amounts()) >= 3)
-    assert amounts() == ["900", "1000", "400"]
+    wait_until(lambda: len(amounts()) >= 2)
+    assert amounts() == ["900", "1400"]
+
+
+def test_the_defaults_learn_costs_that_another_client_settles(cluster: Cluster, api: Api, books: Books) -> None:
+    with Edge(cluster, "--risk=act", "--risk-isolated") as edge, edge.gateway() as url:
+        scored, settled = Api(url, api.token), []
+        for _ in range(10):
+            hold = scored.post("holds", books.charge("20"))
+            assert hold["risk"] == "allow"
+            settled.append(api.post(f"holds/{hold['id']}/settle", {"amount": "0.01"})["id"])
+        edge.await_replay(verdicts=20, labels=0)
+        hold = scored.post("holds", books.charge("20"))["id"]
+        assert scored.post(f"holds/{hold}/settle", {"amount": "60"}, 409)["code"] == "risk_denied"
+        assert scored.post("transfers", books.charge("60"), 409)["code"] == "risk_denied"
+        approved = books.charge("60", risk_context={"approved": True})
+        assert "--reviewer" in scored.post("transfers", approved, 403)["detail"]
+    rows = csv.DictReader(cluster.run("risk", "export").splitlines())
+    wallet = api.get(f"accounts/{books.wallet}")["id"]
+    costs = [(row["transfer_id"], row["amount"]) for row in rows if row["customer_id"] == wallet]
+    assert costs == [(transfer, "1") for transfer in settled]
 
 
 def leg_body(debit: str, credit: str) -> dict[str, str]:

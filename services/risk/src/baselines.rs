@@ -7,9 +7,10 @@ use crate::devices::Devices;
 use crate::math::{mix, seconds};
 use crate::payee::PayeeProfile;
 use crate::payer::PayerProfile;
-use crate::payment::{Label, Payment, Seen};
+use crate::payment::{Label, Payment, PaymentKind, Seen};
 use crate::prior::Prior;
 use crate::sparse::Sparse;
+use crate::spending::Meter;
 use crate::table::{Row, Table};
 use crate::unreported::Unreported;
 use crate::v2;
@@ -50,6 +51,9 @@ pub struct Baselines {
     pub(crate) is_upgraded: bool,
     /// Empty until the upgrade.
     pub(crate) v2: v2::State,
+    /// By payer and class of origin.
+    pub(crate) meters: Table<Meter>,
+    pub(crate) lacks_spending: bool,
 }
 
 impl Baselines {
@@ -65,13 +69,26 @@ impl Baselines {
             label_delay_s: 0,
             is_upgraded: true,
             v2: v2::State::new(payers_max, seed),
+            meters: Table::new(payers_max.saturating_mul(2), seed),
+            lacks_spending: false,
         }
+    }
+
+    /// Whether they have format 1 or 2, which stores no spend. They keep that format until [`Baselines::upgrade`].
+    pub fn lacks_spending(&self) -> bool {
+        self.lacks_spending
+    }
+
+    /// Forgets every payer's spend. A replay calls it where the scorer upgraded, because the scorer knew none at that point.
+    pub fn forget_spending(&mut self) {
+        self.meters = Table::new(self.meters.capacity(), self.seed);
     }
 
     /// Empty, and without the state that [`Baselines::upgrade`] starts. For rebuilding a scorer whose history has an upgrade.
     pub fn before_upgrade(payers_max: u32, payees_max: u32, seed: u64) -> Self {
         Self {
             is_upgraded: false,
+            lacks_spending: true,
             ..Self::new(payers_max, payees_max, seed)
         }
     }
@@ -158,8 +175,19 @@ impl Baselines {
         }
     }
 
-    /// Learns from a payment that was made.
+    /// Learns from a charge that was booked.
     pub fn learn(&mut self, payment: &Payment, context: &Context) {
+        self.learn_as(PaymentKind::Charge, payment, context);
+    }
+
+    /// Learns from a booked payment of any kind. The amount of a hold does not change the payer's typical amount.
+    pub fn learn_as(&mut self, kind: PaymentKind, payment: &Payment, context: &Context) {
+        if self.is_upgraded && payment.amount > 0 {
+            self.learn_spend(kind, payment, context);
+        }
+        if kind == PaymentKind::Hold {
+            return self.learn_context(&self.expected(payment), context);
+        }
         if self.is_upgraded {
             self.v2.learn(payment, context, self.seed);
         }

@@ -10,7 +10,7 @@
 //! written through [`std::io::Write`]. It takes the types of a transfer from the ledger and nothing else; the ledger never asks it.
 //! Floats end here: what leaves for the log is integers.
 //!
-//! Where to start reading: `v2` for what a score is made of, `payer` and `payee` for the profiles, `verdict` for what comes out;
+//! Where to start reading: `spending` and `v2` for what a score is made of, `payer` and `payee` for the profiles, `verdict` for what comes out;
 //! `docs/services/risk.md` for users, with how well it tells fraud apart.
 //!
 //! ```
@@ -57,6 +57,7 @@ mod policy;
 mod prior;
 mod rows;
 mod sparse;
+mod spending;
 mod store;
 mod table;
 mod unreported;
@@ -72,9 +73,10 @@ pub use moments::Moments;
 pub use onnx::{FEATURES_KEY, MODEL_BYTES_MAX, ModelError};
 pub use payee::PayeeProfile;
 pub use payer::PayerProfile;
-pub use payment::{Label, Payment};
+pub use payment::{Label, Payment, PaymentKind};
 pub use policy::{Costs, Decision, MILLION, Policy, PolicyError, Stage};
 pub use prior::Prior;
+pub use spending::SPEND_FEATURES;
 pub use store::{Frozen, StoreError};
 pub use v2::features::{FEATURES_V2, FEATURES_V2_WITHOUT_CONTEXT, Features};
 pub use verdict::{REASONS, Reason, VERDICT_BYTES, Verdict};

@@ -19,6 +19,11 @@ pub(crate) fn log2_ratio(one: f32, other: f32) -> f32 {
     libm::log2f(one.max(f32::MIN_POSITIVE) / other.max(f32::MIN_POSITIVE)).clamp(-16.0, 16.0)
 }
 
+/// 0 up to `low`, rising to 1 at `high`.
+pub(crate) fn ramp(value: f32, low: f32, high: f32) -> f32 {
+    ((value - low) / (high - low)).clamp(0.0, 1.0)
+}
+
 /// What is left of 1 after a time, when half of it goes in each half-life.
 pub(crate) fn decay(ns: u64, half_life_s: f32) -> f32 {
     libm::exp2f(-((ns as f64 / NS_PER_S) as f32) / half_life_s)

@@ -40,6 +40,19 @@ impl Payment {
     }
 }
 
+/// What the amount of a [`Payment`] means. The numbers are stored.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[repr(u8)]
+pub enum PaymentKind {
+    /// The cost, known before the work.
+    #[default]
+    Charge = 0,
+    /// An estimate, whose cost a settlement gives later.
+    Hold = 1,
+    /// The cost of work that a hold allowed.
+    Settlement = 2,
+}
+
 /// What became known of a payment afterwards, be it a complaint or that none came in time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Label {

@@ -14,8 +14,8 @@ use crate::sparse::{Sparse, Words};
 use crate::table::{Row, Table};
 
 const MAGIC: [u8; 4] = *b"FRSK";
-/// Version 2 appends the state of the version 2 features. Baselines that are not upgraded are written as version 1.
-const VERSION: u16 = 2;
+/// Version 2 appends the state of the version 2 features, and 3 the meters. Baselines keep their version until they are upgraded.
+const VERSION: u16 = 3;
 /// Header flag: the label delay and the sparse tables follow the retired section.
 const EXTENDED: u8 = 1;
 const HEADER_BYTES: usize = 64;
@@ -177,6 +177,8 @@ impl Baselines {
             label_delay_s: self.label_delay_s,
             is_upgraded: self.is_upgraded,
             v2: self.v2.to_store(),
+            meters: self.meters.to_store(),
+            lacks_spending: self.lacks_spending,
         })
     }
 
@@ -192,7 +194,11 @@ impl Baselines {
         };
         let mut header = [0; HEADER_BYTES];
         header[..4].copy_from_slice(&MAGIC);
-        let version = if self.is_upgraded { VERSION } else { 1 };
+        let version = match (self.is_upgraded, self.lacks_spending) {
+            (false, _) => 1,
+            (true, true) => 2,
+            (true, false) => VERSION,
+        };
         header[4..6].copy_from_slice(&version.to_le_bytes());
         if self.label_delay_s > 0
             || self.devices.payers.rows().next().is_some()
@@ -231,6 +237,9 @@ impl Baselines {
             out.put_counted(&self.v2.payers)?;
             out.put_counted(&self.v2.origins)?;
             out.put_counted(&self.v2.devices)?;
+        }
+        if version == VERSION {
+            out.put_counted(&self.meters)?;
         }
         let hash = out.hash.digest128();
         out.stream.write_all(&hash.to_le_bytes())?;
@@ -276,13 +285,17 @@ impl Baselines {
             read.devices.payers = from.take_sparse(payers)?;
             read.devices.buckets = from.take_sparse(read.devices.bucket_count)?;
         }
-        if version == VERSION {
+        if version >= 2 {
             read.is_upgraded = true;
             read.devices.payers = Sparse::default();
             from.take_counted(&mut read.v2.segments)?;
             from.take_counted(&mut read.v2.payers)?;
             from.take_counted(&mut read.v2.origins)?;
             from.take_counted(&mut read.v2.devices)?;
+        }
+        read.lacks_spending = version < VERSION;
+        if !read.lacks_spending {
+            from.take_counted(&mut read.meters)?;
         }
         let hash = from.hash.digest128();
         if from.take()? != hash.to_le_bytes() {

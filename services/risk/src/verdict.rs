@@ -4,8 +4,10 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::inputs::Inputs;
 use crate::model::Model;
+use crate::payment::PaymentKind;
 use crate::policy::{Decision, MILLION, Policy};
-use crate::v2::features::{FEATURES_V2, Features};
+use crate::spending::SPEND_FEATURES;
+use crate::v2::features::FEATURES_V2;
 
 /// Reasons of a verdict.
 pub const REASONS: usize = 4;
@@ -13,6 +15,7 @@ pub const REASONS: usize = 4;
 pub const VERDICT_BYTES: usize = 32;
 
 const VERSION: u8 = 1;
+const INPUTS: usize = FEATURES_V2.len() + SPEND_FEATURES.len();
 /// Stands for the feature of a reason that is not there.
 const NO_FEATURE: u8 = u8::MAX;
 /// The number of the first version 2 feature in a reason.
@@ -27,7 +30,7 @@ pub(crate) const FEATURES_V1: &str = "amount,amount_distance,amount_ratio,amount
 /// How much a feature had to do with a score.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reason {
-    /// 64 plus its index in [`FEATURES_V2`]. Lower numbers are version 1 features in stored verdicts.
+    /// 64 plus its index in [`FEATURES_V2`], which [`SPEND_FEATURES`] follow. Lower numbers are version 1 features in stored verdicts.
     pub feature: u8,
     /// Percent of everything that moved the score, from -100 to 100: above zero it speaks for fraud. Never zero.
     pub share: i8,
@@ -36,13 +39,20 @@ pub struct Reason {
 impl Reason {
     /// The features that moved a score most, largest first.
     pub fn of(model: &Model, inputs: &Inputs) -> [Option<Self>; REASONS] {
-        reasons(&model.contributions(&inputs.values))
+        let mut parts = [0.0; INPUTS];
+        let (features, surges) = parts.split_at_mut(FEATURES_V2.len());
+        features.copy_from_slice(&model.feature_contributions(inputs));
+        surges.copy_from_slice(&model.surge_contributions(inputs));
+        reasons(&parts)
     }
 
     /// The feature's name.
     pub fn name(&self) -> &'static str {
         let name = match self.feature.checked_sub(FIRST_V2) {
-            Some(index) => FEATURES_V2.get(usize::from(index)).copied(),
+            Some(index) => FEATURES_V2
+                .into_iter()
+                .chain(SPEND_FEATURES)
+                .nth(index.into()),
             None => FEATURES_V1.split(',').nth(usize::from(self.feature)),
         };
         name.unwrap_or("unknown")
@@ -56,6 +66,8 @@ pub struct Verdict {
     pub advice: Decision,
     /// What is done: the advice of an active policy.
     pub effect: Decision,
+    /// What was scored.
+    pub kind: PaymentKind,
     /// Probability of fraud in millionths.
     pub score: u32,
     /// The first eight bytes of the model's hash.
@@ -81,9 +93,10 @@ impl Verdict {
         Self {
             advice,
             effect: policy.effect(advice),
+            kind: inputs.kind,
             score,
             model: hash,
-            features: digest(&inputs.values[..model.feature_count()]),
+            features: digest(model, inputs),
             reasons,
         }
     }
@@ -91,7 +104,12 @@ impl Verdict {
     /// The row that travels with the transfer; `docs/internals/disk.md` has its fields.
     pub fn to_bytes(&self) -> [u8; VERDICT_BYTES] {
         let mut bytes = [0; VERDICT_BYTES];
-        bytes[..3].copy_from_slice(&[VERSION, self.advice as u8, self.effect as u8]);
+        bytes[..4].copy_from_slice(&[
+            VERSION,
+            self.advice as u8,
+            self.effect as u8,
+            self.kind as u8,
+        ]);
         bytes[4..8].copy_from_slice(&self.score.to_le_bytes());
         bytes[8..16].copy_from_slice(&self.model);
         bytes[16..24].copy_from_slice(&self.features.to_le_bytes());
@@ -120,6 +138,12 @@ impl Verdict {
         let verdict = Self {
             advice: decision(bytes[1])?,
             effect: decision(bytes[2])?,
+            kind: *[
+                PaymentKind::Charge,
+                PaymentKind::Hold,
+                PaymentKind::Settlement,
+            ]
+            .get(usize::from(bytes[3]))?,
             score,
             model,
             features: u64::from_le_bytes(digest),
@@ -135,15 +159,22 @@ fn decision(number: u8) -> Option<Decision> {
     all.into_iter().find(|decision| *decision as u8 == number)
 }
 
-fn digest(features: &[f32]) -> u64 {
-    let mut bytes = [0; 4 * FEATURES_V2.len()];
-    for (place, value) in bytes.chunks_exact_mut(4).zip(features) {
+/// Of the inputs that the model reads.
+fn digest(model: &Model, inputs: &Inputs) -> u64 {
+    let mut bytes = [0; 4 * INPUTS];
+    let values = inputs.values.iter().chain(&inputs.spend);
+    for (place, value) in bytes.chunks_exact_mut(4).zip(values) {
         place.copy_from_slice(&value.to_le_bytes());
     }
-    xxh3_64(&bytes[..4 * features.len()])
+    let count = if model.reads_spend() {
+        INPUTS
+    } else {
+        model.feature_count()
+    };
+    xxh3_64(&bytes[..4 * count])
 }
 
-fn reasons(contributions: &Features) -> [Option<Reason>; REASONS] {
+fn reasons(contributions: &[f32; INPUTS]) -> [Option<Reason>; REASONS] {
     let all: f32 = contributions.iter().map(|part| part.abs()).sum();
     let mut left = contributions.map(|part| part / all * 100.0);
     let mut reasons = [None; REASONS];

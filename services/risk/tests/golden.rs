@@ -67,7 +67,7 @@ fn verdict() {
     let verdict = Verdict::from_bytes(&stored).unwrap();
     assert_eq!((verdict.advice, verdict.score), (Decision::Allow, 3_529));
     assert_eq!(verdict.to_bytes(), stored);
-    for (at, wrong) in [(0, 2), (1, 0), (2, 4), (3, 1), (7, 9)] {
+    for (at, wrong) in [(0, 2), (1, 0), (2, 4), (3, 3), (7, 9)] {
         let mut other = stored;
         other[at] = wrong;
         assert_eq!(Verdict::from_bytes(&other), None, "byte {at}");

@@ -119,7 +119,9 @@ fn served_features_are_used_as_they_are() {
     let dataset =
         evaluation::read(text.as_bytes(), &Options::default(), &Schema::default()).unwrap();
     let inputs = dataset.inputs(7, evaluation::Reported::Frauds);
-    let values: Vec<_> = inputs.map(|inputs| inputs.values().to_vec()).collect();
+    let values: Vec<_> = inputs
+        .map(|inputs| [&inputs.values()[..], inputs.spend()].concat())
+        .collect();
     assert_eq!(values, [-1.0, 0.1].map(|value| vec![value; names.len()]));
     assert!(!dataset.has_context(0..1) && dataset.has_context(0..2));
     for (from, to, message) in [

@@ -85,6 +85,19 @@ fn an_upgrade_keeps_known_devices() {
 }
 
 #[test]
+fn baselines_of_format_2_keep_it_until_the_upgrade() {
+    let mut empty = saved(&upgraded());
+    // Format 2 ends before the count and the hand of the meters.
+    empty.truncate(empty.len() - 24);
+    empty[4] = 2;
+    empty.extend(xxh3_128(&empty).to_le_bytes());
+    let (mut baselines, _) = Baselines::load(&empty[..]).unwrap();
+    assert!(baselines.lacks_spending() && saved(&baselines) == empty);
+    baselines.upgrade();
+    assert!(saved(&baselines) == saved(&upgraded()));
+}
+
+#[test]
 fn a_device_is_found_under_another_scorers_seed() {
     let text = |device| ContextText {
         device,

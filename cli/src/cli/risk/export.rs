@@ -122,7 +122,7 @@ fn write_row(out: &mut dyn Write, payment: &ExportedPayment) -> io::Result<()> {
             hash.iter().try_for_each(|byte| write!(out, "{byte:02x}"))?;
         }
     }
-    for value in payment.inputs.values() {
+    for value in payment.inputs.values().iter().chain(payment.inputs.spend()) {
         write!(out, ",{value}")?;
     }
     writeln!(out)

@@ -21,6 +21,55 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type PaymentKind int32
+
+const (
+	PaymentKind_PAYMENT_KIND_UNSPECIFIED PaymentKind = 0
+	PaymentKind_PAYMENT_KIND_HOLD        PaymentKind = 1
+	PaymentKind_PAYMENT_KIND_SETTLEMENT  PaymentKind = 2
+)
+
+// Enum value maps for PaymentKind.
+var (
+	PaymentKind_name = map[int32]string{
+		0: "PAYMENT_KIND_UNSPECIFIED",
+		1: "PAYMENT_KIND_HOLD",
+		2: "PAYMENT_KIND_SETTLEMENT",
+	}
+	PaymentKind_value = map[string]int32{
+		"PAYMENT_KIND_UNSPECIFIED": 0,
+		"PAYMENT_KIND_HOLD":        1,
+		"PAYMENT_KIND_SETTLEMENT":  2,
+	}
+)
+
+func (x PaymentKind) Enum() *PaymentKind {
+	p := new(PaymentKind)
+	*p = x
+	return p
+}
+
+func (x PaymentKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PaymentKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_farthing_edge_v1_risk_proto_enumTypes[0].Descriptor()
+}
+
+func (PaymentKind) Type() protoreflect.EnumType {
+	return &file_farthing_edge_v1_risk_proto_enumTypes[0]
+}
+
+func (x PaymentKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PaymentKind.Descriptor instead.
+func (PaymentKind) EnumDescriptor() ([]byte, []int) {
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{0}
+}
+
 type Advice int32
 
 const (
@@ -57,11 +106,11 @@ func (x Advice) String() string {
 }
 
 func (Advice) Descriptor() protoreflect.EnumDescriptor {
-	return file_farthing_edge_v1_risk_proto_enumTypes[0].Descriptor()
+	return file_farthing_edge_v1_risk_proto_enumTypes[1].Descriptor()
 }
 
 func (Advice) Type() protoreflect.EnumType {
-	return &file_farthing_edge_v1_risk_proto_enumTypes[0]
+	return &file_farthing_edge_v1_risk_proto_enumTypes[1]
 }
 
 func (x Advice) Number() protoreflect.EnumNumber {
@@ -70,7 +119,7 @@ func (x Advice) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Advice.Descriptor instead.
 func (Advice) EnumDescriptor() ([]byte, []int) {
-	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{0}
+	return file_farthing_edge_v1_risk_proto_rawDescGZIP(), []int{1}
 }
 
 type GetAdviceRequest struct {
@@ -534,6 +583,7 @@ type PurchaseDetails struct {
 	TotalUnits    string                 `protobuf:"bytes,1,opt,name=total_units,json=totalUnits,proto3" json:"total_units,omitempty"`
 	Advice        Advice                 `protobuf:"varint,2,opt,name=advice,proto3,enum=farthing.edge.v1.Advice" json:"advice,omitempty"`
 	Approved      bool                   `protobuf:"varint,3,opt,name=approved,proto3" json:"approved,omitempty"`
+	Kind          PaymentKind            `protobuf:"varint,4,opt,name=kind,proto3,enum=farthing.edge.v1.PaymentKind" json:"kind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -587,6 +637,13 @@ func (x *PurchaseDetails) GetApproved() bool {
 		return x.Approved
 	}
 	return false
+}
+
+func (x *PurchaseDetails) GetKind() PaymentKind {
+	if x != nil {
+		return x.Kind
+	}
+	return PaymentKind_PAYMENT_KIND_UNSPECIFIED
 }
 
 type NamedPayment struct {
@@ -812,6 +869,7 @@ func (x *PayReply) GetBookedAt() uint64 {
 type AssessRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Payments      []*NamedPayment        `protobuf:"bytes,1,rep,name=payments,proto3" json:"payments,omitempty"`
+	Kinds         []PaymentKind          `protobuf:"varint,2,rep,packed,name=kinds,proto3,enum=farthing.edge.v1.PaymentKind" json:"kinds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -849,6 +907,13 @@ func (*AssessRequest) Descriptor() ([]byte, []int) {
 func (x *AssessRequest) GetPayments() []*NamedPayment {
 	if x != nil {
 		return x.Payments
+	}
+	return nil
+}
+
+func (x *AssessRequest) GetKinds() []PaymentKind {
+	if x != nil {
+		return x.Kinds
 	}
 	return nil
 }
@@ -1676,12 +1741,13 @@ const file_farthing_edge_v1_risk_proto_rawDesc = "" +
 	"\x04code\x18\x05 \x01(\rR\x04code\x12\x17\n" +
 	"\ais_hold\x18\x06 \x01(\bR\x06isHold\x12\x1d\n" +
 	"\n" +
-	"is_payment\x18\a \x01(\bR\tisPayment\"\x80\x01\n" +
+	"is_payment\x18\a \x01(\bR\tisPayment\"\xb3\x01\n" +
 	"\x0fPurchaseDetails\x12\x1f\n" +
 	"\vtotal_units\x18\x01 \x01(\tR\n" +
 	"totalUnits\x120\n" +
 	"\x06advice\x18\x02 \x01(\x0e2\x18.farthing.edge.v1.AdviceR\x06advice\x12\x1a\n" +
-	"\bapproved\x18\x03 \x01(\bR\bapproved\"\xc2\x01\n" +
+	"\bapproved\x18\x03 \x01(\bR\bapproved\x121\n" +
+	"\x04kind\x18\x04 \x01(\x0e2\x1d.farthing.edge.v1.PaymentKindR\x04kind\"\xc2\x01\n" +
 	"\fNamedPayment\x12#\n" +
 	"\rdebit_account\x18\x01 \x01(\tR\fdebitAccount\x12%\n" +
 	"\x0ecredit_account\x18\x02 \x01(\tR\rcreditAccount\x12\x16\n" +
@@ -1702,9 +1768,10 @@ const file_farthing_edge_v1_risk_proto_rawDesc = "" +
 	"\btransfer\x18\x02 \x01(\fR\btransfer\x12\x1a\n" +
 	"\breplayed\x18\x03 \x01(\bR\breplayed\x12\x1b\n" +
 	"\tfall_back\x18\x04 \x01(\bR\bfallBack\x12\x1b\n" +
-	"\tbooked_at\x18\x05 \x01(\x04R\bbookedAt\"K\n" +
+	"\tbooked_at\x18\x05 \x01(\x04R\bbookedAt\"\x80\x01\n" +
 	"\rAssessRequest\x12:\n" +
-	"\bpayments\x18\x01 \x03(\v2\x1e.farthing.edge.v1.NamedPaymentR\bpayments\"M\n" +
+	"\bpayments\x18\x01 \x03(\v2\x1e.farthing.edge.v1.NamedPaymentR\bpayments\x123\n" +
+	"\x05kinds\x18\x02 \x03(\x0e2\x1d.farthing.edge.v1.PaymentKindR\x05kinds\"M\n" +
 	"\vAssessReply\x12>\n" +
 	"\vassessments\x18\x01 \x03(\v2\x1c.farthing.edge.v1.AssessmentR\vassessments\"\x83\x01\n" +
 	"\n" +
@@ -1759,7 +1826,11 @@ const file_farthing_edge_v1_risk_proto_rawDesc = "" +
 	"\x05model\x18\x04 \x01(\tR\x05model\"A\n" +
 	"\vScoreReason\x12\x18\n" +
 	"\afeature\x18\x01 \x01(\tR\afeature\x12\x18\n" +
-	"\apercent\x18\x02 \x01(\x11R\apercent*V\n" +
+	"\apercent\x18\x02 \x01(\x11R\apercent*_\n" +
+	"\vPaymentKind\x12\x1c\n" +
+	"\x18PAYMENT_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11PAYMENT_KIND_HOLD\x10\x01\x12\x1b\n" +
+	"\x17PAYMENT_KIND_SETTLEMENT\x10\x02*V\n" +
 	"\x06Advice\x12\x16\n" +
 	"\x12ADVICE_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fADVICE_ALLOW\x10\x01\x12\x11\n" +
@@ -1790,89 +1861,92 @@ func file_farthing_edge_v1_risk_proto_rawDescGZIP() []byte {
 	return file_farthing_edge_v1_risk_proto_rawDescData
 }
 
-var file_farthing_edge_v1_risk_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_farthing_edge_v1_risk_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_farthing_edge_v1_risk_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_farthing_edge_v1_risk_proto_goTypes = []any{
-	(Advice)(0),                         // 0: farthing.edge.v1.Advice
-	(*GetAdviceRequest)(nil),            // 1: farthing.edge.v1.GetAdviceRequest
-	(*GetAdviceReply)(nil),              // 2: farthing.edge.v1.GetAdviceReply
-	(*ApproveRequest)(nil),              // 3: farthing.edge.v1.ApproveRequest
-	(*ApproveReply)(nil),                // 4: farthing.edge.v1.ApproveReply
-	(*DescribeRequest)(nil),             // 5: farthing.edge.v1.DescribeRequest
-	(*DescribeReply)(nil),               // 6: farthing.edge.v1.DescribeReply
-	(*AccountFacts)(nil),                // 7: farthing.edge.v1.AccountFacts
-	(*TransferFacts)(nil),               // 8: farthing.edge.v1.TransferFacts
-	(*PurchaseDetails)(nil),             // 9: farthing.edge.v1.PurchaseDetails
-	(*NamedPayment)(nil),                // 10: farthing.edge.v1.NamedPayment
-	(*PayRequest)(nil),                  // 11: farthing.edge.v1.PayRequest
-	(*PayReply)(nil),                    // 12: farthing.edge.v1.PayReply
-	(*AssessRequest)(nil),               // 13: farthing.edge.v1.AssessRequest
-	(*AssessReply)(nil),                 // 14: farthing.edge.v1.AssessReply
-	(*Assessment)(nil),                  // 15: farthing.edge.v1.Assessment
-	(*ObserveRequest)(nil),              // 16: farthing.edge.v1.ObserveRequest
-	(*BookedPayment)(nil),               // 17: farthing.edge.v1.BookedPayment
-	(*ObserveReply)(nil),                // 18: farthing.edge.v1.ObserveReply
-	(*ReportRequest)(nil),               // 19: farthing.edge.v1.ReportRequest
-	(*ReportReply)(nil),                 // 20: farthing.edge.v1.ReportReply
-	(*PaymentContext)(nil),              // 21: farthing.edge.v1.PaymentContext
-	(*AuthoriseWithContextRequest)(nil), // 22: farthing.edge.v1.AuthoriseWithContextRequest
-	(*ScoreRequest)(nil),                // 23: farthing.edge.v1.ScoreRequest
-	(*ScorePayment)(nil),                // 24: farthing.edge.v1.ScorePayment
-	(*ScoreReply)(nil),                  // 25: farthing.edge.v1.ScoreReply
-	(*Score)(nil),                       // 26: farthing.edge.v1.Score
-	(*ScoreReason)(nil),                 // 27: farthing.edge.v1.ScoreReason
-	nil,                                 // 28: farthing.edge.v1.PayRequest.MetadataEntry
-	(*Decision)(nil),                    // 29: farthing.edge.v1.Decision
-	(*AuthoriseRequest)(nil),            // 30: farthing.edge.v1.AuthoriseRequest
-	(*AuthoriseReply)(nil),              // 31: farthing.edge.v1.AuthoriseReply
+	(PaymentKind)(0),                    // 0: farthing.edge.v1.PaymentKind
+	(Advice)(0),                         // 1: farthing.edge.v1.Advice
+	(*GetAdviceRequest)(nil),            // 2: farthing.edge.v1.GetAdviceRequest
+	(*GetAdviceReply)(nil),              // 3: farthing.edge.v1.GetAdviceReply
+	(*ApproveRequest)(nil),              // 4: farthing.edge.v1.ApproveRequest
+	(*ApproveReply)(nil),                // 5: farthing.edge.v1.ApproveReply
+	(*DescribeRequest)(nil),             // 6: farthing.edge.v1.DescribeRequest
+	(*DescribeReply)(nil),               // 7: farthing.edge.v1.DescribeReply
+	(*AccountFacts)(nil),                // 8: farthing.edge.v1.AccountFacts
+	(*TransferFacts)(nil),               // 9: farthing.edge.v1.TransferFacts
+	(*PurchaseDetails)(nil),             // 10: farthing.edge.v1.PurchaseDetails
+	(*NamedPayment)(nil),                // 11: farthing.edge.v1.NamedPayment
+	(*PayRequest)(nil),                  // 12: farthing.edge.v1.PayRequest
+	(*PayReply)(nil),                    // 13: farthing.edge.v1.PayReply
+	(*AssessRequest)(nil),               // 14: farthing.edge.v1.AssessRequest
+	(*AssessReply)(nil),                 // 15: farthing.edge.v1.AssessReply
+	(*Assessment)(nil),                  // 16: farthing.edge.v1.Assessment
+	(*ObserveRequest)(nil),              // 17: farthing.edge.v1.ObserveRequest
+	(*BookedPayment)(nil),               // 18: farthing.edge.v1.BookedPayment
+	(*ObserveReply)(nil),                // 19: farthing.edge.v1.ObserveReply
+	(*ReportRequest)(nil),               // 20: farthing.edge.v1.ReportRequest
+	(*ReportReply)(nil),                 // 21: farthing.edge.v1.ReportReply
+	(*PaymentContext)(nil),              // 22: farthing.edge.v1.PaymentContext
+	(*AuthoriseWithContextRequest)(nil), // 23: farthing.edge.v1.AuthoriseWithContextRequest
+	(*ScoreRequest)(nil),                // 24: farthing.edge.v1.ScoreRequest
+	(*ScorePayment)(nil),                // 25: farthing.edge.v1.ScorePayment
+	(*ScoreReply)(nil),                  // 26: farthing.edge.v1.ScoreReply
+	(*Score)(nil),                       // 27: farthing.edge.v1.Score
+	(*ScoreReason)(nil),                 // 28: farthing.edge.v1.ScoreReason
+	nil,                                 // 29: farthing.edge.v1.PayRequest.MetadataEntry
+	(*Decision)(nil),                    // 30: farthing.edge.v1.Decision
+	(*AuthoriseRequest)(nil),            // 31: farthing.edge.v1.AuthoriseRequest
+	(*AuthoriseReply)(nil),              // 32: farthing.edge.v1.AuthoriseReply
 }
 var file_farthing_edge_v1_risk_proto_depIdxs = []int32{
-	26, // 0: farthing.edge.v1.GetAdviceReply.score:type_name -> farthing.edge.v1.Score
-	21, // 1: farthing.edge.v1.ApproveRequest.context:type_name -> farthing.edge.v1.PaymentContext
-	7,  // 2: farthing.edge.v1.DescribeReply.accounts:type_name -> farthing.edge.v1.AccountFacts
-	8,  // 3: farthing.edge.v1.DescribeReply.transfers:type_name -> farthing.edge.v1.TransferFacts
-	0,  // 4: farthing.edge.v1.PurchaseDetails.advice:type_name -> farthing.edge.v1.Advice
-	21, // 5: farthing.edge.v1.NamedPayment.context:type_name -> farthing.edge.v1.PaymentContext
-	10, // 6: farthing.edge.v1.PayRequest.payment:type_name -> farthing.edge.v1.NamedPayment
-	28, // 7: farthing.edge.v1.PayRequest.metadata:type_name -> farthing.edge.v1.PayRequest.MetadataEntry
-	29, // 8: farthing.edge.v1.PayReply.decision:type_name -> farthing.edge.v1.Decision
-	10, // 9: farthing.edge.v1.AssessRequest.payments:type_name -> farthing.edge.v1.NamedPayment
-	15, // 10: farthing.edge.v1.AssessReply.assessments:type_name -> farthing.edge.v1.Assessment
-	26, // 11: farthing.edge.v1.Assessment.score:type_name -> farthing.edge.v1.Score
-	0,  // 12: farthing.edge.v1.Assessment.action:type_name -> farthing.edge.v1.Advice
-	17, // 13: farthing.edge.v1.ObserveRequest.payments:type_name -> farthing.edge.v1.BookedPayment
-	9,  // 14: farthing.edge.v1.ObserveRequest.details:type_name -> farthing.edge.v1.PurchaseDetails
-	21, // 15: farthing.edge.v1.BookedPayment.context:type_name -> farthing.edge.v1.PaymentContext
-	30, // 16: farthing.edge.v1.AuthoriseWithContextRequest.request:type_name -> farthing.edge.v1.AuthoriseRequest
-	21, // 17: farthing.edge.v1.AuthoriseWithContextRequest.contexts:type_name -> farthing.edge.v1.PaymentContext
-	24, // 18: farthing.edge.v1.ScoreRequest.payments:type_name -> farthing.edge.v1.ScorePayment
-	21, // 19: farthing.edge.v1.ScorePayment.context:type_name -> farthing.edge.v1.PaymentContext
-	26, // 20: farthing.edge.v1.ScoreReply.scores:type_name -> farthing.edge.v1.Score
-	0,  // 21: farthing.edge.v1.Score.advice:type_name -> farthing.edge.v1.Advice
-	27, // 22: farthing.edge.v1.Score.reasons:type_name -> farthing.edge.v1.ScoreReason
-	23, // 23: farthing.edge.v1.Risk.Score:input_type -> farthing.edge.v1.ScoreRequest
-	22, // 24: farthing.edge.v1.Risk.AuthoriseWithContext:input_type -> farthing.edge.v1.AuthoriseWithContextRequest
-	11, // 25: farthing.edge.v1.Payments.Pay:input_type -> farthing.edge.v1.PayRequest
-	13, // 26: farthing.edge.v1.Payments.Assess:input_type -> farthing.edge.v1.AssessRequest
-	16, // 27: farthing.edge.v1.Payments.Observe:input_type -> farthing.edge.v1.ObserveRequest
-	19, // 28: farthing.edge.v1.Payments.Report:input_type -> farthing.edge.v1.ReportRequest
-	1,  // 29: farthing.edge.v1.Scoring.GetAdvice:input_type -> farthing.edge.v1.GetAdviceRequest
-	3,  // 30: farthing.edge.v1.Scoring.Approve:input_type -> farthing.edge.v1.ApproveRequest
-	5,  // 31: farthing.edge.v1.Scoring.Describe:input_type -> farthing.edge.v1.DescribeRequest
-	25, // 32: farthing.edge.v1.Risk.Score:output_type -> farthing.edge.v1.ScoreReply
-	31, // 33: farthing.edge.v1.Risk.AuthoriseWithContext:output_type -> farthing.edge.v1.AuthoriseReply
-	12, // 34: farthing.edge.v1.Payments.Pay:output_type -> farthing.edge.v1.PayReply
-	14, // 35: farthing.edge.v1.Payments.Assess:output_type -> farthing.edge.v1.AssessReply
-	18, // 36: farthing.edge.v1.Payments.Observe:output_type -> farthing.edge.v1.ObserveReply
-	20, // 37: farthing.edge.v1.Payments.Report:output_type -> farthing.edge.v1.ReportReply
-	2,  // 38: farthing.edge.v1.Scoring.GetAdvice:output_type -> farthing.edge.v1.GetAdviceReply
-	4,  // 39: farthing.edge.v1.Scoring.Approve:output_type -> farthing.edge.v1.ApproveReply
-	6,  // 40: farthing.edge.v1.Scoring.Describe:output_type -> farthing.edge.v1.DescribeReply
-	32, // [32:41] is the sub-list for method output_type
-	23, // [23:32] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	27, // 0: farthing.edge.v1.GetAdviceReply.score:type_name -> farthing.edge.v1.Score
+	22, // 1: farthing.edge.v1.ApproveRequest.context:type_name -> farthing.edge.v1.PaymentContext
+	8,  // 2: farthing.edge.v1.DescribeReply.accounts:type_name -> farthing.edge.v1.AccountFacts
+	9,  // 3: farthing.edge.v1.DescribeReply.transfers:type_name -> farthing.edge.v1.TransferFacts
+	1,  // 4: farthing.edge.v1.PurchaseDetails.advice:type_name -> farthing.edge.v1.Advice
+	0,  // 5: farthing.edge.v1.PurchaseDetails.kind:type_name -> farthing.edge.v1.PaymentKind
+	22, // 6: farthing.edge.v1.NamedPayment.context:type_name -> farthing.edge.v1.PaymentContext
+	11, // 7: farthing.edge.v1.PayRequest.payment:type_name -> farthing.edge.v1.NamedPayment
+	29, // 8: farthing.edge.v1.PayRequest.metadata:type_name -> farthing.edge.v1.PayRequest.MetadataEntry
+	30, // 9: farthing.edge.v1.PayReply.decision:type_name -> farthing.edge.v1.Decision
+	11, // 10: farthing.edge.v1.AssessRequest.payments:type_name -> farthing.edge.v1.NamedPayment
+	0,  // 11: farthing.edge.v1.AssessRequest.kinds:type_name -> farthing.edge.v1.PaymentKind
+	16, // 12: farthing.edge.v1.AssessReply.assessments:type_name -> farthing.edge.v1.Assessment
+	27, // 13: farthing.edge.v1.Assessment.score:type_name -> farthing.edge.v1.Score
+	1,  // 14: farthing.edge.v1.Assessment.action:type_name -> farthing.edge.v1.Advice
+	18, // 15: farthing.edge.v1.ObserveRequest.payments:type_name -> farthing.edge.v1.BookedPayment
+	10, // 16: farthing.edge.v1.ObserveRequest.details:type_name -> farthing.edge.v1.PurchaseDetails
+	22, // 17: farthing.edge.v1.BookedPayment.context:type_name -> farthing.edge.v1.PaymentContext
+	31, // 18: farthing.edge.v1.AuthoriseWithContextRequest.request:type_name -> farthing.edge.v1.AuthoriseRequest
+	22, // 19: farthing.edge.v1.AuthoriseWithContextRequest.contexts:type_name -> farthing.edge.v1.PaymentContext
+	25, // 20: farthing.edge.v1.ScoreRequest.payments:type_name -> farthing.edge.v1.ScorePayment
+	22, // 21: farthing.edge.v1.ScorePayment.context:type_name -> farthing.edge.v1.PaymentContext
+	27, // 22: farthing.edge.v1.ScoreReply.scores:type_name -> farthing.edge.v1.Score
+	1,  // 23: farthing.edge.v1.Score.advice:type_name -> farthing.edge.v1.Advice
+	28, // 24: farthing.edge.v1.Score.reasons:type_name -> farthing.edge.v1.ScoreReason
+	24, // 25: farthing.edge.v1.Risk.Score:input_type -> farthing.edge.v1.ScoreRequest
+	23, // 26: farthing.edge.v1.Risk.AuthoriseWithContext:input_type -> farthing.edge.v1.AuthoriseWithContextRequest
+	12, // 27: farthing.edge.v1.Payments.Pay:input_type -> farthing.edge.v1.PayRequest
+	14, // 28: farthing.edge.v1.Payments.Assess:input_type -> farthing.edge.v1.AssessRequest
+	17, // 29: farthing.edge.v1.Payments.Observe:input_type -> farthing.edge.v1.ObserveRequest
+	20, // 30: farthing.edge.v1.Payments.Report:input_type -> farthing.edge.v1.ReportRequest
+	2,  // 31: farthing.edge.v1.Scoring.GetAdvice:input_type -> farthing.edge.v1.GetAdviceRequest
+	4,  // 32: farthing.edge.v1.Scoring.Approve:input_type -> farthing.edge.v1.ApproveRequest
+	6,  // 33: farthing.edge.v1.Scoring.Describe:input_type -> farthing.edge.v1.DescribeRequest
+	26, // 34: farthing.edge.v1.Risk.Score:output_type -> farthing.edge.v1.ScoreReply
+	32, // 35: farthing.edge.v1.Risk.AuthoriseWithContext:output_type -> farthing.edge.v1.AuthoriseReply
+	13, // 36: farthing.edge.v1.Payments.Pay:output_type -> farthing.edge.v1.PayReply
+	15, // 37: farthing.edge.v1.Payments.Assess:output_type -> farthing.edge.v1.AssessReply
+	19, // 38: farthing.edge.v1.Payments.Observe:output_type -> farthing.edge.v1.ObserveReply
+	21, // 39: farthing.edge.v1.Payments.Report:output_type -> farthing.edge.v1.ReportReply
+	3,  // 40: farthing.edge.v1.Scoring.GetAdvice:output_type -> farthing.edge.v1.GetAdviceReply
+	5,  // 41: farthing.edge.v1.Scoring.Approve:output_type -> farthing.edge.v1.ApproveReply
+	7,  // 42: farthing.edge.v1.Scoring.Describe:output_type -> farthing.edge.v1.DescribeReply
+	34, // [34:43] is the sub-list for method output_type
+	25, // [25:34] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_farthing_edge_v1_risk_proto_init() }
@@ -1886,7 +1960,7 @@ func file_farthing_edge_v1_risk_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_edge_v1_risk_proto_rawDesc), len(file_farthing_edge_v1_risk_proto_rawDesc)),
-			NumEnums:      1,
+			NumEnums:      2,
 			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   3,

@@ -118,7 +118,7 @@ class Stack:
             f" --address 127.0.0.1:{edge} --trust client/gateway --risk act --model new_device.onnx"
             " --review-cost 3000000000 --denial-cost 200000",
             "gateway": f"{client}-gateway gateway --listen 127.0.0.1:{gateway} --scorer 127.0.0.1:{edge}"
-            " --scorer-timeout 20s",
+            " --scorer-timeout 20s --customer-prefix customers:",
             "worker": f"{client}-worker payout run --rails rails.toml",
             "sink": f"{client}-sink sink run file --to events --decoded --linger 200ms",
             "webhook": f"{client}-webhook sink run webhook --url {self.url}/webhook --secret-file webhook-secret"

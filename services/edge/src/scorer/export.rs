@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use farthing_client::Client;
 use farthing_client::edge::Lesson;
 use farthing_ledger::Transfer;
-use farthing_risk::{Baselines, Context, Decision, Inputs, Verdict};
+use farthing_risk::{Baselines, Context, Decision, Inputs, PaymentKind, Verdict};
 
 use super::feed::{self, Feed, Source};
 use super::snapshot::Snapshot;
@@ -111,6 +111,8 @@ impl Export {
                 ..
             } = taught.row.lesson
                 && decided_at >= self.since_ns
+                // Its settlement has the cost.
+                && taught.kind() != PaymentKind::Hold
             {
                 let payment = self.time.payment(&taught.transfer, decided_at);
                 payments.push(ExportedPayment {
@@ -120,7 +122,9 @@ impl Export {
                     advice: row
                         .advice
                         .or(Verdict::from_bytes(&verdict).map(|verdict| verdict.advice)),
-                    is_fraud: self.frauds.contains(&taught.row.transfer),
+                    is_fraud: [taught.row.transfer, taught.transfer.pending_id.0]
+                        .iter()
+                        .any(|id| self.frauds.contains(id)),
                     inputs: self.baselines.inputs_v2(&payment, &context),
                 });
             }

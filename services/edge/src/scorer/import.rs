@@ -82,7 +82,10 @@ pub(crate) struct Step {
 impl Step {
     pub(crate) fn teach(&self, baselines: &mut Baselines, time: PaymentTime) {
         match self.mark.kind {
-            MarkKind::Upgraded => baselines.upgrade(),
+            MarkKind::Upgraded => {
+                baselines.upgrade();
+                baselines.forget_spending();
+            }
             MarkKind::Imported { label_delay_s, .. } => baselines.set_label_delay_s(label_delay_s),
             MarkKind::Purchase { .. } => {}
         }

@@ -14,7 +14,7 @@ pub(crate) struct Mark {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MarkKind {
-    /// The baselines began to keep the state of feature version 2.
+    /// The baselines took the current format, and began to measure spend.
     Upgraded,
     /// The baselines learned the other scorers' rows up to this event.
     Imported { through: u64, label_delay_s: u32 },

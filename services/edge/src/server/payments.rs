@@ -90,7 +90,11 @@ impl Payments for EdgeService {
         request: Request<wire::AssessRequest>,
     ) -> Result<Response<wire::AssessReply>, Status> {
         let caller = self.caller(&request, &[])?;
-        let payments = request.into_inner().payments;
+        let payments = &request.get_ref().payments;
+        let kinds = Vec::from_iter(request.get_ref().kinds().map(risk::kind));
+        if ![0, payments.len()].contains(&kinds.len()) {
+            return Err(invalid("kinds", "expected one for each payment, or none"));
+        }
         self.check_scoring(caller.assesses_any(), payments.len())?;
         let references: BTreeSet<&str> = payments
             .iter()
@@ -119,11 +123,12 @@ impl Payments for EdgeService {
             let mut assessment = wire::Assessment::default();
             match resolve(payment) {
                 Ok(transfer) => {
-                    let verdict = shared
-                        .engine()
-                        .risk_mut()
-                        .ok_or_else(no_risk)?
-                        .score(&transfer, &context, &now);
+                    let verdict = shared.engine().risk_mut().ok_or_else(no_risk)?.score(
+                        kinds.get(index).copied().unwrap_or_default(),
+                        &transfer,
+                        &context,
+                        &now,
+                    );
                     assessment.score = Some(risk::typed(&verdict));
                     assessment.set_action(risk::advice(verdict.effect));
                 }

@@ -5,7 +5,7 @@ use farthing_ledger::Transfer;
 use farthing_proto::edge::v1 as wire;
 use farthing_proto::edge::v1::risk_server::Risk;
 use farthing_proto::limits::ITEMS_MAX;
-use farthing_risk::{Decision, MILLION, Verdict};
+use farthing_risk::{Decision, MILLION, PaymentKind, Verdict};
 use tonic::{Request, Response, Status};
 
 use super::access::{self, May};
@@ -35,7 +35,7 @@ impl Risk for EdgeService {
             let verdict = shared
                 .engine()
                 .risk_mut()
-                .map(|risk| risk.score(&transfer, &context, &now));
+                .map(|risk| risk.score(PaymentKind::Charge, &transfer, &context, &now));
             let verdict = verdict
                 .ok_or_else(|| Status::failed_precondition("this edge runs without --risk"))?;
             scores.push(typed(&verdict));
@@ -93,6 +93,14 @@ fn transfer(at: usize, payment: &wire::ScorePayment) -> Result<Transfer, Status>
         user_data_64: payment.user_data_64,
         ..Transfer::default()
     })
+}
+
+pub(super) fn kind(kind: wire::PaymentKind) -> PaymentKind {
+    match kind {
+        wire::PaymentKind::Unspecified => PaymentKind::Charge,
+        wire::PaymentKind::Hold => PaymentKind::Hold,
+        wire::PaymentKind::Settlement => PaymentKind::Settlement,
+    }
 }
 
 pub(super) fn advice(decision: Decision) -> wire::Advice {

@@ -114,6 +114,7 @@ pub(super) fn observed(request: wire::ObserveRequest) -> Result<Vec<Observed>, S
             let total = (!details.total_units.is_empty()).then(|| details.total_units.parse());
             Ok(Observed {
                 id: transfer_id(&payment.transfer_id)?,
+                kind: risk::kind(details.kind()),
                 context,
                 total: total
                     .transpose()

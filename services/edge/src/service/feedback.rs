@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use farthing_client::edge::{Lesson, PaymentContext};
 use farthing_ledger::{Transfer, TransferId};
-use farthing_risk::{Context, Decision, Verdict};
+use farthing_risk::{Context, Decision, PaymentKind, Verdict};
 
 use super::Handle;
 use super::lessons::{learn, tell};
@@ -25,6 +25,7 @@ const RECORDED_WITHIN: Duration = Duration::from_millis(1_200);
 #[derive(Default)]
 pub(crate) struct Observed {
     pub(crate) id: TransferId,
+    pub(crate) kind: PaymentKind,
     pub(crate) context: PaymentContext,
     /// Of all parts of a split payment.
     pub(crate) total: Option<u128>,
@@ -37,6 +38,7 @@ impl Observed {
         &self,
         engine: &mut Engine,
         booked: &Transfer,
+        cursor: Option<u64>,
         now: &crate::Now,
         writes: &mut Vec<Write>,
     ) -> Result<(), Error> {
@@ -44,7 +46,12 @@ impl Observed {
             amount: self.total.unwrap_or(booked.amount),
             ..*booked
         };
-        let (lesson, context) = scoring(engine)?.booked(&transfer, &self.context, now);
+        let risk = scoring(engine)?;
+        let context = risk.hash(&transfer, &self.context);
+        let lesson = risk.booked(self.kind, &transfer, &context, now);
+        if let Some(cursor) = cursor.filter(|_| self.kind == PaymentKind::Hold) {
+            risk.holds.add(transfer.id, context, cursor, now.unix_ns);
+        }
         teach(engine, &transfer, lesson, context, writes);
         let recorded = verdict(lesson).map(|verdict| verdict.advice);
         let advice = self.advice.filter(|advice| Some(*advice) != recorded);
@@ -106,6 +113,17 @@ impl Handle {
     pub(crate) async fn observe(&self, payments: &[Observed]) -> Result<u64, Error> {
         let ids: Vec<TransferId> = payments.iter().map(|payment| payment.id).collect();
         let found = self.shared.client.lookup_retained(&ids).await?;
+        let mut cursor = scoring(&mut self.shared.engine())?.holds.cursor;
+        if cursor.is_none()
+            && payments
+                .iter()
+                .any(|payment| payment.kind == PaymentKind::Hold)
+        {
+            cursor = match records::followable(&self.shared.client).await {
+                Err(error) if records::is_denied(&error) => None,
+                newest => Some(newest?),
+            };
+        }
         let place = self.shared.writer.place().await?;
         let now = self.shared.clock.now();
         let (mut count, mut writes) = (0, Vec::new());
@@ -117,7 +135,7 @@ impl Handle {
                     && transfer.amount > 0
                     && (payment.total.is_some() || !transfer.flags.resolves_pending())
                 {
-                    payment.learn(&mut engine, &transfer, &now, &mut writes)?;
+                    payment.learn(&mut engine, &transfer, cursor, &now, &mut writes)?;
                     count += 1;
                 }
             }

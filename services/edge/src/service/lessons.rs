@@ -103,6 +103,7 @@ pub(super) async fn run(shared: &Arc<Shared>) -> Result<(), Error> {
     tokio::select! {
         ended = repeat(LOOK_PERIOD, || look(shared)) => ended,
         ended = repeat(TELL_PERIOD, || tell(shared)) => ended,
+        ended = repeat(TELL_PERIOD, || super::settlements::catch_up(shared)) => ended,
         ended = sharing::run(shared) => ended,
     }
 }

@@ -7,6 +7,7 @@ pub(crate) mod feedback;
 mod keys;
 mod lessons;
 mod prepare;
+mod settlements;
 mod sharing;
 mod turns;
 mod unpaid;

@@ -43,7 +43,7 @@ pub(super) fn resume(engine: &mut Engine, store: &Store) -> Result<(), Error> {
         return Ok(());
     };
     risk.restore_marks(u64::MAX);
-    if !risk.baselines().is_upgraded() {
+    if risk.baselines().lacks_spending() {
         let step = Step {
             mark: Mark {
                 sequence: engine.next_sequence(),

@@ -91,7 +91,7 @@ pub(super) async fn close_account(
 ) -> Outcome {
     let context = risk::context(new.risk_context)?;
     if let Some(payee) = &new.sweep_to
-        && Debit::is_wanted(&session, context.as_ref())
+        && session.scorer.screens(context.is_some())
     {
         quoted_keys::resolve(&session, KeyScope::Administration, &mut key.0).await?;
         let Path(payer) = &account;

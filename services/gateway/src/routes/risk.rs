@@ -135,7 +135,7 @@ pub(super) async fn score_payment(
     }
     let assessment = session
         .scorer
-        .assess(&[payment])
+        .assess(&[payment], &[])
         .await?
         .pop()
         .unwrap_or_default();

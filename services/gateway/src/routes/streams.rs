@@ -174,7 +174,7 @@ pub(super) async fn top_up_stream(
         ..change(StreamAction::TopUp, target)
     };
     let context = risk::context(new.risk_context)?;
-    if !Debit::is_wanted(&session, context.as_ref()) {
+    if !session.scorer.screens(context.is_some()) {
         return apply(&session, top_up).await;
     }
     let stream = session

@@ -159,7 +159,7 @@ pub(super) struct Receipt {
     /// Whether an earlier request applied it.
     replayed: bool,
     created_at: Timestamp,
-    /// The most severe advice for a customer. Only with `risk_context`, and not in a repeat; see /v1/risk/advice.
+    /// The most severe advice for a customer. Only if the gateway has a scorer, and not in a repeat; see /v1/risk/advice.
     #[serde(skip_serializing_if = "Option::is_none")]
     risk: Option<RiskAdvice>,
 }
@@ -231,7 +231,7 @@ pub(super) async fn apply(
     context: Option<Object<RiskContext>>,
 ) -> Outcome {
     quoted_keys::resolve_all(session, std::slice::from_mut(&mut transaction)).await?;
-    if context.is_some() || session.scorer.rules.is_required {
+    if session.scorer.screens(context.is_some()) {
         let order = Order::new(session, transaction, risk::context(context)?)?;
         let mut results = Box::pin(scoring::book(session, vec![order])).await?;
         return Ok(Created(results.remove(0)?.into()));

@@ -9,11 +9,6 @@ use crate::sessions::Session;
 pub(crate) struct Debit(Order);
 
 impl Debit {
-    /// Whether [`Debit::score`] can have any effect.
-    pub(crate) fn is_wanted(session: &Session, context: Option<&Context>) -> bool {
-        context.is_some() || session.scorer.rules.is_required
-    }
-
     pub(crate) async fn score(
         session: &Session,
         payer: &str,
@@ -36,8 +31,11 @@ impl Debit {
             context,
         )?];
         // The nodes do not see a refused debit, so they cannot hide another tenant's advice.
-        if orders[0].is_screened && session.billing.account(payer).await?.is_none() {
-            return Err(Problem::not_found("account"));
+        if orders[0].is_screened {
+            let view = session.billing.account(payer).await?;
+            let view = view.ok_or_else(|| Problem::not_found("account"))?;
+            // A provider's payout must not depend on the scorer.
+            orders[0].is_screened = session.scorer.rules.covers(&view.name);
         }
         screen::prepare(session, &mut orders).await?;
         screen::score_round(session, &mut orders).await;

@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use farthing_client::billing::wire;
-use farthing_client::edge::scoring::PurchaseDetails;
+use farthing_client::edge::scoring::{PaymentKind, PurchaseDetails};
 use farthing_client::edge::{Advice, Assessment, BookedPayment, NamedPayment};
 use farthing_ledger::amount;
 use farthing_ledger::billing::{BillingStatus, LEGS_MAX};
@@ -18,7 +18,7 @@ pub(crate) struct Order {
     /// Kept to explain a decline.
     pub(super) first_amount: Option<String>,
     pub(super) context: Option<Context>,
-    /// It may hold a purchase, and has a context or needs one.
+    /// It may hold a purchase.
     pub(super) is_screened: bool,
     pub(super) purchases: Vec<Purchase>,
     /// One for each purchase, once it is scored.
@@ -35,7 +35,12 @@ impl Order {
         context: Option<Context>,
     ) -> Result<Self, Problem> {
         let rules = &session.scorer.rules;
-        if rules.is_required
+        let is_screened = session.scorer.screens(context.is_some())
+            && transaction
+                .legs
+                .iter()
+                .any(|leg| purchases::may_charge(leg, rules));
+        if session.scorer.edge.is_some()
             && context.as_ref().is_some_and(|context| context.is_approved)
             && !rules.reviewers.contains(&session.principal)
         {
@@ -45,15 +50,9 @@ impl Order {
                 "risk_context.approved: this client is not a --reviewer of the gateway",
             ));
         }
-        // A payment without a device counts as familiar, so a stolen key could hide by sending none.
-        let context = context.filter(|context| {
+        let context = Some(context.unwrap_or_default()).filter(|context| {
             !rules.is_required || context.is_approved || !context.fields.device_id.is_empty()
         });
-        let is_screened = (context.is_some() || rules.is_required)
-            && transaction
-                .legs
-                .iter()
-                .any(|leg| purchases::may_charge(leg, rules));
         // The nodes would refuse it too, but only after the scorer has done the work.
         if is_screened && transaction.transfers_max() > LEGS_MAX {
             return Err(Problem::invalid(format!(
@@ -156,13 +155,10 @@ impl Order {
     /// Whether one transfer is the whole purchase, so that its amount needs no correction.
     pub(super) fn is_whole(&self, ids: &[String]) -> bool {
         ids.len() == 1
-            && self
-                .purchases
-                .iter()
-                .all(|purchase| purchase.settlements.is_empty())
     }
 
     /// What the scorer learns from the booked transfers: for each customer the largest one, with their total.
+    /// It finds settlements by itself.
     /// `facts` has the transfers unless the order [is whole](Self::is_whole).
     pub(super) fn learned(
         &self,
@@ -173,6 +169,7 @@ impl Order {
             .purchases
             .iter()
             .zip(&self.advised)
+            .filter(|(purchase, _)| purchase.kind != PaymentKind::Settlement)
             .filter_map(|(purchase, advice)| {
                 let (transfer_id, total_units) = match ids {
                     [only] if self.is_whole(ids) => (only.clone(), String::new()),
@@ -198,6 +195,7 @@ impl Order {
                         total_units,
                         advice: (*advice).into(),
                         approved: self.is_approved(),
+                        kind: purchase.kind.into(),
                     },
                 ))
             });

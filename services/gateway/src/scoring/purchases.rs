@@ -1,10 +1,10 @@
-//! Finds what each customer pays in a transaction. However it is split, that is one purchase.
+//! Finds what each customer pays in a transaction. However it is split, that is one purchase of each kind.
 
 use std::sync::Arc;
 
 use farthing_client::billing::LegKind;
 use farthing_client::billing::wire::{Leg, share::Size};
-use farthing_client::edge::scoring::AccountFacts;
+use farthing_client::edge::scoring::{AccountFacts, PaymentKind};
 use farthing_ledger::amount;
 
 use super::ScoringRules;
@@ -18,38 +18,17 @@ pub(super) struct Purchase {
     pub(super) payee: Arc<AccountFacts>,
     pub(super) code: u32,
     pub(super) units: u128,
-    /// Those of its parts that are settlements.
-    pub(super) settlements: Vec<Settlement>,
-}
-
-/// A settlement is one transfer, but only the part above its hold is a new purchase.
-#[derive(Clone)]
-pub(super) struct Settlement {
-    payee_id: String,
-    held_units: u128,
-    cost_units: u128,
+    pub(super) kind: PaymentKind,
 }
 
 impl Purchase {
-    /// Its booked transfers, each with the units that it adds. `ids` has no shares.
+    /// The booked transfers of a charge or hold, each with its units. `ids` has no shares.
     pub(super) fn booked<'a>(&self, ids: &[String], facts: &'a Facts) -> Vec<(&'a String, u128)> {
-        let mut unmatched = self.settlements.clone();
         ids.iter()
             .filter_map(|id| facts.transfer(id))
-            .filter(|transfer| transfer.debit_account_id == self.payer.id)
-            .filter_map(|transfer| {
-                let moved = units(&transfer.amount, &self.payer)?;
-                if transfer.is_payment {
-                    return Some((&transfer.id, moved));
-                }
-                // The scorer does not say which hold a capture ends.
-                let index = unmatched.iter().position(|settlement| {
-                    settlement.payee_id == transfer.credit_account_id
-                        && settlement.held_units < moved
-                        && moved <= settlement.cost_units
-                })?;
-                Some((&transfer.id, moved - unmatched.remove(index).held_units))
-            })
+            .filter(|transfer| transfer.debit_account_id == self.payer.id && transfer.is_payment)
+            .filter(|transfer| transfer.is_hold == (self.kind == PaymentKind::Hold))
+            .filter_map(|transfer| Some((&transfer.id, units(&transfer.amount, &self.payer)?)))
             .filter(|(_, units)| *units > 0)
             .collect()
     }
@@ -73,7 +52,7 @@ fn payers(leg: &Leg) -> impl Iterator<Item = &String> {
 
 /// What a leg moves.
 struct Flow {
-    /// One for each possible payer, since any of them may pay it all. For a settlement, only the amount above its hold.
+    /// One for each possible payer, since any of them may pay it all. That of a settlement within its hold is zero.
     parts: Vec<Purchase>,
     /// What the payee receives and keeps.
     credited: u128,
@@ -105,7 +84,11 @@ fn flow(index: usize, leg: &Leg, facts: &Facts) -> Option<Flow> {
             payer,
             payee: Arc::clone(facts.account(payee)?),
             code,
-            settlements: Vec::new(),
+            kind: match leg.kind() {
+                LegKind::Hold => PaymentKind::Hold,
+                LegKind::Capture => PaymentKind::Settlement,
+                _ => PaymentKind::Unspecified,
+            },
         })
     };
     match (leg.kind(), facts.original(leg)) {
@@ -120,22 +103,17 @@ fn flow(index: usize, leg: &Leg, facts: &Facts) -> Option<Flow> {
             })
         }
         (LegKind::Capture, Original::Hold(hold)) => {
-            let mut overrun = part(
+            let cost = part(
                 &hold.debit_account_id,
                 &hold.credit_account_id,
                 hold.code,
                 leg.amount.as_ref().unwrap_or(&hold.amount),
             )?;
-            let (cost_units, held_units) = (overrun.units, units(&hold.amount, &overrun.payer)?);
-            let credited = kept(leg, cost_units, &overrun.payer);
-            overrun.units = cost_units.saturating_sub(held_units);
-            overrun.settlements.push(Settlement {
-                payee_id: overrun.payee.id.clone(),
-                held_units,
-                cost_units,
-            });
+            let credited = kept(leg, cost.units, &cost.payer);
+            let is_covered = cost.units <= units(&hold.amount, &cost.payer)?;
+            let units = if is_covered { 0 } else { cost.units };
             Some(Flow {
-                parts: vec![overrun],
+                parts: vec![Purchase { units, ..cost }],
                 credited,
             })
         }
@@ -185,20 +163,18 @@ pub(super) fn find(
     for part in parts {
         match purchases
             .iter_mut()
-            .find(|purchase| purchase.payer.id == part.payer.id)
+            .find(|purchase| purchase.payer.id == part.payer.id && purchase.kind == part.kind)
         {
-            Some(purchase) => {
-                purchase.units = purchase.units.saturating_add(part.units);
-                purchase.settlements.extend(part.settlements);
-            }
+            Some(purchase) => purchase.units = purchase.units.saturating_add(part.units),
             None => purchases.push(part),
         }
     }
-    purchases.retain(|purchase| {
-        let received = credits
-            .iter()
-            .filter(|(payee, _)| *payee == purchase.payer.id);
-        purchase.units > received.fold(0, |sum: u128, (_, units)| sum.saturating_add(*units))
-    });
+    let paid = Vec::from_iter(purchases.iter().map(|it| (it.payer.id.clone(), it.units)));
+    let total = |amounts: &[(String, u128)], id: &str| {
+        let own = amounts.iter().filter(|(account, _)| account == id);
+        own.fold(0, |sum: u128, (_, units)| sum.saturating_add(*units))
+    };
+    purchases
+        .retain(|purchase| total(&paid, &purchase.payer.id) > total(&credits, &purchase.payer.id));
     Ok(purchases)
 }

@@ -81,7 +81,9 @@ pub(super) async fn score_round(session: &Session, orders: &mut [Order]) -> usiz
     if payments.is_empty() {
         return fitting;
     }
-    let Ok(assessments) = session.scorer.assess(&payments).await else {
+    let purchases = orders[..fitting].iter().flat_map(|order| &order.purchases);
+    let kinds = Vec::from_iter(purchases.map(|purchase| purchase.kind));
+    let Ok(assessments) = session.scorer.assess(&payments, &kinds).await else {
         for order in orders
             .iter_mut()
             .filter(|order| !order.purchases.is_empty())

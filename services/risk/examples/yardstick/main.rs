@@ -18,6 +18,7 @@
 mod defaults;
 mod simulate;
 mod traffic;
+mod trivial;
 
 use std::fs::{self, File};
 use std::io::{BufWriter, Write};

@@ -11,6 +11,7 @@ pub(crate) use linear::Linear;
 
 use crate::inputs::Inputs;
 use crate::onnx::{self, ModelError};
+use crate::spending::{SPEND_FEATURES, Spend};
 use crate::v2::features::{FEATURES_V2, FEATURES_V2_WITHOUT_CONTEXT, Features};
 
 /// What a sum becomes at the end.
@@ -55,7 +56,7 @@ impl Model {
         })
     }
 
-    /// The default model, which needs no training. It flags bursts from unfamiliar devices, sudden surges, reported devices
+    /// The default model, which needs no training. It flags spend far above the payer's peaks, reported devices
     /// and very high amounts. Its probabilities suit [`crate::Policy::default_for`], but are not calibrated on real fraud.
     pub fn built_in() -> Self {
         Self {
@@ -83,13 +84,9 @@ impl Model {
 
     /// The probability that a payment is fraud, from 0 to 1.
     pub fn score(&self, inputs: &Inputs) -> f32 {
-        self.probability(&inputs.values)
-    }
-
-    /// Like [`Model::score`], for features from any source.
-    pub fn probability(&self, features: &Features) -> f32 {
+        let features = &inputs.values;
         let sum = match &self.scorer {
-            Scorer::BuiltIn => built_in::sum(features),
+            Scorer::BuiltIn => built_in::sum(features, &inputs.spend),
             Scorer::Forest(forest) => forest.sum(features),
             Scorer::Linear(linear) => linear.sum(features),
         };
@@ -100,11 +97,37 @@ impl Model {
         probability as f32
     }
 
+    /// Like [`Model::score`], for features from any source, and with no spend.
+    pub fn probability(&self, features: &Features) -> f32 {
+        self.score(&Inputs::new(*features, 0))
+    }
+
+    /// Whether a verdict is of an earlier built-in model, which cannot be run again.
+    pub fn is_retired(verdict_model: [u8; 8]) -> bool {
+        Sha256::digest(built_in::RETIRED_NAME)[..8] == verdict_model
+    }
+
+    pub(crate) fn reads_spend(&self) -> bool {
+        matches!(self.scorer, Scorer::BuiltIn)
+    }
+
+    pub(crate) fn surge_contributions(&self, inputs: &Inputs) -> Spend {
+        match self.reads_spend() {
+            true => built_in::surge_contributions(&inputs.spend),
+            false => [0.0; SPEND_FEATURES.len()],
+        }
+    }
+
     /// How much each feature raised or lowered the score, in the model's own unit (logarithms of odds, or probability): together
     /// with what the model expects of any payment they are the score.
     pub fn contributions(&self, features: &Features) -> Features {
+        self.feature_contributions(&Inputs::new(*features, 0))
+    }
+
+    pub(crate) fn feature_contributions(&self, inputs: &Inputs) -> Features {
+        let features = &inputs.values;
         match &self.scorer {
-            Scorer::BuiltIn => built_in::contributions(features),
+            Scorer::BuiltIn => built_in::contributions(features, &inputs.spend),
             Scorer::Forest(forest) => forest.contributions(features),
             Scorer::Linear(linear) => linear.contributions(features),
         }

@@ -106,7 +106,7 @@ fn context_does_not_change_the_verdict_of_a_model_without_it() {
     let [unknown, unfamiliar] = [-1.0, 1.0].map(|context| {
         let mut values = [2.0; FEATURES_V2.len()];
         values[FEATURES_V2_WITHOUT_CONTEXT..].fill(context);
-        let inputs = Inputs { values, amount: 5 };
+        let inputs = Inputs::new(values, 5);
         Verdict::of(&model, &Policy::default_for(&model), &inputs)
     });
     assert_eq!(unknown, unfamiliar);

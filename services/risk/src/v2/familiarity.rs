@@ -7,7 +7,7 @@ use super::origins::{Device, Origins, Standing};
 use crate::baselines::Baselines;
 use crate::context::{Context, ContextText};
 use crate::math::{mix, seconds};
-use crate::payment::{Label, Payment};
+use crate::payment::{Label, Payment, PaymentKind};
 
 impl Baselines {
     /// Starts the state that the features need, in baselines of format 1 or from [`Baselines::before_upgrade`]. Devices,
@@ -15,6 +15,7 @@ impl Baselines {
     ///
     /// A replay must upgrade at the same position in the stream.
     pub fn upgrade(&mut self) {
+        self.lacks_spending = false;
         if std::mem::replace(&mut self.is_upgraded, true) {
             return;
         }
@@ -103,10 +104,16 @@ impl Baselines {
     /// Records that a review approved this payment. Its context becomes familiar, even after a report, and its pace and
     /// amount become usual. The payment itself is not learned. It has no effect before [`Baselines::upgrade`].
     pub fn approve(&mut self, payment: &Payment, context: &Context) {
+        self.approve_as(PaymentKind::Charge, payment, context);
+    }
+
+    /// Like [`Baselines::approve`], for a payment of any kind. The amount of a hold becomes usual only for holds.
+    pub fn approve_as(&mut self, kind: PaymentKind, payment: &Payment, context: &Context) {
         if !self.is_upgraded {
             return;
         }
         self.observe_context(payment, context);
+        self.judge_spend(payment.payer, false);
         let now_s = seconds(payment.timestamp);
         let id = device_id(payment.payer, context.device as u32, self.seed);
         let before = self.v2.set_standing(id, Standing::Familiar, now_s);
@@ -119,10 +126,13 @@ impl Baselines {
                 unfamiliar = Some(std::mem::take(&mut origins.burst));
             }
         }
+        let is_estimate = kind == PaymentKind::Hold && self.accept_hold(payment);
         if let Some(payer) = self.v2.payers.get_mut(payment.payer) {
             let burst = unfamiliar.unwrap_or_else(|| payer.burst.end());
             payer.accept_pace(&burst);
-            payer.accept_amount(payment.amount as f64);
+            if !is_estimate {
+                payer.accept_amount(payment.amount as f64);
+            }
         }
     }
 
@@ -134,6 +144,7 @@ impl Baselines {
             return;
         }
         let payment = &label.payment;
+        self.judge_spend(payment.payer, true);
         let id = device_id(payment.payer, context.device as u32, self.seed);
         self.v2
             .set_standing(id, Standing::Reported, seconds(payment.timestamp));

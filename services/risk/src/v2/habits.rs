@@ -57,6 +57,11 @@ impl Prices {
         }
     }
 
+    /// The typical amount, as a multiple of `unit`.
+    pub(super) fn typical_in(&self, unit: f64) -> f64 {
+        f64::from(self.typical) * (self.unit / unit)
+    }
+
     pub(super) fn learn_for_segment(&mut self, amount: f64) {
         self.count = self.count.saturating_add(1).min(SEGMENT_MEMORY_PAYMENTS);
         self.log2.add(

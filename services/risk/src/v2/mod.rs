@@ -15,6 +15,7 @@ use crate::baselines::{SEGMENTS_MAX, segment_id};
 use crate::context::Context;
 use crate::math::{mix, seconds};
 use crate::payment::Payment;
+use crate::spending::Novelty;
 use crate::table::Table;
 
 use habits::{Habits, Prices};
@@ -96,6 +97,38 @@ impl State {
         let rate = burst.learn(payment.timestamp, price, payer);
         payer.burst = burst;
         payer.adapt(price, rate);
+    }
+
+    /// The payer's typical amount, or else the segment's, as a multiple of `unit`.
+    pub(crate) fn typical(&self, payment: &Payment, unit: f64) -> f64 {
+        let prices = match self.payers.get(payment.payer) {
+            Some(payer) => payer.prices,
+            None => match self.segments.get(segment_id(payment.segment)) {
+                Some(segment) => Habits::new(segment).prices,
+                None => Prices::new(payment.amount as f64),
+            },
+        };
+        prices.typical_in(unit)
+    }
+
+    /// A missing device or network is new if the payer has sent one before, so leaving the context out hides nothing.
+    pub(crate) fn novelty(&self, payer: AccountId, context: &Context, seed: u64) -> Novelty {
+        let Some(origins) = self.origins.get(payer).filter(|origins| origins.has_device) else {
+            return Novelty::None;
+        };
+        let device = device_id(payer, context.device as u32, seed);
+        let device = device.and_then(|id| self.devices.get(id));
+        let is_new =
+            |known: &[u32], value: u32| known[0] != 0 && (value == 0 || !known.contains(&value));
+        if device.is_some_and(|device| device.standing == Standing::Familiar) {
+            Novelty::None
+        } else if context.country != 0 && is_new(&origins.countries, context.country) {
+            Novelty::Country
+        } else if is_new(&origins.networks, context.network) {
+            Novelty::Network
+        } else {
+            Novelty::Device
+        }
     }
 
     /// Returns the device's previous standing, or `None` without a device.

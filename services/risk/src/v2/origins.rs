@@ -71,7 +71,7 @@ impl Device {
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Origins {
     pub(super) last_s: u32,
-    has_device: bool,
+    pub(super) has_device: bool,
     pub(super) networks: [u32; 8],
     pub(super) countries: [u32; 4],
     pub(super) channels: [u32; 4],

@@ -8,12 +8,21 @@ from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class PaymentKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    PAYMENT_KIND_UNSPECIFIED: _ClassVar[PaymentKind]
+    PAYMENT_KIND_HOLD: _ClassVar[PaymentKind]
+    PAYMENT_KIND_SETTLEMENT: _ClassVar[PaymentKind]
+
 class Advice(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     ADVICE_UNSPECIFIED: _ClassVar[Advice]
     ADVICE_ALLOW: _ClassVar[Advice]
     ADVICE_REVIEW: _ClassVar[Advice]
     ADVICE_DENY: _ClassVar[Advice]
+PAYMENT_KIND_UNSPECIFIED: PaymentKind
+PAYMENT_KIND_HOLD: PaymentKind
+PAYMENT_KIND_SETTLEMENT: PaymentKind
 ADVICE_UNSPECIFIED: Advice
 ADVICE_ALLOW: Advice
 ADVICE_REVIEW: Advice
@@ -94,14 +103,16 @@ class TransferFacts(_message.Message):
     def __init__(self, id: _Optional[str] = ..., debit_account_id: _Optional[str] = ..., credit_account_id: _Optional[str] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., is_hold: bool = ..., is_payment: bool = ...) -> None: ...
 
 class PurchaseDetails(_message.Message):
-    __slots__ = ("total_units", "advice", "approved")
+    __slots__ = ("total_units", "advice", "approved", "kind")
     TOTAL_UNITS_FIELD_NUMBER: _ClassVar[int]
     ADVICE_FIELD_NUMBER: _ClassVar[int]
     APPROVED_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
     total_units: str
     advice: Advice
     approved: bool
-    def __init__(self, total_units: _Optional[str] = ..., advice: _Optional[_Union[Advice, str]] = ..., approved: bool = ...) -> None: ...
+    kind: PaymentKind
+    def __init__(self, total_units: _Optional[str] = ..., advice: _Optional[_Union[Advice, str]] = ..., approved: bool = ..., kind: _Optional[_Union[PaymentKind, str]] = ...) -> None: ...
 
 class NamedPayment(_message.Message):
     __slots__ = ("debit_account", "credit_account", "amount", "code", "context")
@@ -151,10 +162,12 @@ class PayReply(_message.Message):
     def __init__(self, decision: _Optional[_Union[_edge_pb2.Decision, _Mapping]] = ..., transfer: _Optional[bytes] = ..., replayed: bool = ..., fall_back: bool = ..., booked_at: _Optional[int] = ...) -> None: ...
 
 class AssessRequest(_message.Message):
-    __slots__ = ("payments",)
+    __slots__ = ("payments", "kinds")
     PAYMENTS_FIELD_NUMBER: _ClassVar[int]
+    KINDS_FIELD_NUMBER: _ClassVar[int]
     payments: _containers.RepeatedCompositeFieldContainer[NamedPayment]
-    def __init__(self, payments: _Optional[_Iterable[_Union[NamedPayment, _Mapping]]] = ...) -> None: ...
+    kinds: _containers.RepeatedScalarFieldContainer[PaymentKind]
+    def __init__(self, payments: _Optional[_Iterable[_Union[NamedPayment, _Mapping]]] = ..., kinds: _Optional[_Iterable[_Union[PaymentKind, str]]] = ...) -> None: ...
 
 class AssessReply(_message.Message):
     __slots__ = ("assessments",)
