@@ -149,7 +149,7 @@ export class Edge {
   /** Scores up to 1,000 payments. It pays and learns nothing. */
   async assess(items: readonly types.NamedPayment[], options: CallOptions = {}): Promise<types.Assessment[]> {
     const payments = methods.payments(items, "payments");
-    return this.transport.request(methods.assess, { payments }, options, payments.length, this.route);
+    return this.transport.request(methods.assess, { payments, kinds: [] }, options, payments.length, this.route);
   }
 
   /** Teaches the edge up to 1,000 payments booked without it, and returns how many it learned. Never resend this call. */
