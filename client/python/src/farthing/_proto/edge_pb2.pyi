@@ -71,7 +71,7 @@ class Cap(_message.Message):
     def __init__(self, window_s: _Optional[int] = ..., amount: _Optional[str] = ...) -> None: ...
 
 class Terms(_message.Message):
-    __slots__ = ("account", "ledger", "name", "amount_max", "amount_min", "payment_max", "caps", "codes", "valid_s", "grace_s", "priority", "net", "offline_max")
+    __slots__ = ("account", "ledger", "name", "amount_max", "amount_min", "payment_max", "caps", "codes", "valid_s", "grace_s", "priority", "net", "offline_max", "prefix")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -85,6 +85,7 @@ class Terms(_message.Message):
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     NET_FIELD_NUMBER: _ClassVar[int]
     OFFLINE_MAX_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
     account: str
     ledger: int
     name: str
@@ -98,7 +99,8 @@ class Terms(_message.Message):
     priority: int
     net: bool
     offline_max: str
-    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[int] = ..., name: _Optional[str] = ..., amount_max: _Optional[str] = ..., amount_min: _Optional[str] = ..., payment_max: _Optional[str] = ..., caps: _Optional[_Iterable[_Union[Cap, _Mapping]]] = ..., codes: _Optional[_Iterable[int]] = ..., valid_s: _Optional[int] = ..., grace_s: _Optional[int] = ..., priority: _Optional[int] = ..., net: bool = ..., offline_max: _Optional[str] = ...) -> None: ...
+    prefix: str
+    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[int] = ..., name: _Optional[str] = ..., amount_max: _Optional[str] = ..., amount_min: _Optional[str] = ..., payment_max: _Optional[str] = ..., caps: _Optional[_Iterable[_Union[Cap, _Mapping]]] = ..., codes: _Optional[_Iterable[int]] = ..., valid_s: _Optional[int] = ..., grace_s: _Optional[int] = ..., priority: _Optional[int] = ..., net: bool = ..., offline_max: _Optional[str] = ..., prefix: _Optional[str] = ...) -> None: ...
 
 class AllowReply(_message.Message):
     __slots__ = ("allowance", "right")
@@ -109,7 +111,7 @@ class AllowReply(_message.Message):
     def __init__(self, allowance: _Optional[_Union[Allowance, _Mapping]] = ..., right: _Optional[bytes] = ...) -> None: ...
 
 class Allowance(_message.Message):
-    __slots__ = ("terms", "reservation", "reserved", "unsettled", "valid_for_s", "accepted_count", "settled_count")
+    __slots__ = ("terms", "reservation", "reserved", "unsettled", "valid_for_s", "accepted_count", "settled_count", "held", "credit")
     TERMS_FIELD_NUMBER: _ClassVar[int]
     RESERVATION_FIELD_NUMBER: _ClassVar[int]
     RESERVED_FIELD_NUMBER: _ClassVar[int]
@@ -117,6 +119,8 @@ class Allowance(_message.Message):
     VALID_FOR_S_FIELD_NUMBER: _ClassVar[int]
     ACCEPTED_COUNT_FIELD_NUMBER: _ClassVar[int]
     SETTLED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    HELD_FIELD_NUMBER: _ClassVar[int]
+    CREDIT_FIELD_NUMBER: _ClassVar[int]
     terms: Terms
     reservation: str
     reserved: str
@@ -124,13 +128,17 @@ class Allowance(_message.Message):
     valid_for_s: int
     accepted_count: int
     settled_count: int
-    def __init__(self, terms: _Optional[_Union[Terms, _Mapping]] = ..., reservation: _Optional[str] = ..., reserved: _Optional[str] = ..., unsettled: _Optional[str] = ..., valid_for_s: _Optional[int] = ..., accepted_count: _Optional[int] = ..., settled_count: _Optional[int] = ...) -> None: ...
+    held: str
+    credit: str
+    def __init__(self, terms: _Optional[_Union[Terms, _Mapping]] = ..., reservation: _Optional[str] = ..., reserved: _Optional[str] = ..., unsettled: _Optional[str] = ..., valid_for_s: _Optional[int] = ..., accepted_count: _Optional[int] = ..., settled_count: _Optional[int] = ..., held: _Optional[str] = ..., credit: _Optional[str] = ...) -> None: ...
 
 class SettleRequest(_message.Message):
-    __slots__ = ("account",)
+    __slots__ = ("account", "prefix")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
     account: str
-    def __init__(self, account: _Optional[str] = ...) -> None: ...
+    prefix: str
+    def __init__(self, account: _Optional[str] = ..., prefix: _Optional[str] = ...) -> None: ...
 
 class SettleReply(_message.Message):
     __slots__ = ("settled_count", "refused_count", "left_count")
@@ -153,10 +161,12 @@ class ListRequest(_message.Message):
     def __init__(self, account: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ...) -> None: ...
 
 class ListReply(_message.Message):
-    __slots__ = ("allowances",)
+    __slots__ = ("allowances", "prefixes")
     ALLOWANCES_FIELD_NUMBER: _ClassVar[int]
+    PREFIXES_FIELD_NUMBER: _ClassVar[int]
     allowances: _containers.RepeatedCompositeFieldContainer[Allowance]
-    def __init__(self, allowances: _Optional[_Iterable[_Union[Allowance, _Mapping]]] = ...) -> None: ...
+    prefixes: _containers.RepeatedCompositeFieldContainer[Terms]
+    def __init__(self, allowances: _Optional[_Iterable[_Union[Allowance, _Mapping]]] = ..., prefixes: _Optional[_Iterable[_Union[Terms, _Mapping]]] = ...) -> None: ...
 
 class LabelRequest(_message.Message):
     __slots__ = ("fraud", "genuine")

@@ -14,3 +14,19 @@ class RelayTransactionsRequest(_message.Message):
     transactions: _containers.RepeatedCompositeFieldContainer[_billing_pb2.Transaction]
     callers: _containers.RepeatedCompositeFieldContainer[_billing_pb2.RelayedCaller]
     def __init__(self, transactions: _Optional[_Iterable[_Union[_billing_pb2.Transaction, _Mapping]]] = ..., callers: _Optional[_Iterable[_Union[_billing_pb2.RelayedCaller, _Mapping]]] = ...) -> None: ...
+
+class GetKeySpaceRequest(_message.Message):
+    __slots__ = ("principal",)
+    PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
+    principal: str
+    def __init__(self, principal: _Optional[str] = ...) -> None: ...
+
+class KeySpace(_message.Message):
+    __slots__ = ("key_space", "secret", "dated_from")
+    KEY_SPACE_FIELD_NUMBER: _ClassVar[int]
+    SECRET_FIELD_NUMBER: _ClassVar[int]
+    DATED_FROM_FIELD_NUMBER: _ClassVar[int]
+    key_space: str
+    secret: bytes
+    dated_from: int
+    def __init__(self, key_space: _Optional[str] = ..., secret: _Optional[bytes] = ..., dated_from: _Optional[int] = ...) -> None: ...
