@@ -9,7 +9,7 @@ lint: | $(PYTHON)
 	export PATH="$(PYTHON_ENV)/bin:$$PATH" && ./generate.sh --check && ../../.ci/lint-python
 
 test: | $(PYTHON)
-	"$(PYTHON)" -m pytest -q tests/test_batcher.py tests/test_scripted.py tests/test_values.py tests/test_wallet_values.py
+	"$(PYTHON)" -m pytest -q tests/test_batcher.py tests/test_metering_edge.py tests/test_scripted.py tests/test_values.py tests/test_wallet_values.py
 
 driver: | $(PYTHON)
 	mkdir -p build

@@ -14,6 +14,7 @@ from ._core import check_size
 from ._failure import ARCHIVE_REASONS
 from ._proto import billing_pb2 as pb
 from ._references import GET_ACCOUNTS, References
+from ._retries import Unknown
 from .billing import (
     AccountRef,
     AccountResult,
@@ -155,7 +156,11 @@ class BillingCalls(References):
         (messages, reply), in_doubt = await self._batched(method, part, self._until(deadline_s), unknown)
         results = [convert(it, reply.log_index) for it in messages[:]]
         for result in results:
-            # For example, a permission was withdrawn after the first attempt had been applied.
-            if in_doubt and result.refusal and result.refusal.reason not in ARCHIVE_REASONS:
-                raise unknown(f"a response was lost, and the retry was refused: {result.refusal}")
+            check_retry(result, in_doubt, unknown)
         return results
+
+
+def check_retry(result: Result, in_doubt: bool, unknown: Unknown) -> None:
+    """A refusal covers only one attempt: a permission may have been withdrawn after an earlier one was applied."""
+    if in_doubt and result.refusal and result.refusal.reason not in ARCHIVE_REASONS:
+        raise unknown(f"a response was lost, and the retry was refused: {result.refusal}")

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from . import _process, errors, ids
 from ._batcher import Batcher, Method, Part
-from ._channels import Channels
+from ._channels import Channels, host_and_port
 from ._failure import unsent
 from ._headers import checked_api_key
 from ._identity import EDGE_NAME, NODE_NAME, Certificates, Identity
@@ -32,10 +32,16 @@ class Core(Retries):
         deadline_s: float = 10.0,
         queue_bytes: int = QUEUE_BYTES,
         api_key: str | None = None,
+        metering_edge: str | None = None,
         on_unsettled: Callable[[errors.Unsettled], None] | None = None,
     ) -> None:
         if inspect.iscoroutinefunction(on_unsettled):
             raise TypeError("on_unsettled must be a plain function, because it runs outside the event loop")
+        if metering_edge is not None and api_key is not None:
+            raise ValueError("metering_edge cannot be used with api_key: an edge identifies callers by certificate")
+        if metering_edge is not None and not host_and_port(metering_edge):
+            raise ValueError("metering_edge is empty: pass host:port, or None to meter at the ledger")
+        self._metering_edge = metering_edge
         self._on_unsettled = on_unsettled
         self._identity = None if identity is None else Identity(identity)
         self._api_key = None if api_key is None else checked_api_key(api_key)

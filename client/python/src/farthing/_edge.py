@@ -6,8 +6,9 @@ import contextlib
 import hashlib
 import threading
 import time
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from typing import Literal
+from typing import Any, Literal, TypeVar
 
 from . import _packed, errors, ids
 from ._channels import host_and_port
@@ -15,7 +16,10 @@ from ._failure import lost
 from ._ledger import LedgerCalls
 from ._proto import edge_pb2
 from ._records import RecordCalls
+from ._retries import Unknown
 from .types import Outcome, Transfer, TransferFlag
+
+T = TypeVar("T")
 
 _ANSWERS = {number: name.removeprefix("ANSWER_").lower() for name, number in edge_pb2.Answer.items() if number}
 _FALLS_BACK = {"no_allowance", "exhausted", "lapsed", "payment_too_large", "code_not_allowed", "overloaded"}
@@ -107,6 +111,29 @@ class EdgeCalls(LedgerCalls, RecordCalls):
         if self._api_key:
             raise errors.Refused("UNSUPPORTED", "edges do not accept API keys: use a client without one")
         return host_and_port(edge)
+
+    async def _at_edge(
+        self,
+        edge: str,
+        method: str,
+        request: Any,
+        reply_type: Any,
+        read: Callable[[Any], T],
+        until: float,
+        unknown: Unknown | None = None,
+        repeat: Callable[[bool], bool] | None = None,
+    ) -> tuple[T, bool]:
+        address, path = self._edge_address(edge), f"/farthing.edge.v1.{method}"
+        data = request.SerializeToString()
+
+        async def attempt() -> T:
+            reply, _ = await self._edges.attempt(self._waiter, address, path, data, reply_type, until)
+            try:
+                return read(reply)
+            except (KeyError, ValueError) as error:
+                raise lost(f"{address}: invalid response: {error!r}") from None
+
+        return await self._retry(attempt, until, unknown, repeat)
 
     async def _pay(self, payment: Payment, edge: str, request: bytes, in_doubt: bool, until: float) -> Paid:
         transfer, attempts = payment.transfer, payment._attempts

@@ -60,6 +60,8 @@ class Client:
 
     Concurrent calls share requests. Each kind of call queues up to ``queue_bytes``; further calls wait.
 
+    With ``metering_edge``, a ``host:port``, metered calls go to that edge first. It cannot be used with ``api_key``.
+
     ``on_unsettled`` receives each Unsettled that ``meter`` cannot raise, usually on another thread. It must not call
     ``flush`` or ``close``. Without it, the error is logged, and the next of those two calls raises it.
     """
@@ -73,6 +75,7 @@ class Client:
         deadline_s: float = 10.0,
         queue_bytes: int = QUEUE_BYTES,
         api_key: str | None = None,
+        metering_edge: str | None = None,
         on_unsettled: Callable[[Unsettled], None] | None = None,
     ) -> None:
         self._calls = _BlockingCalls(
@@ -82,6 +85,7 @@ class Client:
             deadline_s=deadline_s,
             queue_bytes=queue_bytes,
             api_key=api_key,
+            metering_edge=metering_edge,
             on_unsettled=on_unsettled,
         )
 

@@ -9,8 +9,10 @@ import os
 import re
 import secrets
 import threading
+import time
 from collections import deque
 from collections.abc import Mapping, Sequence
+from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -19,11 +21,13 @@ from typing import Any, cast
 
 from . import _billing_wire as wire
 from . import amounts
-from ._billing import BillingCalls
-from ._waiting import BLOCKING, Waiter, run
+from ._billing import BillingCalls, check_retry
+from ._edge import EdgeCalls
+from ._proto import meter_pb2 as pb
+from ._waiting import BLOCKING, Waiter, in_thread, run
 from .billing import AccountRef, ByKey, Leg, Money, Share, Transaction, TransactionResult
-from .errors import AlreadyMetered, FarthingError, KeyConflict, Unsettled
-from .payments import PaymentCalls
+from .errors import AlreadyMetered, FarthingError, KeyConflict, NotReachable, Overloaded, UnknownOutcome, Unsettled
+from .payments import PaymentCalls, PaymentView
 
 _COST, _VOID = ":cost", ":void"
 _KEY_BYTES_MAX = 255 - len(_COST)
@@ -44,6 +48,8 @@ class _Ending:
     shares: Sequence[Share] = ()
     quantities: Mapping[str, int] = field(default_factory=dict)
     used_at: int | datetime | None = None
+    ticket: bytes | None = b""
+    """The edge's ticket for the hold: empty if it is not known, and None if the ledger has the hold."""
 
     def transaction(self) -> Transaction:
         if self.cost is None:
@@ -70,18 +76,20 @@ class _Ending:
 class MeteredCall:
     """A call whose estimate is held. The ``with`` block of ``meter`` receives it."""
 
-    def __init__(self, key: str, shares: Sequence[Share], scale: int | None) -> None:
+    def __init__(self, key: str, shares: Sequence[Share], scale: int | None, ticket: bytes | None) -> None:
         self.key = key
         self.result: TransactionResult | None = None
         """After the block: the settlement, with any shortfall in ``movements[0].draw``. None in the background."""
         self._shares, self._scale = shares, scale
-        self._ending, self._has_ended = _Ending(key), False
+        self._ending, self._has_ended = _Ending(key, ticket=ticket), False
 
     def charge(self, cost: Money, quantities: Mapping[str, int] | None = None) -> None:
         """Records the call's whole cost so far, and sends nothing. It replaces the earlier cost and quantities."""
         if self._has_ended:
             raise ValueError(f"the call {self.key!r} has ended; call charge inside its with block")
-        self._ending = _Ending(self.key, _cost(cost, self._scale), self._shares, _quantities(quantities))
+        self._ending = replace(
+            self._ending, cost=_cost(cost, self._scale), shares=self._shares, quantities=_quantities(quantities)
+        )
 
 
 @dataclass
@@ -99,10 +107,13 @@ class _Meter:
         key = self.hold.key
         # The nonce makes every other attempt a conflict, while the client's own retries replay.
         hold = replace(self.hold, _nonce=secrets.randbelow((1 << 64) - 1) + 1)
-        [result] = await self.calls.create_transactions([hold], deadline_s=self.deadline_s)
+        result, reply = await self.calls._route(hold, b"", self.deadline_s)
         try:
             result.check()
         except KeyConflict:
+            if reply is not None:
+                known = wire.view(PaymentView, reply.payment) if reply.HasField("payment") else None
+                raise AlreadyMetered(key, known) from None
             try:
                 payment = await self.calls.get_payment(ByKey(key), deadline_s=self.deadline_s)
             except FarthingError as error:
@@ -110,7 +121,7 @@ class _Meter:
             raise AlreadyMetered(key, payment) from None
         # A movement's amount has all the decimals of its ledger.
         scale = -int(result.movements[0].amount.as_tuple().exponent) if result.movements else None
-        self.call = MeteredCall(key, self.shares, scale)
+        self.call = MeteredCall(key, self.shares, scale, None if reply is None else reply.ticket)
         return self.call
 
     async def __aexit__(self, _kind: object, failure: BaseException | None, _traceback: object) -> None:
@@ -196,13 +207,18 @@ class _Queue:
 
     def _drain(self) -> None:
         while batch := self._take():
+            # An edge takes one transaction per request, so those requests run concurrently.
+            at_edge = [(ending, self._start_at_edge(ending)) for ending in batch if ending.ticket is not None]
+            at_ledger = [ending for ending in batch if ending.ticket is None]
             outcomes: Sequence[TransactionResult | Exception]
             try:
-                outcomes = run(self._calls.create_transactions([ending.transaction() for ending in batch]))
+                outcomes = run(self._calls.create_transactions([ending.transaction() for ending in at_ledger]))
             except Exception as cause:
-                outcomes = [cause] * len(batch)
-            for index, ending in enumerate(batch):
-                if error := ending.error(outcomes[index]):
+                outcomes = [cause] * len(at_ledger)
+            finished: list[tuple[_Ending, TransactionResult | Exception]] = list(zip(at_ledger, outcomes, strict=True))
+            finished += [(ending, sent.result()) for ending, sent in at_edge]
+            for ending, outcome in finished:
+                if error := ending.error(outcome):
                     self.report(ending, error)
             with self._lock:
                 self._finished += len(batch)
@@ -210,13 +226,28 @@ class _Queue:
             for waiter, signal in waiting:
                 waiter.wake([signal])
 
+    def _start_at_edge(self, ending: _Ending) -> Future[TransactionResult | Exception]:
+        def send() -> TransactionResult | Exception:
+            try:
+                return run(self._calls._route(ending.transaction(), ending.ticket, None))[0]
+            except Exception as cause:
+                return cause
+
+        try:
+            return in_thread(send)
+        except RuntimeError:
+            # Python may refuse new threads while the process exits.
+            sent: Future[TransactionResult | Exception] = Future()
+            sent.set_result(send())
+            return sent
+
     def _take(self) -> list[_Ending]:
         with self._lock:
             self._is_running = bool(self._endings)
             return [self._endings.popleft() for _ in range(min(len(self._endings), _BATCH_MAX))]
 
 
-class MeterCalls(BillingCalls, PaymentCalls):
+class MeterCalls(BillingCalls, PaymentCalls, EdgeCalls):
     def _start(self, addresses: list[str], cluster_id: int | None, position: str = "") -> None:
         super()._start(addresses, cluster_id, position)
         self._endings = _Queue(self)
@@ -289,12 +320,38 @@ class MeterCalls(BillingCalls, PaymentCalls):
     async def _end(self, ending: _Ending, deadline_s: float | None) -> TransactionResult:
         outcome: TransactionResult | FarthingError
         try:
-            [outcome] = await self.create_transactions([ending.transaction()], deadline_s=deadline_s)
+            outcome, _ = await self._route(ending.transaction(), ending.ticket, deadline_s)
         except FarthingError as cause:
             outcome = cause
         if error := ending.error(outcome):
             raise error
         return cast(TransactionResult, outcome)
+
+    async def _route(
+        self, transaction: Transaction, ticket: bytes | None, deadline_s: float | None
+    ) -> tuple[TransactionResult, pb.MeterReply | None]:
+        """The result of one step, with the edge's reply if the edge decided it. A ticket of None skips the edge."""
+
+        def unknown(cause: str) -> UnknownOutcome:
+            return UnknownOutcome([], cause, [transaction.key])
+
+        if self._metering_edge and ticket is not None:
+            until = self._until(deadline_s)
+            request = pb.MeterRequest(transaction=wire.transaction_to(transaction), ticket=ticket)
+            try:
+                reply, in_doubt = await self._at_edge(
+                    self._metering_edge, "Meter/Transact", request, pb.MeterReply, lambda reply: reply, until, unknown
+                )
+            except (NotReachable, Overloaded) as error:
+                # Only the edge knows what it decided for an earlier call with this key.
+                raise unknown(str(error)) from error
+            if reply.HasField("result"):
+                result = wire.transaction_result(reply.result, log_index=0)
+                check_retry(result, in_doubt, unknown)
+                return result, reply
+            deadline_s = until - time.monotonic()
+        [result] = await self.create_transactions([transaction], deadline_s=deadline_s)
+        return result, None
 
 
 def _key(key: str) -> str:

@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, asdict, dataclass
-from typing import Any, TypeVar
 
 from . import _billing_wire as wire
 from . import _packed, _wire, errors, ids
 from ._edge import _ANSWERS, EdgeCalls, Paid
-from ._failure import lost
 from ._proto import imports_pb2, transfers_pb2
 from ._proto import risk_pb2 as pb
 from ._retries import Unknown
 from .billing import AccountRef, Money
 from .types import Outcome, Transfer
-
-T = TypeVar("T")
 
 _ADVICE = {number: name.removeprefix("ADVICE_").lower() for name, number in pb.Advice.items() if number}
 
@@ -110,7 +106,9 @@ class RiskCalls(EdgeCalls):
         request = pb.PayRequest(key=key, payment=_payment_to(payment), right=bytes.fromhex(token), metadata=metadata)
         until = self._until(deadline_s)
         try:
-            (reply, answer, transfer), in_doubt = await self._at_edge(edge, "Pay", request, read, until, unknown)
+            (reply, answer, transfer), in_doubt = await self._at_edge(
+                edge, "Payments/Pay", request, pb.PayReply, read, until, unknown
+            )
         except (errors.NotReachable, errors.Overloaded) as error:
             # Only the edge knows what it decided for an earlier call with this key.
             raise unknown(str(error)) from error
@@ -154,7 +152,7 @@ class RiskCalls(EdgeCalls):
         def read(reply: pb.AssessReply) -> list[Assessment]:
             return [_assessment(result) for result, _ in zip(reply.assessments, request.payments, strict=True)]
 
-        return (await self._at_edge(edge, "Assess", request, read, self._until(deadline_s)))[0]
+        return (await self._at_edge(edge, "Payments/Assess", request, pb.AssessReply, read, self._until(deadline_s)))[0]
 
     async def observe(
         self, payments: Iterable[tuple[ids.Id | str, RiskContext | None]], *, edge: str, deadline_s: float | None = None
@@ -168,8 +166,9 @@ class RiskCalls(EdgeCalls):
         ]
         count, _ = await self._at_edge(
             edge,
-            "Observe",
+            "Payments/Observe",
             pb.ObserveRequest(payments=booked),
+            pb.ObserveReply,
             lambda reply: int(reply.learned_count),
             self._until(deadline_s),
             lambda cause: errors.UnknownOutcome([], cause),
@@ -192,35 +191,14 @@ class RiskCalls(EdgeCalls):
         )
         report, _ = await self._at_edge(
             edge,
-            "Report",
+            "Payments/Report",
             request,
+            pb.ReportReply,
             lambda reply: wire.view(FraudReport, reply),
             self._until(deadline_s),
             lambda cause: errors.UnknownOutcome([], cause),
         )
         return report
-
-    async def _at_edge(
-        self,
-        edge: str,
-        method: str,
-        request: Any,
-        read: Callable[[Any], T],
-        until: float,
-        unknown: Unknown | None = None,
-        repeat: Callable[[bool], bool] | None = None,
-    ) -> tuple[T, bool]:
-        address, path = self._edge_address(edge), f"/farthing.edge.v1.Payments/{method}"
-        data, reply_type = request.SerializeToString(), getattr(pb, f"{method}Reply")
-
-        async def attempt() -> T:
-            reply, _ = await self._edges.attempt(self._waiter, address, path, data, reply_type, until)
-            try:
-                return read(reply)
-            except (KeyError, ValueError) as error:
-                raise lost(f"{address}: invalid response: {error!r}") from None
-
-        return await self._retry(attempt, until, unknown, repeat)
 
 
 def _context_to(context: RiskContext | None) -> pb.PaymentContext | None:
