@@ -134,7 +134,8 @@ async function run(request: Json): Promise<unknown> {
       handled = [];
       const onUnsettled = request.on_unsettled ? (error: unknown) => handled.push(failure(error)) : undefined;
       const deadlineMs = request.default_deadline_ms;
-      client = new sdk.Client({ endpoints, identity, pem, apiKey, clusterId, queueBytes, deadlineMs, onUnsettled });
+      const metering = { meteringEdge: request.metering_edge, onUnsettled };
+      client = new sdk.Client({ endpoints, identity, pem, apiKey, clusterId, queueBytes, deadlineMs, ...metering });
       return true;
     }
     case "meter":

@@ -5,9 +5,10 @@ import type * as types from "./billing/types.js";
 import { BooksClient } from "./books/client.js";
 import type { PaymentView } from "./books/types.js";
 import { flag, present } from "./checks.js";
+import * as edgeMethods from "./edge/methods.js";
 import { Edge } from "./edge/pay.js";
 import { EdgeRoute } from "./edge/route.js";
-import { applied, hasKind } from "./errors.js";
+import { applied, hasKind, invalid, UnknownOutcomeError } from "./errors.js";
 import { follow } from "./events.js";
 import { type Id, reference } from "./ids.js";
 import type { LedgerReference } from "./ledger/types.js";
@@ -19,7 +20,16 @@ import type {
   TransactionRefund,
   TransactionRefundByKey,
 } from "./lifecycle/types.js";
-import { type CallCost, Meter, type Metered, type MeteredCall, type MeterTerms } from "./meter.js";
+import {
+  type CallCost,
+  Meter,
+  type Metered,
+  type MeteredCall,
+  type MeterTerms,
+  type Step,
+  type Ticket,
+  UNKNOWN_TICKET,
+} from "./meter.js";
 import type { CallOptions, ClientOptions, EventOptions, PageOptions, ReadOptions } from "./options.js";
 import { accountFilter, consistencyOf, Pages, transferFilter } from "./pages.js";
 import type { PayoutQuery, PayoutView } from "./payouts/types.js";
@@ -60,12 +70,17 @@ const SUMS = ["balance", "debitsPending", "debitsPosted", "creditsPending", "cre
 export class Client extends BooksClient {
   readonly #edges = new Map<string, EdgeRoute>();
   readonly #meter: Meter;
+  readonly #meteringEdge: EdgeRoute | undefined;
 
   /** Checks the options. The first call connects. */
   constructor(options: ClientOptions) {
     super(options);
-    const send = async (transaction: Transaction, call: CallOptions) =>
-      applied(present((await this.#send([transaction], call))[0])) as types.AppliedTransaction;
+    if (options.meteringEdge !== undefined) {
+      if (options.apiKey)
+        throw invalid("meteringEdge cannot be used with apiKey: an edge identifies callers by certificate");
+      this.#meteringEdge = this.#edgeRoute(endpoint(options.meteringEdge, "meteringEdge"));
+    }
+    const send = this.#meterStep.bind(this);
     this.#meter = new Meter({ send, ownPayment: (key, call) => this.#ownPayment(key, call) }, options.onUnsettled);
   }
 
@@ -82,12 +97,12 @@ export class Client extends BooksClient {
 
   /** Settles a metered call, for example after a crash, or throws an `UnsettledError`. It is safe to repeat unchanged. */
   settleCall(call: CallCost, options: CallOptions = {}): Promise<types.AppliedTransaction> {
-    return this.#meter.settle(call, options);
+    return this.#meter.settle(call, UNKNOWN_TICKET, options);
   }
 
   /** Releases the hold of a metered call. It is safe to repeat, and succeeds if the hold has expired. */
   voidCall(key: string, options: CallOptions = {}): Promise<void> {
-    return this.#meter.void(key, options);
+    return this.#meter.void(key, UNKNOWN_TICKET, options);
   }
 
   /**
@@ -322,10 +337,31 @@ export class Client extends BooksClient {
 
   /** Returns a handle for paying at an edge. The token is from `farthing edge allow`, as bytes or hexadecimal. */
   edge(address: string, token: string | Uint8Array = ""): Edge {
+    return new Edge(this.transport, this.#edgeRoute(address), token);
+  }
+
+  #edgeRoute(address: string): EdgeRoute {
     this.transport.dialer.credentials.checkServer(address, "edge");
     const route = this.#edges.get(address) ?? new EdgeRoute(endpoint(address, "address"), this.transport);
     this.#edges.set(address, route);
-    return new Edge(this.transport, route, token);
+    return route;
+  }
+
+  /** Sends a step of a metered call to the metering edge, and to the ledger only if the edge leaves it there. */
+  async #meterStep(transaction: Transaction, ticket: Ticket, options: CallOptions): Promise<Step> {
+    if (this.#meteringEdge && ticket) {
+      const remaining = this.transport.countdown(options);
+      const step = await this.transport
+        .request(edgeMethods.meter, { transaction, ticket }, options, 1, this.#meteringEdge)
+        .catch((error) => {
+          // Only the edge knows what it decided for an earlier call with this key.
+          if (!hasKind(error, "not_reachable", "overloaded", "deadline")) throw error;
+          throw new UnknownOutcomeError([transaction.key], error.message);
+        });
+      if (step) return step;
+      options = remaining();
+    }
+    return { result: present((await this.#send([transaction], options))[0]) };
   }
 
   async #ownPayment(key: string, options: CallOptions): Promise<PaymentView | undefined> {

@@ -3,10 +3,17 @@
 import { randomBytes } from "node:crypto";
 import type { Decimal } from "./amounts.js";
 import * as requests from "./billing/requests.js";
-import type { AccountReference, AppliedTransaction, Details, Quantities, Share } from "./billing/types.js";
+import type {
+  AccountReference,
+  AppliedTransaction,
+  Details,
+  Quantities,
+  Share,
+  TransactionResult,
+} from "./billing/types.js";
 import type { PaymentView } from "./books/types.js";
 import { flag, knownFields, text } from "./checks.js";
-import { checkSignal, DeclinedError, FarthingError, hasKind, invalid } from "./errors.js";
+import { applied, checkSignal, DeclinedError, FarthingError, invalid } from "./errors.js";
 import type { CallOptions, ClientOptions } from "./options.js";
 import type * as wire from "./wire/farthing/v1/billing.js";
 
@@ -83,9 +90,20 @@ export class UnsettledError extends FarthingError {
   }
 }
 
+/** The edge's ticket for a hold. It is `undefined` if the ledger has the hold, so that the edge is skipped. */
+export type Ticket = Uint8Array | undefined;
+export const UNKNOWN_TICKET = new Uint8Array();
+
+/** The outcome of a hold, settlement or void. Only one that an edge decided has a ticket, which may be empty. */
+export interface Step {
+  result: TransactionResult;
+  ticket?: Ticket;
+  payment?: PaymentView | undefined;
+}
+
 /** What metering needs from its client. */
 interface Calls {
-  send(transaction: wire.Transaction, options: CallOptions): Promise<AppliedTransaction>;
+  send(transaction: wire.Transaction, ticket: Ticket, options: CallOptions): Promise<Step>;
   ownPayment(key: string, options: CallOptions): Promise<PaymentView | undefined>;
 }
 
@@ -155,7 +173,7 @@ export class Meter {
     const shares = (terms.shares ?? []).map((share) => ({ ...share }));
     // Cancellation must not reach the settlement or void.
     const { signal, ...ending } = options;
-    await this.#hold(transaction, options);
+    const ticket = await this.#hold(transaction, options);
 
     let recorded: CallCost | undefined;
     let hasEnded = false;
@@ -171,31 +189,32 @@ export class Meter {
       if (!recorded) checkSignal(signal);
     } catch (error) {
       hasEnded = true;
-      const end = () => this.#end(key, recorded, ending);
+      const end = () => this.#end(key, recorded, ticket, ending);
       await (background ? this.#enqueue(end) : this.#track(end()));
       throw error;
     }
     hasEnded = true;
     if (!recorded) throw invalid(`call ${JSON.stringify(key)} ended without a charge, and its hold stays open`);
-    if (!background) return { value, settlement: await this.#track(this.settle(recorded, ending)) };
-    await this.#enqueue(() => this.#end(key, recorded, ending));
+    if (!background) return { value, settlement: await this.#track(this.settle(recorded, ticket, ending)) };
+    await this.#enqueue(() => this.#end(key, recorded, ticket, ending));
     return { value, settlement: undefined };
   }
 
-  async settle(call: CallCost, options: CallOptions): Promise<AppliedTransaction> {
+  async settle(call: CallCost, ticket: Ticket, options: CallOptions): Promise<AppliedTransaction> {
     knownFields(call, "the call", COST);
     const transaction = settlement(call);
     try {
-      return await this.calls.send(transaction, options);
+      return applied((await this.calls.send(transaction, ticket, options)).result) as AppliedTransaction;
     } catch (error) {
       throw error instanceof FarthingError ? new UnsettledError(call, error) : error;
     }
   }
 
-  async void(key: string, options: CallOptions): Promise<void> {
+  async void(key: string, ticket: Ticket, options: CallOptions): Promise<void> {
     const legs = [{ kind: "void", originalKey: key }];
+    const transaction = requests.transaction({ key: `${callKey(key)}:void`, legs }, "the call");
     try {
-      await this.calls.send(requests.transaction({ key: `${callKey(key)}:void`, legs }, "the call"), options);
+      applied((await this.calls.send(transaction, ticket, options)).result);
     } catch (error) {
       if (!(error instanceof DeclinedError && error.reason === "pending_transfer_expired")) throw error;
     }
@@ -207,21 +226,22 @@ export class Meter {
     if (failure) throw failure;
   }
 
-  async #hold(transaction: wire.Transaction, options: CallOptions): Promise<void> {
-    try {
-      await this.calls.send(transaction, options);
-    } catch (error) {
-      if (!hasKind(error, "key_conflict")) throw error;
+  async #hold(transaction: wire.Transaction, options: CallOptions): Promise<Ticket> {
+    const { key } = transaction;
+    const { result, ticket, payment } = await this.calls.send(transaction, UNKNOWN_TICKET, options);
+    if (result.status === "key_conflict") {
       // The caller must learn that the key is used, even if the lookup fails.
-      const payment = await this.calls.ownPayment(transaction.key, options).catch(() => undefined);
-      throw new AlreadyMeteredError(transaction.key, payment);
+      const first = ticket ? payment : await this.calls.ownPayment(key, options).catch(() => undefined);
+      throw new AlreadyMeteredError(key, first);
     }
+    applied(result);
+    return ticket;
   }
 
   /** Settles or voids a call whose caller cannot be given the failure. It never throws. */
-  async #end(key: string, call: CallCost | undefined, options: CallOptions): Promise<void> {
+  async #end(key: string, call: CallCost | undefined, ticket: Ticket, options: CallOptions): Promise<void> {
     try {
-      await (call ? this.settle(call, options) : this.void(key, options));
+      await (call ? this.settle(call, ticket, options) : this.void(key, ticket, options));
     } catch (error) {
       if (error instanceof UnsettledError) await this.#report(error);
       else console.error("farthing: a metered call did not end, and its hold will expire:", key, error);

@@ -18,6 +18,8 @@ export interface ClientOptions {
   pem?: PemIdentity | undefined;
   /** Calls count as those of this key's principal. TLS still needs an identity, and edges accept no keys. */
   apiKey?: string | undefined;
+  /** An edge, as `host:port`, that metered calls go to first. It cannot be used with `apiKey`. */
+  meteringEdge?: string | undefined;
   /** Refuse any other cluster. The default is the first cluster that responds. */
   clusterId?: Id;
   /** The default deadline of a call: 10,000. */

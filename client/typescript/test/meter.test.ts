@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setImmediate as tick } from "node:timers/promises";
-import { type AppliedTransaction, type ClientOptions, FarthingError, type MeteredCall } from "../src/index.js";
-import { Meter } from "../src/meter.js";
+import { type ClientOptions, FarthingError, type MeteredCall } from "../src/index.js";
+import { Meter, type Step } from "../src/meter.js";
 import { start } from "./node.js";
 
 const terms = { key: "call", debitAccount: "wallet", creditAccount: "revenue", estimate: "1" };
@@ -86,7 +86,8 @@ test("a full queue makes callers wait, and flush covers them", async () => {
   const outage = new Promise<never>((_, reject) => {
     fail = () => reject(new FarthingError("not_reachable", "no leader"));
   });
-  const send = async ({ key }: { key: string }) => (key.endsWith(":cost") ? outage : ({} as AppliedTransaction));
+  const send = async ({ key }: { key: string }) =>
+    key.endsWith(":cost") ? outage : ({ result: { ok: true } } as Step);
   let [returned, handled] = [0, 0];
   const meter = new Meter({ send, ownPayment: assert.fail }, () => handled++);
   for (let number = 0; number < 1030; number++) {

@@ -113,5 +113,6 @@ export async function start(
     client.close();
     server.forceShutdown();
   });
-  return { client, address, submitted, headers, serve, serveStream, serveTransactions };
+  const stop = () => server.forceShutdown();
+  return { client, address, submitted, headers, serve, serveStream, serveTransactions, stop };
 }

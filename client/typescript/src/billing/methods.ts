@@ -116,7 +116,19 @@ function event({ sequence, timestamp, ...body }: wire.BillingEvent): types.Billi
 
 type Results<Item> = { results: Item[]; logIndex: bigint };
 
-export function write<Request, Item extends Pick<wire.TransactionResult, "status" | "refusal">, Result>(
+type Outcome = Pick<wire.TransactionResult, "status" | "refusal">;
+
+/** Returns a write's result, and throws if it leaves the outcome unknown. */
+export function definite<Item extends Outcome>(item: Item, doubt: boolean): Item {
+  if (!item.status) throw lost("a result has no status");
+  // A refusal covers only this attempt: permissions may have changed since the lost one.
+  if (doubt && item.status === "refused" && !isArchiveReason(item.refusal?.reason)) {
+    throw lost(`a retry was refused: ${item.refusal?.message}`);
+  }
+  return item;
+}
+
+export function write<Request, Item extends Outcome, Result>(
   request: Codec<Request>,
   send: Method<Results<Item>, unknown>["send"],
   convert: (item: Item, logIndex: bigint) => Result,
@@ -130,14 +142,7 @@ export function write<Request, Item extends Pick<wire.TransactionResult, "status
       return decoded;
     },
     read: ({ results, logIndex }, first, { part, doubt }) =>
-      results.slice(first, first + part.count).map((item) => {
-        if (!item.status) throw lost("a result has no status");
-        // A refusal covers only this attempt: permissions may have changed since the lost one.
-        if (doubt && item.status === "refused" && !isArchiveReason(item.refusal?.reason)) {
-          throw lost(`a retry was refused: ${item.refusal?.message}`);
-        }
-        return convert(item, logIndex);
-      }),
+      results.slice(first, first + part.count).map((item) => convert(definite(item, doubt), logIndex)),
     references: (bytes) => references(request.decode(bytes)),
   };
 }

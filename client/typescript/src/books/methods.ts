@@ -51,7 +51,7 @@ function transactionView(view: wire.TransactionView): types.TransactionView {
   });
 }
 
-function paymentView(view: wire.PaymentView): types.PaymentView {
+export function paymentView(view: wire.PaymentView): types.PaymentView {
   return serialisable({
     ...withUsage(view),
     status: view.status as types.PaymentView["status"],

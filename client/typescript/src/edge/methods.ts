@@ -1,15 +1,19 @@
-/** The requests and remote calls of an edge's Payments service. */
+/** The requests and remote calls of an edge's Payments and Meter services. */
 
 import { decimal } from "../amounts.js";
+import { definite, transactionResult } from "../billing/methods.js";
 import { BATCH_MAX } from "../billing/requests.js";
+import { paymentView } from "../books/methods.js";
 import { counted, listOf, message, present } from "../checks.js";
 import { reference, uuid } from "../ids.js";
 import { nameOf } from "../ledger/outcomes.js";
 import { RECORD_BYTES, unpackTransfer, viewOf } from "../ledger/packed.js";
+import type { Step } from "../meter.js";
 import type { History } from "../transport/batcher.js";
 import { asFailure } from "../transport/failure.js";
 import { unary } from "../transport/transport.js";
 import { Answer, type Decision } from "../wire/farthing/edge/v1/edge.js";
+import { MeterReply, MeterRequest } from "../wire/farthing/edge/v1/meter.js";
 import * as wire from "../wire/farthing/edge/v1/risk.js";
 import { ImportTransfersReply, ImportTransfersRequest } from "../wire/farthing/v1/imports.js";
 import { CreateTransferStatus } from "../wire/farthing/v1/transfers.js";
@@ -60,6 +64,17 @@ export const book = {
     return { ok, status: ok && doubt ? "created" : status };
   },
   references: (bytes: Uint8Array) => [ImportTransfersRequest.decode(bytes).edgeKey],
+  inFlightMax: pay.inFlightMax,
+};
+
+/** Its result is `undefined` if the edge leaves the transaction to the ledger. */
+export const meter = {
+  ...unary("Meter/Transact", MeterRequest, MeterReply, (reply) => reply, PACKAGE),
+  read({ result, ticket, payment }: MeterReply, _: number, { doubt }: History): Step | undefined {
+    if (!result) return undefined;
+    return { result: transactionResult(definite(result, doubt), 0n), ticket, payment: payment && paymentView(payment) };
+  },
+  references: (bytes: Uint8Array) => [present(MeterRequest.decode(bytes).transaction).key],
   inFlightMax: pay.inFlightMax,
 };
 

@@ -52,6 +52,7 @@ const OPTIONS = new Set([
   "identity",
   "pem",
   "apiKey",
+  "meteringEdge",
   "clusterId",
   "deadlineMs",
   "queueBytes",
