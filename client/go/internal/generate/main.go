@@ -40,6 +40,7 @@ func generate(source, output string) error {
 	add("farthing/edge/v1/", wire+"/edge", "edge", "risk")
 	add("farthing/v1/", wire, "common", "accounts", "transfers", "ledgers", "records", "queries", "packed", "admin",
 		"billing", "decoded", "streams", "wallets", "lifecycle", "imports", "books")
+	add("farthing/edge/v1/", wire+"/edge", "meter")
 	compiler := protocompile.Compiler{Resolver: &protocompile.SourceResolver{ImportPaths: []string{source}}}
 	files, err := compiler.Compile(context.Background(), names...)
 	if err != nil {

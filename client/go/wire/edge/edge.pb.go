@@ -326,6 +326,7 @@ type Terms struct {
 	Priority      uint32                 `protobuf:"varint,11,opt,name=priority,proto3" json:"priority,omitempty"`
 	Net           bool                   `protobuf:"varint,12,opt,name=net,proto3" json:"net,omitempty"`
 	OfflineMax    string                 `protobuf:"bytes,13,opt,name=offline_max,json=offlineMax,proto3" json:"offline_max,omitempty"`
+	Prefix        string                 `protobuf:"bytes,14,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -451,6 +452,13 @@ func (x *Terms) GetOfflineMax() string {
 	return ""
 }
 
+func (x *Terms) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
 type AllowReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Allowance     *Allowance             `protobuf:"bytes,1,opt,name=allowance,proto3" json:"allowance,omitempty"`
@@ -512,6 +520,8 @@ type Allowance struct {
 	ValidForS     uint32                 `protobuf:"varint,5,opt,name=valid_for_s,json=validForS,proto3" json:"valid_for_s,omitempty"`
 	AcceptedCount uint64                 `protobuf:"varint,6,opt,name=accepted_count,json=acceptedCount,proto3" json:"accepted_count,omitempty"`
 	SettledCount  uint64                 `protobuf:"varint,7,opt,name=settled_count,json=settledCount,proto3" json:"settled_count,omitempty"`
+	Held          string                 `protobuf:"bytes,8,opt,name=held,proto3" json:"held,omitempty"`
+	Credit        string                 `protobuf:"bytes,9,opt,name=credit,proto3" json:"credit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -595,9 +605,24 @@ func (x *Allowance) GetSettledCount() uint64 {
 	return 0
 }
 
+func (x *Allowance) GetHeld() string {
+	if x != nil {
+		return x.Held
+	}
+	return ""
+}
+
+func (x *Allowance) GetCredit() string {
+	if x != nil {
+		return x.Credit
+	}
+	return ""
+}
+
 type SettleRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Prefix        string                 `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -635,6 +660,13 @@ func (*SettleRequest) Descriptor() ([]byte, []int) {
 func (x *SettleRequest) GetAccount() string {
 	if x != nil {
 		return x.Account
+	}
+	return ""
+}
+
+func (x *SettleRequest) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
 	}
 	return ""
 }
@@ -762,6 +794,7 @@ func (x *ListRequest) GetLimit() uint32 {
 type ListReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Allowances    []*Allowance           `protobuf:"bytes,1,rep,name=allowances,proto3" json:"allowances,omitempty"`
+	Prefixes      []*Terms               `protobuf:"bytes,2,rep,name=prefixes,proto3" json:"prefixes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -799,6 +832,13 @@ func (*ListReply) Descriptor() ([]byte, []int) {
 func (x *ListReply) GetAllowances() []*Allowance {
 	if x != nil {
 		return x.Allowances
+	}
+	return nil
+}
+
+func (x *ListReply) GetPrefixes() []*Terms {
+	if x != nil {
+		return x.Prefixes
 	}
 	return nil
 }
@@ -1531,7 +1571,7 @@ const file_farthing_edge_v1_edge_proto_rawDesc = "" +
 	"\averdict\x18\x03 \x01(\fR\averdict\"8\n" +
 	"\x03Cap\x12\x19\n" +
 	"\bwindow_s\x18\x01 \x01(\rR\awindowS\x12\x16\n" +
-	"\x06amount\x18\x02 \x01(\tR\x06amount\"\xee\x02\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"\x86\x03\n" +
 	"\x05Terms\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\rR\x06ledger\x12\x12\n" +
@@ -1550,11 +1590,12 @@ const file_farthing_edge_v1_edge_proto_rawDesc = "" +
 	"\bpriority\x18\v \x01(\rR\bpriority\x12\x10\n" +
 	"\x03net\x18\f \x01(\bR\x03net\x12\x1f\n" +
 	"\voffline_max\x18\r \x01(\tR\n" +
-	"offlineMax\"]\n" +
+	"offlineMax\x12\x16\n" +
+	"\x06prefix\x18\x0e \x01(\tR\x06prefix\"]\n" +
 	"\n" +
 	"AllowReply\x129\n" +
 	"\tallowance\x18\x01 \x01(\v2\x1b.farthing.edge.v1.AllowanceR\tallowance\x12\x14\n" +
-	"\x05right\x18\x02 \x01(\fR\x05right\"\x82\x02\n" +
+	"\x05right\x18\x02 \x01(\fR\x05right\"\xae\x02\n" +
 	"\tAllowance\x12-\n" +
 	"\x05terms\x18\x01 \x01(\v2\x17.farthing.edge.v1.TermsR\x05terms\x12 \n" +
 	"\vreservation\x18\x02 \x01(\tR\vreservation\x12\x1a\n" +
@@ -1562,9 +1603,12 @@ const file_farthing_edge_v1_edge_proto_rawDesc = "" +
 	"\tunsettled\x18\x04 \x01(\tR\tunsettled\x12\x1e\n" +
 	"\vvalid_for_s\x18\x05 \x01(\rR\tvalidForS\x12%\n" +
 	"\x0eaccepted_count\x18\x06 \x01(\x04R\racceptedCount\x12#\n" +
-	"\rsettled_count\x18\a \x01(\x04R\fsettledCount\")\n" +
+	"\rsettled_count\x18\a \x01(\x04R\fsettledCount\x12\x12\n" +
+	"\x04held\x18\b \x01(\tR\x04held\x12\x16\n" +
+	"\x06credit\x18\t \x01(\tR\x06credit\"A\n" +
 	"\rSettleRequest\x12\x18\n" +
-	"\aaccount\x18\x01 \x01(\tR\aaccount\"v\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
+	"\x06prefix\x18\x02 \x01(\tR\x06prefix\"v\n" +
 	"\vSettleReply\x12#\n" +
 	"\rsettled_count\x18\x01 \x01(\x04R\fsettledCount\x12#\n" +
 	"\rrefused_count\x18\x02 \x01(\x04R\frefusedCount\x12\x1d\n" +
@@ -1573,11 +1617,12 @@ const file_farthing_edge_v1_edge_proto_rawDesc = "" +
 	"\vListRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"H\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"}\n" +
 	"\tListReply\x12;\n" +
 	"\n" +
 	"allowances\x18\x01 \x03(\v2\x1b.farthing.edge.v1.AllowanceR\n" +
-	"allowances\">\n" +
+	"allowances\x123\n" +
+	"\bprefixes\x18\x02 \x03(\v2\x17.farthing.edge.v1.TermsR\bprefixes\">\n" +
 	"\fLabelRequest\x12\x14\n" +
 	"\x05fraud\x18\x01 \x01(\fR\x05fraud\x12\x18\n" +
 	"\agenuine\x18\x02 \x01(\fR\agenuine\"V\n" +
@@ -1717,34 +1762,35 @@ var file_farthing_edge_v1_edge_proto_depIdxs = []int32{
 	7,  // 3: farthing.edge.v1.AllowReply.allowance:type_name -> farthing.edge.v1.Allowance
 	5,  // 4: farthing.edge.v1.Allowance.terms:type_name -> farthing.edge.v1.Terms
 	7,  // 5: farthing.edge.v1.ListReply.allowances:type_name -> farthing.edge.v1.Allowance
-	16, // 6: farthing.edge.v1.StatusReply.outstanding:type_name -> farthing.edge.v1.Outstanding
-	17, // 7: farthing.edge.v1.StatusReply.answers:type_name -> farthing.edge.v1.AnswerCount
-	0,  // 8: farthing.edge.v1.AnswerCount.answer:type_name -> farthing.edge.v1.Answer
-	21, // 9: farthing.edge.v1.UnpaidPage.payments:type_name -> farthing.edge.v1.UnpaidPayment
-	22, // 10: farthing.edge.v1.UnpaidPayment.metadata:type_name -> farthing.edge.v1.UnpaidPayment.MetadataEntry
-	1,  // 11: farthing.edge.v1.Edge.Authorise:input_type -> farthing.edge.v1.AuthoriseRequest
-	5,  // 12: farthing.edge.v1.Edge.Allow:input_type -> farthing.edge.v1.Terms
-	8,  // 13: farthing.edge.v1.Edge.Settle:input_type -> farthing.edge.v1.SettleRequest
-	8,  // 14: farthing.edge.v1.Edge.Release:input_type -> farthing.edge.v1.SettleRequest
-	10, // 15: farthing.edge.v1.Edge.List:input_type -> farthing.edge.v1.ListRequest
-	12, // 16: farthing.edge.v1.Edge.Label:input_type -> farthing.edge.v1.LabelRequest
-	14, // 17: farthing.edge.v1.Edge.Status:input_type -> farthing.edge.v1.StatusRequest
-	18, // 18: farthing.edge.v1.Unpaid.ListUnpaid:input_type -> farthing.edge.v1.ListUnpaidRequest
-	19, // 19: farthing.edge.v1.Unpaid.ResolveUnpaid:input_type -> farthing.edge.v1.ResolveUnpaidRequest
-	2,  // 20: farthing.edge.v1.Edge.Authorise:output_type -> farthing.edge.v1.AuthoriseReply
-	6,  // 21: farthing.edge.v1.Edge.Allow:output_type -> farthing.edge.v1.AllowReply
-	9,  // 22: farthing.edge.v1.Edge.Settle:output_type -> farthing.edge.v1.SettleReply
-	9,  // 23: farthing.edge.v1.Edge.Release:output_type -> farthing.edge.v1.SettleReply
-	11, // 24: farthing.edge.v1.Edge.List:output_type -> farthing.edge.v1.ListReply
-	13, // 25: farthing.edge.v1.Edge.Label:output_type -> farthing.edge.v1.LabelReply
-	15, // 26: farthing.edge.v1.Edge.Status:output_type -> farthing.edge.v1.StatusReply
-	20, // 27: farthing.edge.v1.Unpaid.ListUnpaid:output_type -> farthing.edge.v1.UnpaidPage
-	20, // 28: farthing.edge.v1.Unpaid.ResolveUnpaid:output_type -> farthing.edge.v1.UnpaidPage
-	20, // [20:29] is the sub-list for method output_type
-	11, // [11:20] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	5,  // 6: farthing.edge.v1.ListReply.prefixes:type_name -> farthing.edge.v1.Terms
+	16, // 7: farthing.edge.v1.StatusReply.outstanding:type_name -> farthing.edge.v1.Outstanding
+	17, // 8: farthing.edge.v1.StatusReply.answers:type_name -> farthing.edge.v1.AnswerCount
+	0,  // 9: farthing.edge.v1.AnswerCount.answer:type_name -> farthing.edge.v1.Answer
+	21, // 10: farthing.edge.v1.UnpaidPage.payments:type_name -> farthing.edge.v1.UnpaidPayment
+	22, // 11: farthing.edge.v1.UnpaidPayment.metadata:type_name -> farthing.edge.v1.UnpaidPayment.MetadataEntry
+	1,  // 12: farthing.edge.v1.Edge.Authorise:input_type -> farthing.edge.v1.AuthoriseRequest
+	5,  // 13: farthing.edge.v1.Edge.Allow:input_type -> farthing.edge.v1.Terms
+	8,  // 14: farthing.edge.v1.Edge.Settle:input_type -> farthing.edge.v1.SettleRequest
+	8,  // 15: farthing.edge.v1.Edge.Release:input_type -> farthing.edge.v1.SettleRequest
+	10, // 16: farthing.edge.v1.Edge.List:input_type -> farthing.edge.v1.ListRequest
+	12, // 17: farthing.edge.v1.Edge.Label:input_type -> farthing.edge.v1.LabelRequest
+	14, // 18: farthing.edge.v1.Edge.Status:input_type -> farthing.edge.v1.StatusRequest
+	18, // 19: farthing.edge.v1.Unpaid.ListUnpaid:input_type -> farthing.edge.v1.ListUnpaidRequest
+	19, // 20: farthing.edge.v1.Unpaid.ResolveUnpaid:input_type -> farthing.edge.v1.ResolveUnpaidRequest
+	2,  // 21: farthing.edge.v1.Edge.Authorise:output_type -> farthing.edge.v1.AuthoriseReply
+	6,  // 22: farthing.edge.v1.Edge.Allow:output_type -> farthing.edge.v1.AllowReply
+	9,  // 23: farthing.edge.v1.Edge.Settle:output_type -> farthing.edge.v1.SettleReply
+	9,  // 24: farthing.edge.v1.Edge.Release:output_type -> farthing.edge.v1.SettleReply
+	11, // 25: farthing.edge.v1.Edge.List:output_type -> farthing.edge.v1.ListReply
+	13, // 26: farthing.edge.v1.Edge.Label:output_type -> farthing.edge.v1.LabelReply
+	15, // 27: farthing.edge.v1.Edge.Status:output_type -> farthing.edge.v1.StatusReply
+	20, // 28: farthing.edge.v1.Unpaid.ListUnpaid:output_type -> farthing.edge.v1.UnpaidPage
+	20, // 29: farthing.edge.v1.Unpaid.ResolveUnpaid:output_type -> farthing.edge.v1.UnpaidPage
+	21, // [21:30] is the sub-list for method output_type
+	12, // [12:21] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_farthing_edge_v1_edge_proto_init() }
