@@ -60,6 +60,9 @@ type Options struct {
 	// It may run concurrently, and must not call Flush or Close. Without it, they are logged with log/slog,
 	// and the next Flush or Close returns them.
 	OnUnsettled func(*UnsettledError) `json:"-"`
+	// MeteringEdge is the host:port of an edge that decides metered calls, or leaves them to the ledger.
+	// While it is unreachable, their outcome is unknown. It cannot be combined with APIKey.
+	MeteringEdge string
 }
 
 // Client is safe for concurrent use. Share one, so that it can batch calls.
@@ -70,6 +73,7 @@ type Client struct {
 	queueBytes  int64
 	queued      *atomic.Int64
 	background  *backgroundCalls
+	metering    meterRoute // For a call without a ticket.
 
 	accounts, transfers *batcher[packedResult]
 	transactions        *batcher[TransactionResult]
@@ -82,6 +86,9 @@ func NewClient(options Options) (*Client, error) {
 	}
 	if options.Timeout < 0 || options.QueueBytes < 0 {
 		return nil, invalid("Options.Timeout and Options.QueueBytes must not be negative")
+	}
+	if options.MeteringEdge != "" && options.APIKey != nil {
+		return nil, invalid("Options.MeteringEdge cannot be combined with Options.APIKey: an edge knows callers only by certificate")
 	}
 	credentials, err := loadIdentity(options)
 	if err != nil {
@@ -115,6 +122,12 @@ func NewClient(options Options) (*Client, error) {
 	c.accounts = c.packedBatcher(wire.SectionKind_SECTION_KIND_ACCOUNTS)
 	c.transfers = c.packedBatcher(wire.SectionKind_SECTION_KIND_TRANSFERS)
 	c.transactions = &batcher[TransactionResult]{client: c, send: c.sendTransactions, prepare: r.awaitLane}
+	if options.MeteringEdge != "" {
+		if c.metering.edge, err = c.Edge(options.MeteringEdge, nil); err != nil {
+			c.close()
+			return nil, err
+		}
+	}
 	return c, nil
 }
 

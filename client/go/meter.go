@@ -122,7 +122,8 @@ func (call *Call) end() Settlement {
 // A failed settlement is an [*UnsettledError]. If work failed too, Meter returns the error of work,
 // and the other goes to Options.OnUnsettled.
 func (c *Client) Meter(ctx context.Context, m Meter, work func(*Call) error) (result TransactionResult, err error) {
-	if err := c.holdEstimate(ctx, m); err != nil {
+	route, err := c.holdEstimate(ctx, m)
+	if err != nil {
 		return result, err
 	}
 	call := &Call{settlement: Settlement{Key: m.Key, Shares: slices.Clone(m.Shares)}}
@@ -136,13 +137,13 @@ func (c *Client) Meter(ctx context.Context, m Meter, work func(*Call) error) (re
 			}
 		}
 		ctx := context.WithoutCancel(ctx)
-		if m.Background && c.background.start(func() { c.finish(ctx, settlement) }) {
+		if m.Background && c.background.start(func() { c.finish(ctx, route, settlement) }) {
 			return
 		}
 		if returned && err == nil {
-			result, err = c.SettleCall(ctx, settlement)
+			result, err = c.settleCall(ctx, route, settlement)
 		} else {
-			result = c.finish(ctx, settlement)
+			result = c.finish(ctx, route, settlement)
 		}
 	}()
 	err = work(call)
@@ -150,38 +151,42 @@ func (c *Client) Meter(ctx context.Context, m Meter, work func(*Call) error) (re
 	return result, err
 }
 
-func (c *Client) holdEstimate(ctx context.Context, m Meter) error {
+// holdEstimate returns the route for the settlement or void.
+func (c *Client) holdEstimate(ctx context.Context, m Meter) (meterRoute, error) {
 	if err := cmp.Or(checkCallKey(m.Key), checkLimit("shares", len(m.Shares), maxShares)); err != nil {
-		return err
+		return meterRoute{}, err
 	}
 	for _, share := range m.Shares {
 		if share.Account == "" || share.Percent.IsSet() == share.Amount.IsSet() {
-			return invalid("a share needs Account, and either Percent or Amount")
+			return meterRoute{}, invalid("a share needs Account, and either Percent or Amount")
 		}
 	}
 	hold := Leg{Kind: LegHold, Debit: m.Debit, Credit: m.Credit, Amount: m.Estimate, TimeoutSeconds: cmp.Or(m.TimeoutSeconds, defaultHoldSeconds)}
-	_, err := c.Transact(ctx, Transaction{
+	step, err := c.transactMetered(ctx, c.metering, Transaction{
 		Key: m.Key, Legs: []Leg{hold}, Description: m.Description, Metadata: m.Metadata, Spenders: m.Spenders,
 		// Only this attempt's retries replay the hold, so a repeated request gets no free work.
 		nonce: 1 + rand.Uint64N(math.MaxUint64),
 	})
 	if errors.Is(err, ErrKeyConflict) {
-		// A stale read could miss the other attempt.
-		payment, err := c.withConsistency(nil).GetPaymentByKey(ctx, KeyQuery{Key: m.Key})
-		return &AlreadyMeteredError{Key: m.Key, Payment: payment, Lookup: err}
+		repeat := &AlreadyMeteredError{Key: m.Key, Payment: step.payment}
+		if step.route.edge == nil {
+			// A stale read could miss the other attempt.
+			repeat.Payment, repeat.Lookup = c.withConsistency(nil).GetPaymentByKey(ctx, KeyQuery{Key: m.Key})
+		}
+		return meterRoute{}, repeat
 	}
-	return err
+	return step.route, err
 }
 
 // finish settles or voids a call whose caller cannot receive the error.
-func (c *Client) finish(ctx context.Context, settlement Settlement) (result TransactionResult) {
+func (c *Client) finish(ctx context.Context, route meterRoute, settlement Settlement) (result TransactionResult) {
 	if !settlement.Cost.IsSet() {
-		if err := c.VoidCall(ctx, settlement.Key); err != nil {
+		if err := c.voidCall(ctx, route, settlement.Key); err != nil {
 			slog.WarnContext(ctx, "farthing: a hold was not voided, and stays until it expires", "key", settlement.Key, "error", err)
 		}
 		return result
 	}
-	result, err := c.SettleCall(ctx, settlement)
+	result, err := c.settleCall(ctx, route, settlement)
 	if unsettled, ok := errors.AsType[*UnsettledError](err); ok {
 		c.background.report(ctx, unsettled)
 	}
@@ -190,24 +195,34 @@ func (c *Client) finish(ctx context.Context, settlement Settlement) (result Tran
 
 // SettleCall bills a metered call, for example after a crash. It is safe to repeat with the same settlement.
 // Every error is an [*UnsettledError].
-func (c *Client) SettleCall(ctx context.Context, s Settlement) (result TransactionResult, err error) {
-	if err = checkCallKey(s.Key); err == nil {
+func (c *Client) SettleCall(ctx context.Context, s Settlement) (TransactionResult, error) {
+	return c.settleCall(ctx, c.metering, s)
+}
+
+func (c *Client) settleCall(ctx context.Context, route meterRoute, s Settlement) (TransactionResult, error) {
+	var step meterStep
+	err := checkCallKey(s.Key)
+	if err == nil {
 		leg := Leg{Kind: LegCapture, Settle: true, OriginalKey: s.Key, Amount: s.Cost, Shares: &s.Shares}
-		result, err = c.Transact(ctx, Transaction{Key: s.Key + costSuffix, Legs: []Leg{leg}, Quantities: s.Quantities, UsedAt: s.UsedAt})
+		step, err = c.transactMetered(ctx, route, Transaction{Key: s.Key + costSuffix, Legs: []Leg{leg}, Quantities: s.Quantities, UsedAt: s.UsedAt})
 	}
 	if err != nil {
-		return result, &UnsettledError{s, err}
+		return step.result, &UnsettledError{s, err}
 	}
-	return result, nil
+	return step.result, nil
 }
 
 // VoidCall releases the hold of a metered call, unless it has expired already. It is safe to repeat.
 func (c *Client) VoidCall(ctx context.Context, key string) error {
+	return c.voidCall(ctx, c.metering, key)
+}
+
+func (c *Client) voidCall(ctx context.Context, route meterRoute, key string) error {
 	if err := checkCallKey(key); err != nil {
 		return err
 	}
-	result, err := c.Transact(ctx, Transaction{Key: key + voidSuffix, Legs: []Leg{{Kind: LegVoid, OriginalKey: key}}})
-	if result.Status == "pending_transfer_expired" {
+	step, err := c.transactMetered(ctx, route, Transaction{Key: key + voidSuffix, Legs: []Leg{{Kind: LegVoid, OriginalKey: key}}})
+	if step.result.Status == "pending_transfer_expired" {
 		return nil
 	}
 	return err

@@ -118,37 +118,8 @@ func (c *Client) Transact(ctx context.Context, transaction Transaction) (Transac
 // CreateTransactions applies independent transactions in order. Check every result.
 // Transactions and legs together may number 8,189 and take 2 MiB.
 func (c *Client) CreateTransactions(ctx context.Context, transactions ...Transaction) ([]TransactionResult, error) {
-	items := len(transactions)
-	for i, t := range transactions {
-		if !fitsTimestamp(t.UsedAt) {
-			return nil, invalid("transaction %d: UsedAt must be between the years 1970 and 2262", i)
-		}
-		items += len(t.Legs)
-		for j := range t.Legs {
-			leg := &t.Legs[j]
-			if leg.Fallbacks != nil {
-				items += len(*leg.Fallbacks)
-			}
-			if leg.Shares != nil {
-				items += len(*leg.Shares)
-				for _, share := range *leg.Shares {
-					if share.Percent.IsSet() == share.Amount.IsSet() {
-						return nil, invalid("transaction %d, leg %d: a share needs either Percent or Amount", i, j)
-					}
-				}
-			}
-			if leg.Settle {
-				items++
-			}
-			// On the wire a missing amount means everything, which must not happen by accident.
-			if partial := leg.Kind == LegCapture || leg.Kind == LegRefund; partial && leg.All == leg.Amount.IsSet() {
-				return nil, invalid("transaction %d, leg %d: a %s needs either Amount or All", i, j, leg.Kind)
-			} else if !partial && leg.All {
-				return nil, invalid("transaction %d, leg %d: All is only for a capture or refund", i, j)
-			}
-		}
-	}
-	if err := checkLimit("transactions and legs", items, maxItems); err != nil {
+	items, err := checkTransactions(transactions...)
+	if err != nil {
 		return nil, err
 	}
 	data, err := encode(&wire.TransactionsRequest{Transactions: convert(transactions, Transaction.toWire)})
@@ -163,6 +134,41 @@ func (c *Client) CreateTransactions(ctx context.Context, transactions ...Transac
 		return nil, writeError(err, doubt, transactions, func(t Transaction) string { return t.Key })
 	}
 	return results, nil
+}
+
+// checkTransactions validates transactions, and counts them together with their legs.
+func checkTransactions(transactions ...Transaction) (items int, err error) {
+	items = len(transactions)
+	for i, t := range transactions {
+		if !fitsTimestamp(t.UsedAt) {
+			return 0, invalid("transaction %d: UsedAt must be between the years 1970 and 2262", i)
+		}
+		items += len(t.Legs)
+		for j := range t.Legs {
+			leg := &t.Legs[j]
+			if leg.Fallbacks != nil {
+				items += len(*leg.Fallbacks)
+			}
+			if leg.Shares != nil {
+				items += len(*leg.Shares)
+				for _, share := range *leg.Shares {
+					if share.Percent.IsSet() == share.Amount.IsSet() {
+						return 0, invalid("transaction %d, leg %d: a share needs either Percent or Amount", i, j)
+					}
+				}
+			}
+			if leg.Settle {
+				items++
+			}
+			// On the wire a missing amount means everything, which must not happen by accident.
+			if partial := leg.Kind == LegCapture || leg.Kind == LegRefund; partial && leg.All == leg.Amount.IsSet() {
+				return 0, invalid("transaction %d, leg %d: a %s needs either Amount or All", i, j, leg.Kind)
+			} else if !partial && leg.All {
+				return 0, invalid("transaction %d, leg %d: All is only for a capture or refund", i, j)
+			}
+		}
+	}
+	return items, checkLimit("transactions and legs", items, maxItems)
 }
 
 // GetTransactions returns the results of up to 1,000 of the caller's keys. An unused key has the status "key_not_found".

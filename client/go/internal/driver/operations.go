@@ -32,6 +32,7 @@ func (d *driver) run(ctx context.Context, r *request) (_ any, err error) {
 		options := farthing.Options{
 			Endpoints: r.Endpoints, Identity: r.Identity, ClusterID: r.ClusterID, QueueBytes: r.QueueBytes,
 			PEM: r.PEM, APIKey: r.APIKey, Timeout: time.Duration(r.DefaultDeadlineMillis) * time.Millisecond,
+			MeteringEdge: r.MeteringEdge,
 		}
 		if r.OnUnsettled {
 			options.OnUnsettled = d.keepUnsettled

@@ -32,6 +32,8 @@ type request struct {
 	Kinds        []string
 	NamePrefixes []string `json:"name_prefixes"`
 
+	MeteringEdge string `json:"metering_edge"`
+
 	TraceParent, Key, Action, State, Status, Gateway, CA string
 
 	APIKey      *farthing.Secret `json:"api_key"`
