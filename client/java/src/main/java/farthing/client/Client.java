@@ -85,6 +85,10 @@ public final class Client implements AutoCloseable {
         new Reads(reads.route(), reads.options(), consistency.build()), writes, metering);
   }
 
+  Options options() {
+    return reads.options();
+  }
+
   /** Returns the caller's principal, such as "client/shop". */
   public CompletableFuture<String> identify() {
     return reads.call(
@@ -225,12 +229,12 @@ public final class Client implements AutoCloseable {
    * The future fails only with an {@link UnsettledException}.
    */
   public CompletableFuture<TransactionResult> settleCall(Settlement settlement) {
-    return Metering.settle(this, settlement);
+    return metering.settle(this, settlement);
   }
 
   /** Releases the hold of a metered call, unless it has expired already. It is safe to repeat. */
   public CompletableFuture<Void> voidCall(String key) {
-    return Metering.voidCall(this, key);
+    return metering.voidCall(this, key);
   }
 
   /**
@@ -413,6 +417,7 @@ public final class Client implements AutoCloseable {
     private long queueBytes = 64 << 20;
     private Executor executor;
     private Consumer<UnsettledException> onUnsettled;
+    private Address meteringEdge;
 
     private Builder(String[] endpoints) {
       Check.that(endpoints.length > 0, "a client needs at least one endpoint");
@@ -482,16 +487,30 @@ public final class Client implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Sets the host:port of an edge that decides metered calls, or leaves them to the ledger. While
+     * it is unreachable, their outcome is unknown. It cannot be combined with {@link #apiKey}.
+     */
+    public Builder meteringEdge(String address) {
+      meteringEdge = Address.parse(address);
+      return this;
+    }
+
     /** Reads the identity and returns a client. The first call connects. */
     public Client build() {
+      Check.that(
+          meteringEdge == null || apiKey.isEmpty(),
+          "meteringEdge cannot be combined with apiKey: an edge knows callers only by certificate");
       Libraries.prepare();
       var identity = new Identity(source, origin, apiKey);
       endpoints.forEach(identity::checkDestination);
       var route = new ClusterRoute(new Loop(queueBytes, executor), identity, endpoints, clusterId);
+      var writes = new Writes(route);
+      EdgeRoute edge = meteringEdge == null ? null : new EdgeRoute(route, meteringEdge);
       return new Client(
           new Reads(route, new Options(timeoutNanos, ""), Reads.LINEARIZABLE),
-          new Writes(route),
-          new Metering(onUnsettled));
+          writes,
+          new Metering(new MeterRoute(writes, edge, ByteString.EMPTY), onUnsettled));
     }
   }
 }

@@ -63,18 +63,20 @@ record EdgePayments(Edge edge) {
             request,
             () -> List.of(key),
             response -> Decided.from(PayReply.parseFrom(response)))
-        .exceptionally(
-            failure -> {
-              RuntimeException error = Futures.unwrap(failure);
-              // Only the edge knows whether an earlier call paid with this key.
-              throw error instanceof FarthingException known && UNANSWERED.contains(known.kind())
-                  ? new UnknownOutcomeException(error.getMessage(), List.of(key))
-                  : error;
-            })
+        .exceptionallyCompose(failure -> keyedFailure(key, failure))
         .thenCompose(
             decided -> complete(key, payment, decided, deadline).thenApply(decided::conclude))
         // Cancelling the original would skip the fallback.
         .copy();
+  }
+
+  /** Without a response the outcome is unknown: only the edge knows whether the key was used. */
+  static <T> CompletableFuture<T> keyedFailure(String key, Throwable failure) {
+    RuntimeException error = Futures.unwrap(failure);
+    return CompletableFuture.failedFuture(
+        error instanceof FarthingException known && UNANSWERED.contains(known.kind())
+            ? new UnknownOutcomeException(error.getMessage(), List.of(key))
+            : error);
   }
 
   private CompletableFuture<Receipt> complete(

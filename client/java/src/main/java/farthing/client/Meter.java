@@ -29,11 +29,13 @@ public final class Meter {
   /** Records the cost of the work. It is thread-safe. */
   public static final class Call {
     final Meter meter;
+    final MeterRoute route;
     private Settlement settlement;
     private boolean ended;
 
-    Call(Meter meter) {
+    Call(Meter meter, MeterRoute route) {
       this.meter = meter;
+      this.route = route;
     }
 
     public void charge(BigDecimal cost) {

@@ -19,13 +19,15 @@ final class Metering {
   private static final System.Logger LOG = System.getLogger(Client.class.getName());
   private static final SecureRandom NONCES = new SecureRandom();
 
+  private final MeterRoute withoutTicket;
   private final Consumer<UnsettledException> onUnsettled;
   private final Set<CompletableFuture<?>> pending = new HashSet<>();
   private final List<UnsettledException> failures = new ArrayList<>();
   private boolean closed;
 
   /** {@code onUnsettled} is null if the application has no handler. */
-  Metering(Consumer<UnsettledException> onUnsettled) {
+  Metering(MeterRoute withoutTicket, Consumer<UnsettledException> onUnsettled) {
+    this.withoutTicket = withoutTicket;
     this.onUnsettled = onUnsettled;
   }
 
@@ -80,19 +82,25 @@ final class Metering {
     }
   }
 
-  private static CompletableFuture<Meter.Call> hold(Client client, Meter meter) {
+  private CompletableFuture<Meter.Call> hold(Client client, Meter meter) {
     // Only this attempt's retries replay the hold, so a repeated request gets no free work.
-    return client
-        .transact(meter.hold.withNonce(NONCES.nextLong() | 1))
-        .thenApply(held -> new Meter.Call(meter))
-        .exceptionallyCompose(
-            failure ->
-                Futures.unwrap(failure) instanceof KeyConflictException
-                    ? alreadyMetered(client, meter.key())
-                    : CompletableFuture.failedFuture(failure));
+    return withoutTicket
+        .send(meter.hold.withNonce(NONCES.nextLong() | 1), client.options())
+        .thenCompose(
+            step -> {
+              if (step.result().status().equals("key_conflict")) {
+                return alreadyMetered(client, meter.key(), step);
+              }
+              step.result().orThrow();
+              return CompletableFuture.completedFuture(new Meter.Call(meter, step.route()));
+            });
   }
 
-  private static <T> CompletableFuture<T> alreadyMetered(Client client, String key) {
+  private static <T> CompletableFuture<T> alreadyMetered(
+      Client client, String key, MeterRoute.Step step) {
+    if (step.route().edge() != null) {
+      return CompletableFuture.failedFuture(new AlreadyMeteredException(key, step.payment(), null));
+    }
     // A stale read could miss the other attempt.
     return client
         .with(Reads.LINEARIZABLE.toBuilder())
@@ -120,8 +128,8 @@ final class Metering {
     }
     CompletableFuture<Optional<TransactionResult>> finished =
         settlement.isPresent()
-            ? settle(client, settlement.get()).thenApply(Optional::of)
-            : release(client, call.meter.key());
+            ? settle(client, call.route, settlement.get()).thenApply(Optional::of)
+            : release(client, call.route, call.meter.key());
     var reported = new CompletableFuture<Optional<TransactionResult>>();
     boolean queued;
     boolean full;
@@ -148,8 +156,9 @@ final class Metering {
     return queued && !full ? CompletableFuture.completedFuture(Optional.empty()) : reported;
   }
 
-  private static CompletableFuture<Optional<TransactionResult>> release(Client client, String key) {
-    return voidCall(client, key)
+  private static CompletableFuture<Optional<TransactionResult>> release(
+      Client client, MeterRoute route, String key) {
+    return voidCall(client, route, key)
         .handle(
             (done, failure) -> {
               if (failure != null) {
@@ -162,24 +171,35 @@ final class Metering {
             });
   }
 
-  static CompletableFuture<TransactionResult> settle(Client client, Settlement settlement) {
-    return client
-        .transact(settlement.transaction())
+  CompletableFuture<TransactionResult> settle(Client client, Settlement settlement) {
+    return settle(client, withoutTicket, settlement);
+  }
+
+  private static CompletableFuture<TransactionResult> settle(
+      Client client, MeterRoute route, Settlement settlement) {
+    return route
+        .send(settlement.transaction(), client.options())
+        .thenApply(step -> step.result().orThrow())
         .exceptionally(
             failure -> {
               throw new UnsettledException(settlement, Futures.unwrap(failure));
             });
   }
 
-  static CompletableFuture<Void> voidCall(Client client, String key) {
+  CompletableFuture<Void> voidCall(Client client, String key) {
+    return voidCall(client, withoutTicket, key);
+  }
+
+  private static CompletableFuture<Void> voidCall(Client client, MeterRoute route, String key) {
     return Futures.checked(
             () ->
-                client.createTransactions(
-                    List.of(Transaction.of(Check.callKey(key) + ":void", Leg.voidByKey(key)))))
+                route.send(
+                    Transaction.of(Check.callKey(key) + ":void", Leg.voidByKey(key)),
+                    client.options()))
         .thenAccept(
-            results -> {
-              if (!results.get(0).status().equals("pending_transfer_expired")) {
-                results.get(0).orThrow();
+            step -> {
+              if (!step.result().status().equals("pending_transfer_expired")) {
+                step.result().orThrow();
               }
             });
   }

@@ -151,15 +151,18 @@ final class Writes {
         () -> references,
         (results, doubt) -> {
           for (R result : Decode.exactly(references.size(), results)) {
-            // A node refuses an item before it checks the key, so a lost attempt may have been
-            // applied.
-            Optional<FarthingException> refusal = refusalOf.apply(result);
-            if (doubt && refusal.isPresent() && !refusal.get().metArchive()) {
-              throw new UnknownOutcomeException(refusal.get().getMessage(), references);
-            }
+            checkRefusal(refusalOf.apply(result), doubt, references);
           }
           return List.copyOf(results);
         });
+  }
+
+  /** A refusal comes before the key is checked, so a lost attempt may have been applied. */
+  static void checkRefusal(
+      Optional<FarthingException> refusal, boolean doubt, List<String> references) {
+    if (doubt && refusal.isPresent() && !refusal.get().metArchive()) {
+      throw new UnknownOutcomeException(refusal.get().getMessage(), references);
+    }
   }
 
   private static Outcome outcome(CreateLedgerResult result) {

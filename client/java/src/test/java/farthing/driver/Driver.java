@@ -144,6 +144,9 @@ public final class Driver {
     if (in.has("queue_bytes")) {
       builder.queueBytes(in.number("queue_bytes"));
     }
+    if (in.has("metering_edge")) {
+      builder.meteringEdge(in.text("metering_edge"));
+    }
     if (in.flag("on_unsettled")) {
       builder.onUnsettled(metering::keep);
     }
