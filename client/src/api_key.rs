@@ -58,6 +58,7 @@ impl Client {
         Ok(Client::start(
             self.router().derived(self.config_with(key)?),
             None,
+            None,
         ))
     }
 
@@ -88,7 +89,7 @@ impl KeyPool {
         // Transactions have their own connections, so that large or cancelled reads cannot disturb them.
         let relay = Arc::new(Relay::new(client.router().derived(config.clone())));
         Self {
-            client: Client::start(client.router().derived(config), None),
+            client: Client::start(client.router().derived(config), None, None),
             relay,
         }
     }
@@ -99,6 +100,6 @@ impl KeyPool {
     /// [`Reason::Unauthenticated`] if the key is malformed.
     pub fn client(&self, key: &str) -> Result<Client, Error> {
         let router = Router::borrowing(self.client.router(), self.client.config_with(key)?);
-        Ok(Client::start(router, Some(Arc::clone(&self.relay))))
+        Ok(Client::start(router, Some(Arc::clone(&self.relay)), None))
     }
 }

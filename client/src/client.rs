@@ -15,6 +15,7 @@ use crate::batch::lookup::{Lookup, LookupAnswer, LookupPart};
 use crate::batch::submit::Submit;
 use crate::billing::{Queues, Relay};
 use crate::config::Builder;
+use crate::edge::Link;
 use crate::error::Error;
 use crate::outcome::{Outcome, SettledItem, Status};
 use crate::transport::backoff::Backoff;
@@ -41,6 +42,7 @@ struct Inner {
     submits: Batcher<Submit>,
     lookups: Batcher<Lookup>,
     billing: Queues,
+    metering_edge: Option<Link>,
     /// Scales of ledgers; they never change once they exist.
     scales: Mutex<HashMap<u32, u8>>,
 }
@@ -94,17 +96,21 @@ impl Builder {
         if self.history.is_empty() {
             self.history.push(crate::history::Seen::nothing());
         }
-        Ok(Client::start(Router::new(self), None))
+        let edge = self.metering_edge.as_deref();
+        let edge = edge.map(|address| Link::new(address, &self)).transpose()?;
+        Ok(Client::start(Router::new(self), None, edge))
     }
 
-    /// The client, after it found the leader.
+    /// The client, after it found the leader. With [`Builder::metering_edge`] it does not wait, so that it starts during a partition.
     ///
     /// # Errors
     /// [`Error::NotReachable`] when there is no leader within the deadline,
     /// [`Error::ClusterMismatch`] when an endpoint belongs to another cluster.
     pub async fn connect(self) -> Result<Client, Error> {
         let client = self.build()?;
-        client.wait_for_leader().await?;
+        if client.metering_edge().is_none() {
+            client.wait_for_leader().await?;
+        }
         Ok(client)
     }
 }
@@ -127,7 +133,11 @@ impl Client {
         Client::builder().endpoints(endpoints).connect().await
     }
 
-    pub(crate) fn start(router: Router, relay: Option<Arc<Relay>>) -> Client {
+    pub(crate) fn start(
+        router: Router,
+        relay: Option<Arc<Relay>>,
+        metering_edge: Option<Link>,
+    ) -> Client {
         let deadline = router.config.deadline;
         let router = Arc::new(router);
         if !router.is_borrowing() {
@@ -139,11 +149,16 @@ impl Client {
 
                 lookups: Batcher::start(Arc::clone(&router)),
                 billing: Queues::start(&router, relay),
+                metering_edge,
                 router,
                 scales: Mutex::new(HashMap::new()),
             }),
             deadline,
         }
+    }
+
+    pub(crate) fn metering_edge(&self) -> Option<&Link> {
+        self.inner.metering_edge.as_ref()
     }
 
     /// The same client with another deadline for its calls.

@@ -37,6 +37,7 @@ pub struct Builder {
     pub(crate) keepalive_interval: Duration,
     pub(crate) keepalive_timeout: Duration,
     pub(crate) on_unsettled: Option<UnsettledHandler>,
+    pub(crate) metering_edge: Option<String>,
 }
 
 impl Default for Builder {
@@ -60,6 +61,7 @@ impl Default for Builder {
             keepalive_interval: Duration::from_secs(1),
             keepalive_timeout: Duration::from_secs(3),
             on_unsettled: None,
+            metering_edge: None,
         }
     }
 }
@@ -170,6 +172,13 @@ impl Builder {
     #[must_use]
     pub fn connections_for_cpus(cpus: usize) -> usize {
         cpus.div_ceil(4).clamp(1, 8)
+    }
+
+    /// Sends the steps of [`Billing::meter`](crate::billing::Billing::meter) to the edge at `host:port`, which decides those of
+    /// busy wallets itself. Not with an API key.
+    pub fn metering_edge(mut self, address: impl Into<String>) -> Self {
+        self.metering_edge = Some(address.into());
+        self
     }
 
     /// Most requests in flight on each connection. Default: 16.

@@ -162,7 +162,11 @@ impl Client {
         // The strict position replaces the default one, which may come from a history that the service is going to refuse.
         config.history.retain(|earlier| earlier.key == METADATA);
         config.history.push(seen);
-        Client::start(self.router().derived(config), None)
+        Client::start(
+            self.router().derived(config),
+            None,
+            self.metering_edge().cloned(),
+        )
     }
 }
 

@@ -4,9 +4,13 @@
 //! are in the edges' namespace, so they need the `reserve` permission. Below level 4 each gets `reserved_field`, and the
 //! transfers are plain. The rules are in `state/edge.rs`.
 
-use crate::billing::{KEY_BYTES_MAX, Notes, TransactionDetails};
+use crate::billing::{
+    EdgeTransaction, KEY_BYTES_MAX, LEGS_MAX, Notes, PAYMENTS_FEATURE_LEVEL, ReservedCredit,
+    TransactionDetails,
+};
 use crate::entry::PRINCIPAL_BYTES_MAX;
-use crate::{RecordFlags, RecordItem, Transfer, TransferFlags, TransferId};
+use crate::setting::POLICY_FEATURE_LEVEL;
+use crate::{CreateTransferStatus, RecordFlags, RecordItem, Transfer, TransferFlags, TransferId};
 
 /// The record namespace of edges.
 pub const NAMESPACE: u32 = 7;
@@ -17,6 +21,19 @@ pub const KEYED_MARK: u128 = 0xed6e_4b59;
 
 const SETTLEMENT: u32 = 0xed01;
 const DETAILS: u32 = 0xed02;
+const TRANSACTION: u32 = 0xed03;
+const CREDIT: u32 = 0xed04;
+
+/// The status of a metered call whose key is a hold in the ledger. The edge then settles that hold.
+pub const KEY_IS_HOLD: CreateTransferStatus = CreateTransferStatus::ExistsWithDifferentPendingId;
+/// The status of a payment with a share that its recipient cannot take.
+pub const SHARE_UNPAYABLE: CreateTransferStatus =
+    CreateTransferStatus::PendingTransferHasDifferentCreditAccountId;
+
+/// The id of a transaction that an edge had accepted when the ledger declined its key.
+pub fn second_transaction_id(id: TransferId) -> TransferId {
+    TransferId(id.0 ^ LEGS_MAX as u128)
+}
 
 /// Whether an id has the form of one that is derived from an edge key.
 pub fn is_keyed(id: u128) -> bool {
@@ -61,9 +78,25 @@ pub enum Directive {
     },
     /// The transfer with this id has these encoded [`details`].
     Details(TransferId, Vec<u8>),
+    /// The items from this id on stand for this encoded [`EdgeTransaction`]. The last of them gets its status.
+    Transaction(TransferId, Vec<u8>),
+    /// The reservation takes credit too, and is not bound by the limits of spenders.
+    Credit(ReservedCredit),
 }
 
 impl Directive {
+    /// Whether an item is a directive that acts for a client. Only an edge whose `transfer` has no limits may send it.
+    pub fn acts_for_client(item: &RecordItem<'_>) -> bool {
+        item.namespace == NAMESPACE && matches!(item.reserved, TRANSACTION | CREDIT)
+    }
+
+    pub(crate) fn feature_level(&self) -> u16 {
+        match self {
+            Self::Settlement { .. } | Self::Details(..) => POLICY_FEATURE_LEVEL,
+            Self::Transaction(..) | Self::Credit(_) => PAYMENTS_FEATURE_LEVEL,
+        }
+    }
+
     /// Its record item, whose value is kept in `buffer`.
     pub fn item<'a>(&'a self, buffer: &'a mut Vec<u8>) -> RecordItem<'a> {
         let (reserved, operation_id, value) = match self {
@@ -72,6 +105,11 @@ impl Directive {
                 (SETTLEMENT, 1, &*buffer)
             }
             Self::Details(id, details) => (DETAILS, id.0, details),
+            Self::Transaction(id, encoded) => (TRANSACTION, id.0, encoded),
+            Self::Credit(credit) => {
+                *buffer = credit.to_bytes();
+                (CREDIT, 1, &*buffer)
+            }
         };
         RecordItem {
             operation_id,
@@ -105,6 +143,13 @@ impl Directive {
                     && details.notes.violation().is_none();
                 is_valid.then(|| Self::Details(TransferId(item.operation_id), item.value.to_vec()))
             }
+            (TRANSACTION, _) => {
+                let sent = EdgeTransaction::from_bytes(item.value)?;
+                let id = TransferId(sent.transaction.id);
+                sent.is_valid()
+                    .then(|| Self::Transaction(id, item.value.to_vec()))
+            }
+            (CREDIT, _) => ReservedCredit::from_bytes(item.value).map(Self::Credit),
             _ => None,
         }
     }

@@ -29,6 +29,8 @@ pub mod error;
 #[doc(hidden)]
 pub mod history;
 mod json;
+#[doc(hidden)]
+pub mod keys;
 mod legs;
 pub mod limits;
 pub mod metadata;

@@ -98,7 +98,7 @@ const ROWS: &[Row] = &[
             "farthing-risk",
             "farthing-tls",
         ],
-        never: &["openraft", "rocksdb", "bincode", "rust_decimal"],
+        never: &["openraft", "bincode", "rust_decimal"],
         others: true,
     },
     Row {

@@ -11,7 +11,11 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "rocksdb::",
-        &["node/src/storage/", "node/tests/cluster/ageing.rs"],
+        &[
+            "node/src/storage/",
+            "node/tests/cluster/ageing.rs",
+            "services/edge/src/store/tables.rs",
+        ],
         "every reader must meet one consistent cut of window and runs",
     ),
     (
@@ -62,12 +66,7 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "redb::",
-        &[
-            "services/edge/src/store.rs",
-            "services/edge/src/store/lookups.rs",
-            "services/edge/src/store/scorer.rs",
-            "services/edge/src/store/unpaid.rs",
-        ],
+        &["services/edge/src/store/migration.rs"],
         "when something counts as kept is decided in one place",
     ),
     (

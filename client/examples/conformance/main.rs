@@ -155,6 +155,9 @@ async fn connect(request: &Request) -> Fallible<Client> {
     if let Some(bytes) = request.queue_bytes {
         builder = builder.queue_bytes_max(bytes);
     }
+    if let Some(address) = request.more["metering_edge"].as_str() {
+        builder = builder.metering_edge(address);
+    }
     if request.more["on_unsettled"] == true {
         builder = builder.on_unsettled(meter::handle);
     }

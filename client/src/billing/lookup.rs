@@ -220,3 +220,19 @@ pub(super) fn found<T>(
         .map(|row| exists(&row).then_some(row))
         .collect())
 }
+
+impl Billing {
+    /// For edges: what the ids of a client's transactions derive from.
+    #[doc(hidden)]
+    pub async fn key_space_of(&self, principal: &str) -> Result<wire::KeySpace, Error> {
+        let request = wire::GetKeySpaceRequest {
+            principal: principal.to_owned(),
+        };
+        let call = |channel, request| async move {
+            wire::relay_client::RelayClient::new(channel)
+                .get_key_space(request)
+                .await
+        };
+        self.read(Consistency::Linearizable, request, call).await
+    }
+}

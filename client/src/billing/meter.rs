@@ -6,11 +6,14 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use bytes::Bytes;
 use farthing_ledger::billing::KEY_BYTES_MAX;
 use farthing_proto::convert::amount::parse_amount;
+use farthing_proto::edge::v1::MeterReply;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use super::wire::{self, share::Size};
+use super::write::of_edge;
 use super::{
     Billing, ItemResult, Leg, Money, PaymentView, Share, Transaction, TransactionResult,
     check_limit,
@@ -26,6 +29,9 @@ const QUANTITIES_MAX: usize = 8;
 const QUANTITY_NAME_BYTES_MAX: usize = 32;
 /// The limit of a client's background settlements, and of the failures that it keeps for [`Billing::flush`].
 const QUEUE_MAX: usize = 1_024;
+
+/// What an edge gave for a hold. Empty if that is not known, and `None` if the ledger has the hold.
+type Ticket = Option<Bytes>;
 
 /// The terms of a call for [`Billing::meter`].
 #[derive(Debug, Clone, PartialEq)]
@@ -166,6 +172,7 @@ pub struct Unsettled {
 pub struct MeteredCall {
     billing: Billing,
     key: String,
+    ticket: Ticket,
     shares: Vec<Share>,
     cost: Option<CallCost>,
     /// Whether the drop must settle or void. It stays set while a method waits for the cluster, so that a cancelled request is
@@ -207,7 +214,7 @@ impl MeteredCall {
     /// [`Error::Unsettled`]. Without a recorded cost, [`Error::InvalidRequest`], and the hold stays open.
     pub async fn finish(mut self) -> ItemResult<TransactionResult> {
         let cost = self.recorded_cost()?;
-        let result = self.billing.settle_call(cost).await;
+        let result = self.billing.settle(cost, &self.ticket).await;
         self.is_open = false;
         result
     }
@@ -252,6 +259,7 @@ impl Drop for MeteredCall {
             billing: self.billing.clone(),
             number,
             key: std::mem::take(&mut self.key),
+            ticket: self.ticket.take(),
             cost: self.cost.take(),
             _slot: self.slot.take().or_else(free_slot),
         };
@@ -265,6 +273,7 @@ struct Job {
     billing: Billing,
     number: u64,
     key: String,
+    ticket: Ticket,
     /// Set until the settlement has a result.
     cost: Option<CallCost>,
     _slot: Option<OwnedSemaphorePermit>,
@@ -273,12 +282,12 @@ struct Job {
 impl Job {
     async fn run(mut self) {
         let Some(call) = self.cost.clone() else {
-            if let Err(error) = self.billing.void_call(&self.key).await {
+            if let Err(error) = self.billing.void(&self.key, &self.ticket).await {
                 tracing::warn!(key = self.key, %error, "a call's hold was not voided; its expiry releases it");
             }
             return;
         };
-        let result = self.billing.transact(call.transaction()).await;
+        let result = self.billing.end(call.transaction(), &self.ticket).await;
         self.cost = None;
         if let Err(cause) = result {
             self.billing.report_unsettled(Unsettled { call, cause });
@@ -348,10 +357,15 @@ impl Billing {
         drop(self.settlements().slot().await);
         let mut hold = wire::Transaction::from(meter.details.leg(meter.hold));
         hold.nonce = rand::random::<NonZeroU64>().get();
-        match self.transact(hold).await {
+        let (result, ticket, payment) = match self.ask_edge(&hold, &Some(Bytes::new())).await? {
+            Some((result, reply)) => (result, Some(reply.ticket), reply.payment),
+            None => (self.transact(hold).await, None, None),
+        };
+        match result {
             Ok(_) => Ok(MeteredCall {
                 billing: self.clone(),
                 key: meter.key,
+                ticket,
                 shares: meter.shares,
                 cost: None,
                 is_open: true,
@@ -359,10 +373,36 @@ impl Billing {
                 trace: trace::current(),
             }),
             Err(error) if error.is_key_conflict() => Err(Error::AlreadyMetered {
-                payment: self.own_payment(&meter.key).await.map(Box::new),
+                payment: match ticket {
+                    Some(_) => payment.map(Box::new),
+                    None => self.own_payment(&meter.key).await.map(Box::new),
+                },
                 key: meter.key,
             }),
             Err(error) => Err(error),
+        }
+    }
+
+    /// The edge's result and the rest of its reply. `None` if the step is the ledger's.
+    async fn ask_edge(
+        &self,
+        step: &wire::Transaction,
+        ticket: &Ticket,
+    ) -> Result<Option<(ItemResult<TransactionResult>, MeterReply)>, Error> {
+        let Some((link, ticket)) = self.client.metering_edge().zip(ticket.as_ref()) else {
+            return Ok(None);
+        };
+        let edge = self.client.with_link(link.clone());
+        let mut reply = Box::pin(edge.meter(step.clone(), ticket.clone())).await?;
+        Ok(reply.result.take().map(|result| (of_edge(result), reply)))
+    }
+
+    /// Sends a settlement or void to where its hold is.
+    async fn end(&self, step: Transaction, ticket: &Ticket) -> ItemResult<TransactionResult> {
+        let step = wire::Transaction::from(step);
+        match self.ask_edge(&step, ticket).await? {
+            Some((result, _)) => result,
+            None => self.transact(step).await,
         }
     }
 
@@ -371,7 +411,11 @@ impl Billing {
     /// # Errors
     /// [`Error::Unsettled`].
     pub async fn settle_call(&self, call: CallCost) -> ItemResult<TransactionResult> {
-        self.transact(call.transaction())
+        self.settle(call, &Some(Bytes::new())).await
+    }
+
+    async fn settle(&self, call: CallCost, ticket: &Ticket) -> ItemResult<TransactionResult> {
+        self.end(call.transaction(), ticket)
             .await
             .map_err(|cause| Error::Unsettled(Box::new(Unsettled { call, cause })))
     }
@@ -381,8 +425,12 @@ impl Billing {
     /// # Errors
     /// See [`ItemResult`]. It is declined if the call was settled.
     pub async fn void_call(&self, key: &str) -> Result<(), Error> {
+        self.void(key, &Some(Bytes::new())).await
+    }
+
+    async fn void(&self, key: &str, ticket: &Ticket) -> Result<(), Error> {
         let void = Transaction::new(format!("{key}{VOID_SUFFIX}")).leg(Leg::void_by_key(key));
-        match self.transact(void).await {
+        match self.end(void, ticket).await {
             Err(error) if error.declined() != Some("pending_transfer_expired") => Err(error),
             _ => Ok(()),
         }

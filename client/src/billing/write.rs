@@ -251,6 +251,18 @@ fn interpret<I: Item>(
         .collect()
 }
 
+/// An edge looks up a key before it refuses it, and has no log.
+pub(super) fn of_edge(result: TransactionResult) -> ItemResult<TransactionResult> {
+    let delivered = Delivered {
+        answer: Results {
+            results: vec![result],
+            log_index: 0,
+        },
+        after_unknown: false,
+    };
+    applied(only(interpret::<wire::Transaction>(delivered))?)
+}
+
 pub(super) fn only<T>(mut results: Vec<Result<T, Error>>) -> Result<T, Error> {
     results
         .pop()

@@ -21,7 +21,7 @@ use tonic::{Request, Response, Status};
 
 use super::{Right, Terms};
 use crate::client::Client;
-use crate::config::address;
+use crate::config::{Builder, address};
 use crate::error::Error;
 use crate::transport::failure::Failure;
 use crate::transport::node::connect_lazily;
@@ -65,8 +65,30 @@ impl Client {
     /// # Errors
     /// [`Error::NotReachable`] for an address that is none, [`Error::Refused`] for a client with an API key.
     pub fn edge(&self, address: impl AsRef<str>) -> Result<EdgeClient, Error> {
-        let address = self::address(address.as_ref());
-        let mut config = self.router().config.clone();
+        Ok(self.with_link(Link::new(address.as_ref(), &self.router().config)?))
+    }
+
+    pub(crate) fn with_link(&self, link: Link) -> EdgeClient {
+        EdgeClient {
+            client: self.clone(),
+            address: link.address,
+            channel: link.channel,
+            right: Bytes::new(),
+            away: Arc::default(),
+        }
+    }
+}
+
+/// A connection to an edge, which opens with its first call.
+#[derive(Debug, Clone)]
+pub(crate) struct Link {
+    address: String,
+    channel: Channel,
+}
+
+impl Link {
+    pub(crate) fn new(address: &str, config: &Builder) -> Result<Self, Error> {
+        let (address, mut config) = (self::address(address), config.clone());
         if config.api_key.is_some() {
             // The edge would ignore the key and grant the permissions of the certificate.
             return Err(crate::Refused::new(
@@ -77,13 +99,7 @@ impl Client {
         }
         config.dialer = config.dialer.map(farthing_tls::Dialer::to_edges);
         let channel = connect_lazily(&address, &config).map_err(Failure::into_error)?;
-        Ok(EdgeClient {
-            client: self.clone(),
-            address,
-            channel,
-            right: Bytes::new(),
-            away: Arc::default(),
-        })
+        Ok(Self { address, channel })
     }
 }
 
@@ -209,6 +225,46 @@ impl EdgeClient {
         let allowance = reply.allowance.ok_or_else(unreadable)?;
         let right = Right::from_bytes(&reply.right).map_err(|_| unreadable())?;
         Ok((allowance, right))
+    }
+
+    /// Like [`EdgeClient::allow`], for [`Terms::prefix`].
+    ///
+    /// # Errors
+    /// As [`EdgeClient::allow`].
+    pub async fn allow_prefix(&self, terms: &Terms) -> Result<(), Error> {
+        let allow = |mut calls: Calls<Channel>, request| async move { calls.allow(request).await };
+        self.once(terms.into(), allow).await.map(drop)
+    }
+
+    /// Settles the wallets that the allowance for a prefix has leased. With `releases`, it also ends that allowance.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn settle_prefix(&self, prefix: &str, releases: bool) -> Result<SettleReply, Error> {
+        let request = SettleRequest {
+            account: String::new(),
+            prefix: prefix.to_owned(),
+        };
+        self.once(request, |mut calls, request| async move {
+            match releases {
+                true => calls.release(request).await,
+                false => calls.settle(request).await,
+            }
+        })
+        .await
+    }
+
+    /// The allowances for prefixes.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn prefixes(&self) -> Result<Vec<super::WireTerms>, Error> {
+        let request = ListRequest {
+            limit: 1,
+            ..ListRequest::default()
+        };
+        let list = |mut calls: Calls<Channel>, request| async move { calls.list(request).await };
+        Ok(self.once(request, list).await?.prefixes)
     }
 
     /// Has everything settled that was accepted for an account, or for all.
@@ -450,5 +506,6 @@ fn text(account: Option<AccountId>) -> String {
 fn named(account: Option<AccountId>) -> SettleRequest {
     SettleRequest {
         account: text(account),
+        prefix: String::new(),
     }
 }

@@ -12,7 +12,7 @@ use super::{Decision, EdgeClient, Paid};
 use crate::billing::{Money, wire};
 use crate::{Error, Outcome, parse_id};
 
-/// The transfer id of a keyed edge payment. `principal` is the caller, such as `client/shop`, and empty without TLS.
+/// The transfer id of a keyed payment at an edge that keeps keys apart from those of transactions. `principal` is the caller, such as `client/shop`, and empty without TLS.
 #[must_use]
 pub fn keyed_id(principal: &str, payer: AccountId, key: &str) -> TransferId {
     let hash = Sha256::new_with_prefix(b"farthing edge key 1\0")
@@ -120,8 +120,8 @@ impl Receipt {
 }
 
 impl EdgeClient {
-    /// Pays at most once per key and debit account: at the edge, or by the ledger if the edge refers it there. A repeat at the same
-    /// edge gets the first result, also from another process. The key has 1 to 255 bytes, and is separate from transaction keys.
+    /// Pays at most once per key: at the edge, or by the ledger if the edge refers it there. A repeat at the same edge gets the
+    /// first result, also from another process. The key is that of a transaction, with 1 to 255 bytes.
     ///
     /// Only the edge knows what it decided, so this does not fall back while the edge is unreachable.
     ///
@@ -266,6 +266,14 @@ impl EdgeClient {
             ledger: account.ledger,
             code: payment.code.max(1).try_into().ok()?,
             ..Transfer::default()
+        };
+        let booked = billing.transaction(key).await.ok().flatten();
+        let id = booked
+            .filter(|found| !found.is_edge_payment)
+            .and_then(|found| parse_id(found.transfer_ids.first()?).ok());
+        let transfer = Transfer {
+            id: id.map_or(transfer.id, TransferId),
+            ..transfer
         };
         let outcome = settled(&self.client, &transfer, 0).await.ok()??;
         Some(Receipt {

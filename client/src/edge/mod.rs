@@ -23,6 +23,7 @@ mod assess;
 mod client;
 mod keyed;
 mod lessons;
+mod meter;
 mod pay;
 mod records;
 mod right;
@@ -32,6 +33,7 @@ mod terms;
 mod unpaid;
 
 pub use assess::{ASSESSED_MAX, CONTEXT_FIELD_BYTES_MAX};
+pub(crate) use client::Link;
 pub use client::{Decision, EdgeClient, IN_DOUBT_HEADER};
 pub use keyed::{Payment, Receipt, is_keyed_id, keyed_id};
 pub use lessons::{Lesson, LessonRow, lesson_key, lesson_values, read_lessons, seed_key};
@@ -45,6 +47,6 @@ pub use terms::{AllowanceId, Cap, Terms, TermsError, reserve_account, second_id}
 
 pub use farthing_proto::edge::v1::{
     Advice, Allowance, Answer, Assessment, BookedPayment, LabelReply, NamedPayment, Outstanding,
-    PaymentContext, ReportReply, Score, ScoreReason, SettleReply, StatusReply, UnpaidPage,
-    UnpaidPayment,
+    PaymentContext, ReportReply, Score, ScoreReason, SettleReply, StatusReply, Terms as WireTerms,
+    UnpaidPage, UnpaidPayment,
 };

@@ -1,6 +1,7 @@
 //! What an allowance is for, and within which limits.
 
 use farthing_ledger::TransferId;
+use farthing_ledger::billing::is_name;
 use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::edge::v1 as wire;
 use serde::{Deserialize, Serialize};
@@ -55,6 +56,12 @@ pub struct Terms {
     /// Accepted on top of what was, when the ledger is out of reach for longer: out of what is reserved, and until a quarter
     /// of the grace is left.
     pub offline_max: u128,
+    /// Keeps a tenth of `amount_max` reserved while nothing is spent, within a quarter of the spare funds. Only without `amount_min`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_standby: bool,
+    /// With an `account` of 0: the terms of every busy wallet whose name starts with this.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub prefix: String,
 }
 
 /// Terms that make no sense.
@@ -90,6 +97,8 @@ impl Terms {
             priority: 0,
             net: false,
             offline_max: 0,
+            has_standby: false,
+            prefix: String::new(),
         }
     }
 
@@ -104,8 +113,22 @@ impl Terms {
                 why: why.to_owned(),
             })
         };
-        if self.account == 0 || self.account == u128::MAX {
-            return wrong("account", "invalid account id");
+        if self.prefix.is_empty() {
+            if self.account == 0 || self.account == u128::MAX {
+                return wrong("account", "invalid account id");
+            }
+        } else if self.account != 0 {
+            return wrong("prefix", "cannot be combined with an account");
+        } else if !is_name(&self.prefix) || self.prefix.ends_with(char::is_alphanumeric) {
+            return wrong(
+                "prefix",
+                "expected the start of a name that ends with punctuation, such as users:",
+            );
+        } else if self.net || !self.caps.is_empty() {
+            return wrong(
+                "prefix",
+                "cannot be combined with caps or net; give the wallets spending limits",
+            );
         }
         if self.ledger == 0 {
             return wrong("ledger", "must not be 0");
@@ -143,6 +166,10 @@ impl Terms {
         hash.update(self.account.to_le_bytes());
         hash.update(self.ledger.to_le_bytes());
         hash.update(self.name.as_bytes());
+        if self.account == 0 {
+            hash.update([0]);
+            hash.update(self.prefix.as_bytes());
+        }
         AllowanceId(id_of(hash))
     }
 }
@@ -158,11 +185,17 @@ impl From<&Terms> for wire::Terms {
     fn from(terms: &Terms) -> Self {
         let optional = |amount: Option<u128>| amount.map(|it| it.to_string()).unwrap_or_default();
         Self {
-            account: format_id(terms.account),
+            account: match terms.account {
+                0 => String::new(),
+                account => format_id(account),
+            },
+            prefix: terms.prefix.clone(),
             ledger: terms.ledger,
             name: terms.name.clone(),
             amount_max: terms.amount_max.to_string(),
-            amount_min: terms.amount_min.to_string(),
+            amount_min: optional(
+                Some(terms.amount_min).filter(|min| *min > 0 || !terms.has_standby),
+            ),
             payment_max: optional(terms.payment_max),
             caps: terms
                 .caps
@@ -214,8 +247,12 @@ impl TryFrom<wire::Terms> for Terms {
             u16::try_from(*code).map_err(|_| wrong("codes", "a code must be at most 65535"))
         });
         let terms = Self {
-            account: parse_id(&terms.account)
-                .map_err(|_| wrong("account", "invalid id: expected a UUID"))?,
+            account: match terms.account.as_str() {
+                "" if !terms.prefix.is_empty() => 0,
+                id => parse_id(id).map_err(|_| wrong("account", "invalid id: expected a UUID"))?,
+            },
+            has_standby: terms.amount_min.is_empty() && terms.prefix.is_empty(),
+            prefix: terms.prefix,
             ledger: terms.ledger,
             amount_max: amount("amount_max", &terms.amount_max)?,
             amount_min: amount("amount_min", &terms.amount_min)?,

@@ -165,7 +165,8 @@ impl WalletAudit {
             DrawKind::Spent | DrawKind::Held | DrawKind::Released
         ) && !transfer
             .flags
-            .contains(TransferFlags::POST_PENDING_TRANSFER);
+            .contains(TransferFlags::POST_PENDING_TRANSFER)
+            && !draw.was_reserved;
         for part in &draw.parts {
             self.expect(!takes || transfer.timestamp < part.expires_at, 14, || {
                 format!("transfer {} spent expired credit", transfer.id)

@@ -1,7 +1,7 @@
 //! What all items have in common: the checks before the command itself, one shape of answer.
 
+use crate::TIMESTAMP_MAX;
 use crate::result::ItemResult;
-use crate::{TIMESTAMP_MAX, TransferId};
 
 use super::custody::Step;
 use super::edge::Settlement;
@@ -27,12 +27,6 @@ pub(super) struct Scope<'a> {
     pub(super) carry: Option<Box<Carry>>,
     /// Set once the request has had an edge's directive.
     pub(super) settlement: Option<Box<Settlement>>,
-}
-
-impl Scope<'_> {
-    pub(super) fn take_void(&mut self) -> Option<TransferId> {
-        self.settlement.as_mut()?.void.take()
-    }
 }
 
 /// An item that can be part of a chain.

@@ -112,8 +112,10 @@ impl<'a> DecodedEntry<'a> {
                     keys.account_times.push(transfer.timestamp);
                 }
             }
-            keys.records
-                .extend(section.records().filter_map(|item| item.record_key()));
+            for item in section.records() {
+                keys.records.extend(item.record_key());
+                reads::name_of_edge(&item, &mut keys);
+            }
         }
         keys
     }

@@ -209,7 +209,8 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
             self.answer(result);
             if result.status != 0 {
                 self.break_chain();
-                if let Some(void) = self.scope.take_void() {
+                let settlement = self.scope.settlement.as_mut();
+                if let Some(void) = settlement.and_then(|it| it.break_chain()) {
                     self.overlay.refuse(void)?;
                 }
                 if crate::planted("tick-shared") {
@@ -223,7 +224,9 @@ impl<'w, 'a, V: View> Walk<'w, 'a, V> {
                 self.scope.step = None;
                 self.scope.writes_cash_book = false;
                 self.scope.carry = None;
-                self.scope.take_void();
+                if let Some(settlement) = &mut self.scope.settlement {
+                    settlement.end_chain(self.overlay);
+                }
                 wallet::finish(self.overlay)?;
             }
         }

@@ -4,6 +4,7 @@
 //! rules and the invariant check read the same value. Nothing stores it, so it cannot affect another leg.
 
 use super::wallet::holds::Carry;
+use super::wallet::reserved::Reserved;
 use super::wallet::sales::Reclaim;
 use super::{Overlay, View};
 use crate::billing::wallet::{Exceeded, SERVICE_CODES_FROM};
@@ -154,6 +155,10 @@ pub(super) struct WalletTerms<'a> {
     pub(super) funds_stream: Option<u128>,
     /// The stream or payout whose unspent money the leg returns.
     pub(super) returns_from: Option<u128>,
+    /// The leg belongs to an edge's settlement.
+    pub(super) reserved: Option<Reserved<'a>>,
+    /// The leg voids a reservation, whose ended credit its [`Carry`] keeps.
+    pub(super) parks_ended: bool,
 }
 
 /// What spending limits do with a leg.

@@ -7,7 +7,6 @@ use crate::record::{
     RecordFlags, RecordItem, RecordKey, VERSION_ABSENT, VERSION_ANY,
 };
 use crate::result::ItemResult;
-use crate::setting::POLICY_FEATURE_LEVEL;
 use crate::status::WriteRecordStatus as Status;
 
 use super::command::{Command, Scope};
@@ -30,7 +29,7 @@ impl Command for RecordItem<'_> {
         now: u64,
     ) -> Result<ItemResult, Broken> {
         if let Some(directive) = Directive::read(self)
-            && overlay.has_level(POLICY_FEATURE_LEVEL)
+            && overlay.has_level(directive.feature_level())
         {
             scope.settlement.get_or_insert_default().add(directive);
             return Ok(Status::Written.at(now));

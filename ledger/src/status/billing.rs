@@ -58,6 +58,8 @@ statuses! {
         RiskReview = 1041, "risk_review";
         /// The scorer could not read the payment's accounts.
         RiskNotScored = 1042, "risk_not_scored";
+        /// An edge declined the payment for a cap of its allowance.
+        OverCap = 1043, "over_cap";
         /// The account to close pays or receives a stream that is not closed and settled.
         AccountHasStreams = 1050, "account_has_streams";
     }

@@ -1,13 +1,13 @@
-//! One allowance: what is reserved, what was accepted on it, and when it is its turn.
+//! One allowance: what is reserved, and what was accepted on it.
 //!
 //! What was accepted and is not settled never exceeds what is reserved. A turn may fail, and then the old reservation stands, or be
 //! applied, and then the new one does; so while one is under way, what is accepted must fit both.
 
+mod turns;
+
 use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
 
 use farthing_ledger::Transfer;
-use farthing_ledger::edge::Directive;
 use serde::{Deserialize, Serialize};
 
 use crate::accepted::Accepted;
@@ -15,17 +15,18 @@ use crate::answer::Refusal;
 use crate::caps::Referral;
 use crate::clock::{Moment, NS_PER_S, Now};
 use crate::demand::Demand;
+use crate::engine::Savings;
+use crate::funds::{Funds, Split};
+use crate::holds::{Holds, Slack};
 use crate::note::Note;
 use crate::suspense::Obstacle;
-use crate::turn::{Items, Kind, NET_PAYMENTS_MAX, PAYMENTS_MAX, Place, Turn, count};
+use crate::turn::Turn;
 use crate::unpaid::Entry;
 use crate::window::Window;
-use farthing_client::edge::{AllowanceId, Terms, is_keyed_id};
+use farthing_client::edge::{AllowanceId, Terms};
 
 /// Shortest pause between two turns of one allowance, unless one is asked for.
 pub(crate) const PAUSE_NS: u64 = 100_000_000;
-/// Longest pause after failures.
-const PAUSE_MAX_NS: u64 = 10 * NS_PER_S;
 
 /// Funds that the ledger keeps for this allowance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,6 +80,14 @@ pub(crate) struct Saved {
     pub(crate) is_paused: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) obstacles: Vec<Obstacle>,
+    #[serde(default)]
+    pub(crate) funds: Funds,
+    /// The most that holds which are not on disk may add up to.
+    #[serde(default)]
+    pub(crate) slack: Slack,
+    /// Set aside for the holds that a crash may have lost.
+    #[serde(default)]
+    pub(crate) lost: Slack,
     pub(crate) demand: Demand,
     pub(crate) accepted_count: u64,
     pub(crate) settled_count: u64,
@@ -100,7 +109,11 @@ pub(crate) struct Allowance {
     pub(crate) unpaid: Vec<Entry>,
     pub(crate) top_up: crate::top_up::TopUp,
     pub(crate) unsettled_sum: u128,
-    /// Of these, what was accepted on top when it had lapsed.
+    pub(crate) holds: Holds,
+    /// The part of the payments and holds that is not on credit.
+    pub(crate) in_cash: u128,
+    pub(crate) savings: Savings,
+    /// What was accepted on top when it had lapsed.
     pub(crate) offline: u128,
     /// The ledger has refused a payment: so many of the oldest stand before it, and the next turn takes no others.
     pub(crate) sound: Option<usize>,
@@ -131,6 +144,9 @@ impl Allowance {
             unpaid: Vec::new(),
             top_up: crate::top_up::TopUp::default(),
             unsettled_sum: 0,
+            holds: Holds::default(),
+            in_cash: 0,
+            savings: Savings::default(),
             offline: 0,
             sound: None,
             short: None,
@@ -151,11 +167,53 @@ impl Allowance {
             self.saved.accepted_count += 1;
         }
         if accepted.sequence > self.saved.settled_through {
-            self.unsettled_sum += accepted.transfer.amount;
             // What was accepted after it had lapsed is not told apart any more.
             self.offline = self.saved.terms.offline_max;
-            self.unsettled.push_back(accepted);
+            self.add(accepted);
         }
+    }
+
+    fn add(&mut self, accepted: Accepted) {
+        self.unsettled_sum += accepted.transfer.amount;
+        self.in_cash += self.split([&accepted].into_iter()).in_cash;
+        self.unsettled.push_back(accepted);
+    }
+
+    fn split<'a>(&self, payments: impl Iterator<Item = &'a Accepted>) -> Split {
+        let mut split = Split::default();
+        for Accepted {
+            transfer,
+            used_at,
+            decided_at,
+            ..
+        } in payments
+        {
+            let used_at = used_at.unwrap_or(*decided_at);
+            match self
+                .saved
+                .funds
+                .is_on_credit(transfer.credit_account_id, used_at)
+            {
+                true => split.on_credit += transfer.amount,
+                false => split.in_cash += transfer.amount,
+            }
+        }
+        split
+    }
+
+    /// Call it after the reservation or the payments have changed.
+    pub(crate) fn recount(&mut self) {
+        self.in_cash = self.split(self.unsettled.iter()).in_cash + self.split_holds().in_cash;
+    }
+
+    /// What calls that have not ended may still cost.
+    pub(crate) fn held(&self) -> u128 {
+        self.holds.sum.saturating_add(self.saved.lost.amount)
+    }
+
+    /// What the reservation must cover.
+    pub(crate) fn owed(&self) -> u128 {
+        self.unsettled_sum.saturating_add(self.held())
     }
 
     /// The reservation that there is, and the one that a turn under way asks for: nobody knows which of them the ledger has.
@@ -178,7 +236,7 @@ impl Allowance {
             return Err(Refusal::NoAllowance);
         }
         let limit = self.possible().map(|it| it.amount).min();
-        let mut room = limit.unwrap_or(0).saturating_sub(self.unsettled_sum);
+        let mut room = limit.unwrap_or(0).saturating_sub(self.owed());
         if !self.possible().all(|it| it.is_valid(now)) {
             let is_kept = |it: Reservation| {
                 let until = u64::from(it.valid_s) + u64::from(it.grace_s) * 3 / 4;
@@ -188,22 +246,45 @@ impl Allowance {
             if most == 0 || !self.possible().all(is_kept) {
                 return Err(Refusal::Lapsed);
             }
-            room = room.min(most.saturating_sub(self.offline));
+            room = room.min(most.saturating_sub(self.offline + self.holds.sum));
         }
         Ok(room)
+    }
+
+    /// The same for payments to this one's payee.
+    pub(crate) fn room_for(&self, transfer: &Transfer, now: &Now) -> Result<u128, Refusal> {
+        let (room, saved) = (self.room(now)?, &self.saved);
+        if saved
+            .funds
+            .is_on_credit(transfer.credit_account_id, now.unix_ns)
+        {
+            return Ok(room);
+        }
+        let reserved = saved.reservation.map_or(0, |it| it.amount);
+        let asked = saved
+            .turn
+            .as_ref()
+            .and_then(|turn| turn.credit.as_ref()?.cash_bound);
+        let cash = reserved.saturating_sub(saved.funds.credit());
+        let cash = cash.min(asked.unwrap_or(cash));
+        Ok(room.min(cash.saturating_sub(self.in_cash)))
     }
 
     /// Whether nothing is reserved and nothing waits, and nothing will.
     pub(crate) fn is_over(&self) -> bool {
         let has_ended = self.saved.is_closed || self.saved.is_superseded;
-        has_ended && self.saved.reservation.is_none() && self.unsettled.is_empty()
+        has_ended
+            && self.saved.reservation.is_none()
+            && self.unsettled.is_empty()
+            && self.holds.is_empty()
+            && self.held() == 0
     }
 
     /// What is reserved and not spent, and cannot be before the ledger is reached again.
     pub(crate) fn stranded(&self, now: &Now) -> u128 {
         let reserved = self.saved.reservation.map_or(0, |it| it.amount);
         if self.valid_for_s(now) == 0 {
-            reserved.saturating_sub(self.unsettled_sum)
+            reserved.saturating_sub(self.owed())
         } else {
             0
         }
@@ -230,7 +311,7 @@ impl Allowance {
         if self.is_over_cap(transfer, now) {
             return Some(Refusal::OverCap);
         }
-        match self.room(now) {
+        match self.room_for(transfer, now) {
             Err(refusal) => Some(refusal),
             Ok(room) if transfer.amount > room => Some(Refusal::Exhausted),
             Ok(_) => None,
@@ -251,12 +332,11 @@ impl Allowance {
         if !self.possible().all(|it| it.is_valid(now)) {
             self.offline += accepted.transfer.amount;
         }
-        self.unsettled_sum += accepted.transfer.amount;
         self.spent.1 = self.spent.1.saturating_add(accepted.transfer.amount);
         self.count(&accepted.transfer, accepted.decided_at);
         self.saved.counted_through = accepted.sequence;
         self.saved.accepted_count += 1;
-        self.unsettled.push_back(accepted);
+        self.add(accepted);
     }
 
     /// A payment of so much was refused here for want of funds.
@@ -264,198 +344,5 @@ impl Allowance {
         if amount <= self.saved.terms.amount_max && !self.top_up.is_futile(amount, now) {
             self.short = Some(self.short.unwrap_or(0).max(amount));
         }
-    }
-
-    /// Whether most of what is reserved is spent.
-    fn is_low(&self) -> bool {
-        let reserved = self.saved.reservation.map_or(0, |it| it.amount);
-        let left = reserved.saturating_sub(self.unsettled_sum);
-        left < reserved / 4 && !self.unsettled.is_empty()
-    }
-
-    /// Whether it wants a turn before anything is old.
-    pub(crate) fn hurries(&self) -> bool {
-        self.is_asked || self.short.is_some() || self.is_low()
-    }
-
-    /// Whether there is something to tell the ledger.
-    pub(crate) fn is_due(&self, now: &Now, settle_every: Duration) -> bool {
-        if self.is_on_its_way || now.moment.ns < self.not_before {
-            return false;
-        }
-        let has_payments = !self.unsettled.is_empty();
-        if self.saved.turn.is_some() || self.is_asked || self.saved.is_closing {
-            return true;
-        }
-        if self.saved.is_superseded {
-            return has_payments || self.saved.reservation.is_some();
-        }
-        let Some(reservation) = &self.saved.reservation else {
-            return has_payments || self.short.is_some() || self.saved.terms.amount_min > 0;
-        };
-        let valid_ns = u64::from(reservation.valid_s) * NS_PER_S;
-        let is_old = |accepted: &Accepted| {
-            let age = now.unix_ns.abs_diff(accepted.decided_at);
-            u128::from(age) >= settle_every.as_nanos()
-        };
-        reservation.since.until(now.moment) >= valid_ns / 2
-            || self.unsettled.front().is_some_and(is_old)
-            || self.hurries()
-            || self.saved.is_paused
-    }
-
-    /// Begins a turn, or takes up the one that was begun; `None` when there is nothing to do.
-    pub(crate) fn begin(&mut self, now: &Now, base: u128) -> Option<&Turn> {
-        self.is_on_its_way = true;
-        self.is_asked = false;
-        if self.saved.turn.is_none() {
-            self.saved.turn = self.plan(now, base);
-        }
-        if self.saved.turn.is_none() {
-            self.is_on_its_way = false;
-        }
-        self.saved.turn.as_ref()
-    }
-
-    fn plan(&mut self, now: &Now, base: u128) -> Option<Turn> {
-        let (since, spent) = std::mem::replace(&mut self.spent, (now.moment, 0));
-        let elapsed = Duration::from_nanos(since.until(now.moment));
-        self.saved.demand.note(spent, elapsed, &self.saved.terms);
-        let terms = &self.saved.terms;
-        let held = self.saved.reservation.map_or(0, |it| it.amount);
-        let lacking = self.short.take().unwrap_or(0).max(self.top_up.waiting);
-        let has_reservation = self.saved.reservation.is_some();
-        self.saved.is_paused &= has_reservation || !self.unsettled.is_empty();
-        // Suspense holds are never netted.
-        let most = if self.saved.obstacles.is_empty() {
-            usize::MAX
-        } else {
-            PAYMENTS_MAX
-        };
-        // Each payment that is refused costs a turn. With all others in the next one again, whoever makes many of them could keep every
-        // turn from being applied until the ledger gives back what is reserved.
-        let sound = self.sound.take().filter(|_| has_reservation);
-        let waiting = self.unsettled.iter().take(sound.unwrap_or(most).min(most));
-        let has_keyed = terms.net
-            && waiting
-                .clone()
-                .take(NET_PAYMENTS_MAX)
-                .any(|accepted| is_keyed_id(accepted.transfer.id));
-        let count = count(terms.net && has_reservation && !has_keyed, waiting);
-        let settled = self.unsettled.iter().take(count);
-        let sum: u128 = settled.map(|accepted| accepted.transfer.amount).sum();
-        // Accepted, and too much for one turn: the next reservation must hold it.
-        let rest = self.unsettled_sum - sum;
-        let kind = if !has_reservation && (count > 0 || self.saved.is_superseded) {
-            Kind::Late
-        } else if self.saved.is_superseded {
-            Kind::Leave
-        } else if self.saved.is_closing && rest == 0 {
-            Kind::Close
-        } else {
-            Kind::Renew
-        };
-        let wanted = match kind {
-            Kind::Late | Kind::Close => 0,
-            // What was accepted stays covered, whoever has the record.
-            Kind::Leave => rest,
-            Kind::Renew if self.saved.is_closing || self.saved.is_paused => rest,
-            Kind::Renew => self
-                .saved
-                .demand
-                .wanted(lacking, terms)
-                .max(rest.saturating_add(lacking).min(terms.amount_max))
-                .max(rest),
-        };
-        let has_work = match kind {
-            Kind::Late => count > 0,
-            Kind::Leave => true,
-            Kind::Close => !self.saved.is_closed,
-            Kind::Renew => wanted > 0 || has_reservation || count > 0,
-        };
-        let left = held.saturating_sub(sum);
-        let kept = left
-            .saturating_sub(std::mem::take(&mut self.top_up.unused))
-            .max(rest)
-            .max(terms.amount_min.min(left));
-        if !has_work {
-            return None;
-        }
-        Some(Turn {
-            base,
-            kind,
-            count,
-            sum,
-            wanted,
-            floor: wanted.min(kept),
-            since: now.moment,
-            terms: terms.clone(),
-            has_keyed,
-            needed: rest.saturating_add(self.top_up.waiting).min(wanted),
-            is_paused: self.saved.is_paused,
-        })
-    }
-
-    pub(crate) fn place<'a>(&'a self, edge: &'a str, code: u16) -> Place<'a> {
-        Place {
-            edge,
-            id: self.id,
-            versions: &self.saved.versions,
-            notes: &self.notes,
-            obstacles: &self.saved.obstacles,
-            reservation: self.saved.reservation.map(|it| it.transfer),
-            is_limited: self.saved.is_limited,
-            code,
-        }
-    }
-
-    /// What the turn sends.
-    pub(crate) fn items(&self, edge: &str, code: u16) -> Items {
-        let Some(turn) = &self.saved.turn else {
-            return Items::default();
-        };
-        let place = self.place(edge, code);
-        Items {
-            records: turn.records(&place, self.unsettled.iter()),
-            transfers: turn.transfers(&place, self.unsettled.iter()).0,
-        }
-    }
-
-    /// What precedes those items.
-    pub(crate) fn directives(&self) -> Vec<Directive> {
-        let Some(turn) = &self.saved.turn else {
-            return Vec::new();
-        };
-        let details = self
-            .unsettled
-            .iter()
-            .take(turn.count)
-            .enumerate()
-            .filter_map(|(at, accepted)| {
-                let id = match turn.suspends(&self.saved.obstacles, accepted) {
-                    Some(_) => turn.fresh_id(at),
-                    None if turn.nets() => return None,
-                    None => accepted.sent().id,
-                };
-                accepted.directive(
-                    id,
-                    self.details
-                        .get(&accepted.sequence)
-                        .map_or(&[], Vec::as_slice),
-                )
-            });
-        let settlement = Directive::Settlement {
-            floor: turn.floor.max(turn.terms.amount_min),
-            needed: turn.needed,
-        };
-        std::iter::once(settlement).chain(details).collect()
-    }
-
-    /// No answer came: the same turn is sent again, later each time.
-    pub(crate) fn unanswered(&mut self, now: &Now) {
-        self.is_on_its_way = false;
-        self.failures = self.failures.saturating_add(1);
-        let pause = PAUSE_NS << self.failures.min(16);
-        self.not_before = now.moment.ns.saturating_add(pause.min(PAUSE_MAX_NS));
     }
 }

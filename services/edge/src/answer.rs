@@ -1,9 +1,12 @@
 //! What is said about a payment.
 
+use farthing_ledger::billing::BillingStatus;
 use farthing_risk::VERDICT_BYTES;
+use serde::{Deserialize, Serialize};
 
 /// What is said about a payment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Answer {
     /// It is paid: the funds are reserved.
     Accepted {
@@ -22,7 +25,8 @@ pub enum Answer {
 }
 
 /// Why a payment is not accepted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Refusal {
     /// Nothing is reserved for the account here.
     NoAllowance,
@@ -72,9 +76,17 @@ impl Refusal {
     pub fn wants_funds(self) -> bool {
         matches!(self, Self::NoAllowance | Self::Exhausted | Self::Lapsed)
     }
-}
 
-impl Refusal {
+    /// The status that the ledger stores under the key, if this is a decline.
+    pub(crate) fn decline(self) -> Option<BillingStatus> {
+        match self {
+            Self::OverCap => Some(BillingStatus::OverCap),
+            Self::TooRisky => Some(BillingStatus::RiskDenied),
+            Self::NeedsReview => Some(BillingStatus::RiskReview),
+            _ => None,
+        }
+    }
+
     /// Whether whoever asked may go to the ledger with the payment.
     #[must_use]
     pub fn leaves_it_to_the_ledger(self) -> bool {

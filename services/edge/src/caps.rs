@@ -58,6 +58,7 @@ impl Allowance {
         caps.any(|(cap, window)| {
             window
                 .spent(cap, now.unix_ns)
+                .saturating_add(self.holds.sum)
                 .saturating_add(transfer.amount)
                 > cap.amount
         }) && !self.is_counted(transfer, now.unix_ns)

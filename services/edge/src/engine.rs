@@ -1,6 +1,8 @@
 //! Decides about payments out of what is reserved here. It does no I/O, knows no clock and draws no numbers: whoever has it keeps
 //! on disk what it says, before anybody is told, and talks to the ledger.
 
+mod calls;
+mod leases;
 mod listing;
 mod restore;
 mod shortfalls;
@@ -13,13 +15,16 @@ use std::time::Duration;
 use farthing_ledger::{AccountId, Transfer, TransferFlags, TransferId};
 use farthing_risk::Context;
 
+pub use self::calls::Settlement;
+pub(crate) use self::leases::{Savings, TURN_PAYMENTS};
+pub use self::terms::Selected;
 use crate::accepted::Accepted;
 use crate::allowance::Allowance;
 use crate::allowances::Allowances;
 use crate::answer::{Answer, Refusal};
 use crate::clock::{NS_PER_S, Now};
-
 use crate::finish::Astray;
+use crate::funds::{Spender, Wallet};
 use crate::lesson::Taught;
 use crate::note::Note;
 use crate::refusals::Refusals;
@@ -96,6 +101,21 @@ pub struct Engine {
     pub(crate) unpaid: UnpaidList,
     /// Of the unsettled payments.
     details_bytes: usize,
+    calls: calls::Calls,
+    leases: leases::Leases,
+    /// The ledger lets it book its callers' transactions, and reserve credit.
+    pub acts_for_clients: bool,
+}
+
+/// A keyed payment as its caller asks for it.
+#[derive(Debug, Clone, Copy)]
+pub struct Keyed<'a> {
+    /// Who asks.
+    pub spender: Spender<'a>,
+    /// Its encoded key and metadata.
+    pub details: &'a [u8],
+    /// Those are a transaction in the caller's key space.
+    pub is_transaction: bool,
 }
 
 /// For each so many payments that wait for the ledger, they may wait once longer...
@@ -124,6 +144,9 @@ impl Engine {
             refusals: Refusals::default(),
             unpaid: UnpaidList::default(),
             details_bytes: 0,
+            calls: calls::Calls::default(),
+            leases: leases::Leases::default(),
+            acts_for_clients: false,
         }
     }
 
@@ -134,8 +157,13 @@ impl Engine {
     }
 
     /// Decides about a payment. What is accepted must be on disk before anybody hears of it.
-    pub fn decide(&mut self, transfer: &Transfer, now: &Now) -> (Answer, Option<Accepted>) {
-        let (answer, accepted) = self.decide_with_context(transfer, Context::default(), now);
+    pub fn decide(
+        &mut self,
+        transfer: &Transfer,
+        keyed: Option<&Keyed<'_>>,
+        now: &Now,
+    ) -> (Answer, Option<Accepted>) {
+        let (answer, accepted) = self.decide_with_context(transfer, keyed, Context::default(), now);
         (answer, accepted.map(|(accepted, _)| accepted))
     }
 
@@ -143,6 +171,7 @@ impl Engine {
     pub(crate) fn decide_with_context(
         &mut self,
         transfer: &Transfer,
+        keyed: Option<&Keyed<'_>>,
         context: Context,
         now: &Now,
     ) -> (Answer, Option<(Accepted, Option<Note>)>) {
@@ -150,20 +179,75 @@ impl Engine {
         if !is_payment(transfer) {
             return refused(Refusal::Invalid);
         }
-        let content = self.hashes.hash_one(transfer.to_bytes());
         if let Some(known) = self.known.get(&transfer.id) {
-            if known.content != content {
+            if known.content != self.hashes.hash_one(transfer.to_bytes()) {
                 return refused(Refusal::IdTaken);
             }
             let (sequence, verdict) = (known.sequence, known.verdict);
             return (Answer::Accepted { sequence, verdict }, None);
         }
-        if self.unpaid.waits_for_payee(transfer) {
-            // The ledger says why, and pays once the payee can take it again.
-            return (
-                self.refer(transfer, context, Refusal::NoAllowance, now),
-                None,
+        let allowance = match self.choose(transfer, keyed.map(|it| &it.spender), now) {
+            Ok(allowance) => allowance,
+            Err(why) => return (self.refer(transfer, None, context, why, now), None),
+        };
+        let sequence = self.sequence + 1;
+        let note = self
+            .risk
+            .as_ref()
+            .and_then(|risk| risk.note(sequence, context));
+        let risk = self.risk.as_mut();
+        let verdict = match risk.map(|risk| risk.ask(transfer, sequence, note, now)) {
+            None => None,
+            Some(Ok(verdict)) => Some(verdict),
+            Some(Err((why, verdict))) => {
+                let verdict = Some(verdict);
+                return (Answer::Refused { why, verdict }, None);
+            }
+        };
+        let accepted = Accepted {
+            sequence,
+            allowance,
+            transfer: *transfer,
+            decided_at: now.unix_ns,
+            used_at: keyed.filter(|it| it.is_transaction).map(|_| now.unix_ns),
+            verdict,
+            paid_as: None,
+        };
+        self.accept(accepted, note, now);
+        if let Some(keyed) = keyed {
+            self.describe(&accepted, keyed.details.to_vec());
+        }
+        (
+            Answer::Accepted { sequence, verdict },
+            Some((accepted, note)),
+        )
+    }
+
+    /// Tells the payer's allowances of a payee. False if only the ledger can decide the payment.
+    fn meet(&mut self, transfer: &Transfer, spender: Option<&Spender<'_>>) -> bool {
+        let place = (transfer.debit_account_id.0, transfer.ledger);
+        let mut is_free = spender.is_none_or(|it| !it.needs_ledger);
+        for allowance in self.allowances.of_mut(place).into_iter().flatten() {
+            let funds = &mut allowance.saved.funds;
+            funds.meet(
+                transfer.credit_account_id,
+                spender.map_or("", |it| it.payee_name),
             );
+            is_free &= !funds.is_limited(spender);
+        }
+        // While payments wait for a payee, the ledger says why, and pays once that can take them again.
+        is_free && !self.unpaid.waits_for_payee(transfer)
+    }
+
+    /// The allowance that pays.
+    fn choose(
+        &mut self,
+        transfer: &Transfer,
+        spender: Option<&Spender<'_>>,
+        now: &Now,
+    ) -> Result<AllowanceId, Refusal> {
+        if !self.meet(transfer, spender) {
+            return Err(Refusal::NoAllowance);
         }
         let places = self.places(transfer.debit_account_id);
         let forgets = self.order.len() >= self.settings.remembered_max
@@ -171,15 +255,9 @@ impl Engine {
                 now.moment.ns.saturating_sub(*accepted_at) < ASKED_AGAIN_NS
             });
         let place = (transfer.debit_account_id.0, transfer.ledger);
-        let Some(allowances) = self.allowances.of_mut(place) else {
-            return (
-                self.refer(transfer, context, Refusal::NoAllowance, now),
-                None,
-            );
-        };
         let mut refusal = None;
         let mut best: Option<&mut Allowance> = None;
-        for allowance in allowances {
+        for allowance in self.allowances.of_mut(place).into_iter().flatten() {
             match allowance.refusal(transfer, now) {
                 None if best.as_ref().is_none_or(|it| allowance.rank() < it.rank()) => {
                     best = Some(allowance);
@@ -198,39 +276,25 @@ impl Engine {
             if why.wants_funds() {
                 self.allowances.hurry_of(place);
             }
-            return (self.refer(transfer, context, why, now), None);
+            return Err(why);
         };
-        if allowance.unsettled.len() >= places || (forgets && allowance.saved.terms.net) {
-            return (
-                self.refer(transfer, context, Refusal::Overloaded, now),
-                None,
-            );
+        if allowance.unsettled.len() + allowance.holds.len() >= places
+            || (forgets && allowance.saved.terms.net)
+        {
+            return Err(Refusal::Overloaded);
         }
-        let sequence = self.sequence + 1;
-        let note = self
-            .risk
-            .as_ref()
-            .and_then(|risk| risk.note(sequence, context));
-        let risk = self.risk.as_mut();
-        let verdict = match risk.map(|risk| risk.ask(transfer, sequence, note, now)) {
-            None => None,
-            Some(Ok(verdict)) => Some(verdict),
-            Some(Err((why, verdict))) => {
-                let verdict = Some(verdict);
-                return (Answer::Refused { why, verdict }, None);
-            }
+        Ok(allowance.id)
+    }
+
+    fn accept(&mut self, accepted: Accepted, note: Option<Note>, now: &Now) {
+        let Some(allowance) = self.allowances.get_mut(accepted.allowance) else {
+            return;
         };
-        self.sequence = sequence;
-        let accepted = Accepted {
-            sequence,
-            allowance: allowance.id,
-            transfer: *transfer,
-            decided_at: now.unix_ns,
-            verdict,
-            paid_as: None,
-        };
+        self.sequence = accepted.sequence;
         allowance.accept(accepted, now);
-        allowance.notes.extend(note.map(|note| (sequence, note)));
+        allowance
+            .notes
+            .extend(note.map(|note| (accepted.sequence, note)));
         let (id, is_first) = (allowance.id, allowance.unsettled.len() == 1);
         let hurries = !allowance.is_noted && allowance.hurries();
         if is_first {
@@ -240,15 +304,19 @@ impl Engine {
             self.allowances.hurry(id);
         }
         self.unsettled += 1;
+        let content = self.hashes.hash_one(accepted.transfer.to_bytes());
         self.remember(&accepted, content, now.moment.ns);
-        (
-            Answer::Accepted { sequence, verdict },
-            Some((accepted, note)),
-        )
     }
 
     /// The answer to a payment that is not paid here. Who thinks about payments thinks about those as well that the ledger will make.
-    fn refer(&mut self, transfer: &Transfer, context: Context, why: Refusal, now: &Now) -> Answer {
+    fn refer(
+        &mut self,
+        transfer: &Transfer,
+        cost_id: Option<TransferId>,
+        context: Context,
+        why: Refusal,
+        now: &Now,
+    ) -> Answer {
         if !why.leaves_it_to_the_ledger() {
             return Answer::refused(why);
         }
@@ -260,7 +328,7 @@ impl Engine {
             Err(why) => return Answer::refused(why),
         };
         let answer = self.risk.as_mut().map_or(Answer::refused(why), |risk| {
-            risk.refer(transfer, context, why, now)
+            risk.refer(transfer, cost_id, context, why, now)
         });
         if let Some(allowance) = charged.filter(|it| it.is_capped())
             && matches!(answer, Answer::Refused { why, .. } if why.leaves_it_to_the_ledger())
@@ -332,11 +400,11 @@ impl Engine {
     /// before the items are sent. `None` when there is nothing to tell the ledger.
     pub fn begin(&mut self, id: AllowanceId, now: &Now, base: u128) -> Option<Items> {
         let (edge, code) = (self.settings.edge.clone(), self.settings.code);
-        let allowance = self.get_mut(id)?;
+        let allowance = self.allowances.get_mut(id)?;
         if allowance.is_on_its_way {
             return None;
         }
-        allowance.begin(now, base)?;
+        allowance.begin(now, base, self.acts_for_clients)?;
         Some(allowance.items(&edge, code))
     }
 
@@ -345,6 +413,43 @@ impl Engine {
         let turn = self.get(id)?.saved.turn.as_ref()?;
         let exact = turn.wanted == turn.floor;
         Some((TransferId(turn.base), exact.then_some(turn.wanted)))
+    }
+
+    /// Whether the turn under way needs [`Engine::see_wallet`] once it is applied, and for which account.
+    pub fn wallet_to_see(&self, id: AllowanceId) -> Option<AccountId> {
+        let turn = self.get(id)?.saved.turn.as_ref()?;
+        (turn.credit.is_some() && turn.wanted > 0).then_some(AccountId(turn.terms.account))
+    }
+
+    pub(crate) fn may_reserve_credit(&self, account: AccountId, ledger: u32) -> bool {
+        let mut allowances = self
+            .allowances
+            .of((account.0, ledger))
+            .into_iter()
+            .flatten();
+        allowances.any(|allowance| allowance.saved.funds.has_pool())
+    }
+
+    /// Right after [`Engine::finish`]: the wallet, and the new reservation's amount of each grant.
+    pub fn see_wallet(
+        &mut self,
+        id: AllowanceId,
+        wallet: Wallet,
+        reserved: &[(u128, u128)],
+        now: &Now,
+    ) {
+        let Some(allowance) = self.get_mut(id) else {
+            return;
+        };
+        let had_none = allowance.saved.funds.credit() == 0;
+        allowance.saved.funds.see(wallet, reserved, now.unix_ns);
+        allowance.recount();
+        // The first reservation is made before the grants are known.
+        if had_none && allowance.saved.funds.better_terms().is_some() {
+            allowance.is_asked = true;
+            allowance.top_up.forgive();
+            self.allowances.hurry(id);
+        }
     }
 
     /// Nobody knows what came of the turn: it is sent again after a while.
@@ -372,6 +477,10 @@ impl Engine {
         let before = allowance.unsettled.len();
         self.details_bytes -= allowance.details_bytes;
         let astray = end(allowance);
+        if allowance.saved.reservation.is_none() {
+            allowance.saved.funds.lose_credit();
+        }
+        allowance.recount();
         self.details_bytes += allowance.details_bytes;
         for entry in std::mem::take(&mut allowance.unpaid) {
             self.unpaid.add(entry);

@@ -1,10 +1,11 @@
 //! What came of an allowance's turn, and of payments that did not go the usual way.
 
-use farthing_ledger::CreateTransferStatus;
+use farthing_ledger::{CreateTransferStatus, VERSION_ANY};
 
 use crate::accepted::Accepted;
 use crate::allowance::{Allowance, PAUSE_NS, Reservation};
 use crate::clock::Now;
+use crate::funds::Funds;
 use crate::suspense::{self, Obstacle};
 use crate::turn::{Behind, Kind, Outcome, Turn};
 use crate::unpaid::{Entry, Hold, needs_operator};
@@ -59,6 +60,7 @@ impl Allowance {
         let Some(turn) = self.saved.turn.take() else {
             return Astray::default();
         };
+        self.holds.slack = self.saved.slack;
         let frozen = CreateTransferStatus::DebitAccountAlreadyClosed;
         let is_frozen = match &outcome {
             Outcome::Refused(_, status) => *status == frozen,
@@ -68,7 +70,11 @@ impl Allowance {
         let before = (self.unsettled.len(), self.saved.obstacles.len());
         let astray = match outcome {
             Outcome::Applied { reserved } => {
-                let records = turn.records(&self.place(edge, 0), self.unsettled.iter());
+                let mut records = turn.records(&self.place(edge, 0), self.unsettled.iter());
+                records.retain(|record| record.expected_version != VERSION_ANY);
+                if turn.credit.is_none() {
+                    self.saved.funds = Funds::default();
+                }
                 self.saved
                     .versions
                     .resize(records.len().max(self.saved.versions.len()), 0);
@@ -183,7 +189,7 @@ impl Allowance {
         if item < behind.len() {
             let before = behind[..item].iter().flat_map(|it| match it {
                 Behind::Payments(of) => of.as_slice(),
-                Behind::Void | Behind::Reserve => &[],
+                Behind::Void | Behind::Part | Behind::Reserve => &[],
             });
             let mut before: Vec<usize> = before.copied().collect();
             before.sort_unstable();
@@ -201,6 +207,7 @@ impl Allowance {
                 Behind::Void => self.saved.reservation = None,
                 // The account takes no more, not even what it gets back: what there is is paid, and that is all.
                 Behind::Reserve => self.saved.is_paused = true,
+                Behind::Part => {}
                 Behind::Payments(mut of) => {
                     self.sound = Some(sound);
                     if is_of_payee(status) {
@@ -256,7 +263,12 @@ impl Allowance {
         }
         for at in of.into_iter().rev() {
             if renames && let Some(accepted) = self.unsettled.get_mut(at) {
-                accepted.rename(turn.fresh_id(at));
+                let details = self.details.get(&accepted.sequence);
+                accepted.rename(
+                    status,
+                    details.map_or(&[], Vec::as_slice),
+                    turn.fresh_id(at),
+                );
                 astray.renamed.push(*accepted);
             } else if let Some((accepted, details)) = self.take(at) {
                 self.saved.settled_count += u64::from(is_paid(status));

@@ -1,7 +1,6 @@
 //! `farthing-edge`: one edge.
 
 use std::path::PathBuf;
-use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::parser::ValueSource;
@@ -168,7 +167,7 @@ enum Time {
     UserData64,
 }
 
-fn main() -> ExitCode {
+fn main() {
     farthing_support::private::restrict_new_files();
     let matches = Flags::command().get_matches();
     let mut flags = Flags::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
@@ -189,14 +188,15 @@ fn main() -> ExitCode {
         Err(error) => Err(error.into()),
     };
     let status = match ended {
-        Ok(()) => ExitCode::SUCCESS,
+        Ok(()) => 0,
         Err(error) => {
             tracing::error!(%error, "edge failed");
-            ExitCode::FAILURE
+            1
         }
     };
     logs::flush();
-    status
+    // Returning would run C++'s static destructors under threads that still use RocksDB.
+    signal_hook::low_level::exit(status)
 }
 
 /// One line for whoever started it.

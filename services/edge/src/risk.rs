@@ -207,22 +207,53 @@ impl Risk {
         if let Some(why) = judged.refusal {
             return Err((why, judged.verdict));
         }
+        Ok(self.accept(transfer, &judged, sequence, note))
+    }
+
+    /// Why a hold is declined. The baselines learn only its cost.
+    pub(crate) fn ask_hold(&self, hold: &Transfer, now: &Now) -> Option<Refusal> {
+        self.judge(PaymentKind::Hold, hold, &Context::default(), now)
+            .refusal
+    }
+
+    /// Like [`Risk::ask`], for the cost of work that is done, which is accepted whatever the verdict.
+    pub(crate) fn ask_cost(
+        &mut self,
+        transfer: &Transfer,
+        sequence: u64,
+        note: Option<Note>,
+        now: &Now,
+    ) -> [u8; VERDICT_BYTES] {
+        let judged = self.judge(PaymentKind::Charge, transfer, &note::context(note), now);
+        self.accept(transfer, &judged, sequence, note)
+    }
+
+    fn accept(
+        &mut self,
+        transfer: &Transfer,
+        judged: &Judged,
+        sequence: u64,
+        note: Option<Note>,
+    ) -> [u8; VERDICT_BYTES] {
         let context = note::apply(note, &mut self.baselines);
         self.baselines.learn(&judged.payment, &context);
         self.learned = sequence;
         self.referred.remove(&transfer.id);
-        Ok(judged.verdict)
+        judged.verdict
     }
 
     /// The answer to a payment that is not paid here, and that the ledger may be asked for instead unless it is risky.
+    /// For a hold, `cost_id` is that of its settlement, which the baselines learn in its place.
     pub(crate) fn refer(
         &mut self,
         transfer: &Transfer,
+        cost_id: Option<TransferId>,
         context: Context,
         why: Refusal,
         now: &Now,
     ) -> Answer {
-        let judged = self.judge(PaymentKind::Charge, transfer, &context, now);
+        let kind = cost_id.map_or(PaymentKind::Charge, |_| PaymentKind::Hold);
+        let judged = self.judge(kind, transfer, &context, now);
         let verdict = Some(judged.verdict);
         if let Some(why) = judged.refusal {
             return Answer::Refused { why, verdict };
@@ -236,9 +267,9 @@ impl Risk {
             let oldest = self.order.pop_front();
             oldest.and_then(|id| self.referred.remove(&id));
         }
-        self.order.push_back(transfer.id);
-        self.referred
-            .insert(transfer.id, (*transfer, lesson, context));
+        let id = cost_id.unwrap_or(transfer.id);
+        self.order.push_back(id);
+        self.referred.insert(id, (*transfer, lesson, context));
         Answer::Refused { why, verdict }
     }
 
@@ -268,8 +299,14 @@ impl Risk {
     }
 
     /// What there is to learn of a transfer that the ledger has made after it was asked for here; `None` when it is another one.
-    pub(crate) fn made(&mut self, transfer: &Transfer) -> Option<(Lesson, Context)> {
+    pub(crate) fn made(&mut self, transfer: &Transfer, now: &Now) -> Option<(Lesson, Context)> {
         let (asked, lesson, context) = self.referred.remove(&transfer.id)?;
+        if asked.id != transfer.id {
+            return Some((
+                self.booked(PaymentKind::Charge, transfer, &context, now),
+                context,
+            ));
+        }
         let made = Transfer {
             timestamp: asked.timestamp,
             ..*transfer

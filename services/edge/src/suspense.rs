@@ -4,6 +4,7 @@
 
 use farthing_client::edge::reserve_account;
 use farthing_ledger::billing::wallet::SUSPENSE_CODE;
+use farthing_ledger::edge::SHARE_UNPAYABLE;
 use farthing_ledger::{
     AccountId, CreateTransferStatus as Status, Transfer, TransferFlags, TransferId,
 };
@@ -47,7 +48,7 @@ fn blames_payee(status: Status) -> bool {
 
 /// Whether a hold may succeed where the payment got this status.
 pub(crate) fn may_be_covered(status: Status) -> bool {
-    blames_payee(status) || is_taken(status)
+    blames_payee(status) || is_taken(status) || status == SHARE_UNPAYABLE
 }
 
 /// A stored status.
@@ -80,7 +81,7 @@ impl Obstacle {
         };
         let last = unsettled
             .rfind(|accepted| open.covers(accepted))
-            .filter(|_| !is_taken(status));
+            .filter(|_| !is_taken(status) && status != SHARE_UNPAYABLE);
         Self {
             last: last.unwrap_or(refused).sequence,
             ..open

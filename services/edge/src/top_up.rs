@@ -23,6 +23,10 @@ impl TopUp {
         (self.denied, self.denied_until_ns) = (amount, now.moment.ns.saturating_add(WAIT_NS));
     }
 
+    pub(crate) fn forgive(&mut self) {
+        self.denied_until_ns = 0;
+    }
+
     pub(crate) fn is_futile(&self, amount: u128, now: &Now) -> bool {
         now.moment.ns < self.denied_until_ns && amount >= self.denied
     }
@@ -45,6 +49,7 @@ impl Allowance {
             && !saved.is_superseded
             && !is_slow
             && !self.top_up.is_futile(sum, now)
-            && self.unsettled_sum.saturating_add(room) < saved.terms.amount_max
+            && (self.owed().saturating_add(room) < saved.terms.amount_max
+                || saved.funds.credit() > 0)
     }
 }

@@ -18,12 +18,15 @@ use farthing_client::edge::{
 use farthing_ledger::billing::wallet::SUSPENSE_CODE;
 use farthing_ledger::edge::RESERVATION_MARK;
 use farthing_ledger::{
-    AccountId, CreateTransferStatus, Transfer, TransferFlags, TransferId, WriteRecordStatus,
+    AccountId, CreateTransferStatus, Transfer, TransferFlags, TransferId, VERSION_ANY,
+    WriteRecordStatus,
 };
 use serde::{Deserialize, Serialize};
 
 use crate::accepted::Accepted;
 use crate::clock::Moment;
+use crate::finish::is_paid;
+use crate::funds::Plan;
 use crate::note::{self, Note};
 use crate::suspense::{self, Obstacle};
 
@@ -33,6 +36,8 @@ pub(crate) const PAYMENTS_MAX: usize = 1_000;
 pub(crate) const NET_PAYMENTS_MAX: usize = 50_000;
 /// Payees of such a turn: with its records it fills a request.
 const PAYEES_MAX: usize = 8_000;
+/// Of one turn, so that it fits a request.
+const DETAILS_BYTES_MAX: usize = 5 << 19;
 
 /// Ids of a turn from this number on are for payments whose own ids are taken.
 const RENAMED: usize = 1 << 16;
@@ -77,6 +82,9 @@ pub(crate) struct Turn {
     /// Its reservation only covers the rest of the accepted payments, so a frozen account permits it.
     #[serde(default)]
     pub(crate) is_paused: bool,
+    /// `None` if the edge may reserve only cash.
+    #[serde(default)]
+    pub(crate) credit: Option<Plan>,
 }
 
 /// What a turn sends.
@@ -84,8 +92,10 @@ pub(crate) struct Turn {
 pub struct Items {
     /// Writes in the namespace of allowances.
     pub records: Vec<Record>,
-    /// Linked to each other and to the records, unless there are none.
+    /// They follow the records.
     pub transfers: Vec<Transfer>,
+    /// All of them are linked. Otherwise each payment goes by itself.
+    pub is_chain: bool,
 }
 
 /// A write of a record.
@@ -123,6 +133,8 @@ pub(crate) enum Behind {
     Void,
     /// These of the accepted payments, counted from the oldest.
     Payments(Vec<usize>),
+    /// An item of a transaction before its last.
+    Part,
     Reserve,
 }
 
@@ -130,6 +142,8 @@ pub(crate) enum Behind {
 pub(crate) struct Place<'a> {
     pub(crate) edge: &'a str,
     pub(crate) id: AllowanceId,
+    /// Of its unsettled payments, by sequence.
+    pub(crate) details: &'a BTreeMap<u64, Vec<u8>>,
     /// Versions of its records.
     pub(crate) versions: &'a [u64],
     /// Notes of its unsettled payments, by sequence.
@@ -144,9 +158,22 @@ pub(crate) struct Place<'a> {
 }
 
 /// How many of these payments one turn can settle, which pays all of a payee with one transfer or not.
-pub(crate) fn count<'a>(nets: bool, accepted: impl Iterator<Item = &'a Accepted>) -> usize {
+pub(crate) fn count<'a>(
+    nets: bool,
+    accepted: impl Iterator<Item = &'a Accepted>,
+    details: &BTreeMap<u64, Vec<u8>>,
+) -> usize {
     if !nets {
-        return accepted.take(PAYMENTS_MAX).count();
+        let (mut items, mut bytes) = (0, 0);
+        let fits = accepted.take(PAYMENTS_MAX).take_while(|accepted| {
+            let details = details
+                .get(&accepted.sequence)
+                .map_or(&[][..], Vec::as_slice);
+            items += 1 + accepted.booking(details, 0).0.len();
+            bytes += details.len();
+            items <= PAYEES_MAX && bytes <= DETAILS_BYTES_MAX
+        });
+        return fits.count();
     }
     let mut payees = std::collections::HashSet::new();
     let fits = accepted.take(NET_PAYMENTS_MAX).take_while(|accepted| {
@@ -171,24 +198,18 @@ impl Items {
         records: &[WriteRecordStatus],
         transfers: &[CreateTransferStatus],
     ) -> Result<Outcome, WriteRecordStatus> {
-        let is_applied = match (records.first(), self.transfers.first()) {
-            // One chain: with its first item it was all applied, now or by an earlier attempt.
-            (Some(first), _) => match first {
-                WriteRecordStatus::Written | WriteRecordStatus::Exists => true,
-                WriteRecordStatus::LinkedEventFailed => false,
-                WriteRecordStatus::VersionMismatch => return Ok(Outcome::Superseded),
-                status => return Err(*status),
-            },
-            (None, Some(first)) if first.flags.contains(TransferFlags::VOID_PENDING_TRANSFER) => {
-                let first = transfers.first();
-                first.is_some_and(|status| {
-                    matches!(
-                        status,
-                        CreateTransferStatus::Created | CreateTransferStatus::Exists
-                    )
-                })
-            }
-            (None, _) => return Ok(Outcome::Each(transfers.to_vec())),
+        if !self.is_chain {
+            return Ok(Outcome::Each(transfers.to_vec()));
+        }
+        // One chain: with its first item it was all applied, now or by an earlier attempt.
+        let is_applied = match records.first() {
+            Some(WriteRecordStatus::Written | WriteRecordStatus::Exists) => true,
+            // A lease's records have no version, so its first transfer tells. That has an id of the turn's own.
+            None | Some(WriteRecordStatus::LinkedEventFailed) => transfers
+                .first()
+                .map_or(records.is_empty(), |status| is_paid(*status)),
+            Some(WriteRecordStatus::VersionMismatch) => return Ok(Outcome::Superseded),
+            Some(status) => return Err(*status),
         };
         if is_applied {
             return Ok(Outcome::Applied { reserved: 0 });
@@ -280,6 +301,22 @@ impl Turn {
         TransferId(self.id(RENAMED + at))
     }
 
+    /// The terms in its records. A ledger keeps each record for ever, so all leases of a prefix share that prefix's.
+    fn recorded_terms(&self) -> Terms {
+        let is_lease = !self.terms.prefix.is_empty();
+        Terms {
+            account: if is_lease { 0 } else { self.terms.account },
+            ..self.terms.clone()
+        }
+    }
+
+    fn owner(&self, place: &Place<'_>) -> AllowanceId {
+        match self.terms.prefix.is_empty() {
+            true => place.id,
+            false => self.recorded_terms().id(place.edge),
+        }
+    }
+
     /// Whether one transfer pays all of a payee. Without a reservation each goes by itself, and then under its own id: what there is
     /// may suffice for some of them.
     pub(crate) fn nets(&self) -> bool {
@@ -324,7 +361,10 @@ impl Turn {
                 of.1.push(at);
                 continue;
             } else {
-                transfers.push(accepted.sent());
+                let details = place.details.get(&accepted.sequence);
+                let items = accepted.booking(details.map_or(&[], Vec::as_slice), 0).0;
+                behind.extend(items.iter().skip(1).map(|_| Behind::Part));
+                transfers.extend(items);
             }
             behind.push(Behind::Payments(vec![at]));
         }
@@ -351,7 +391,7 @@ impl Turn {
                 debit_account_id: AccountId(terms.account),
                 credit_account_id: AccountId(reserve_account(place.edge, terms.ledger)),
                 amount: self.wanted,
-                user_data_128: place.id.0,
+                user_data_128: self.owner(place).0,
                 user_data_32: RESERVATION_MARK,
                 timeout: terms.valid_s + terms.grace_s,
                 ledger: terms.ledger,
@@ -380,15 +420,16 @@ impl Turn {
         place: &Place<'_>,
         accepted: impl Iterator<Item = &'a Accepted>,
     ) -> Vec<Record> {
+        let (owner, is_lease) = (self.owner(place), !self.terms.prefix.is_empty());
         let state = match self.kind {
-            Kind::Renew => State::Open,
-            Kind::Close => State::Closed,
             Kind::Leave | Kind::Late => return Vec::new(),
+            Kind::Close if !is_lease => State::Closed,
+            Kind::Renew | Kind::Close => State::Open,
         };
         let value = RecordValue {
             edge: place.edge.to_owned(),
             state,
-            terms: self.terms.clone(),
+            terms: self.recorded_terms(),
         };
         let mut values = vec![value.to_bytes()];
         if !self.nets() {
@@ -405,10 +446,16 @@ impl Turn {
             values.extend(verdict_values(verdicts));
             values.extend(note::values(&notes));
         }
+        if is_lease && values.len() == 1 {
+            return Vec::new();
+        }
         let records = values.into_iter().enumerate().map(|(part, value)| Record {
-            key: record_key(place.id.0, part),
+            key: record_key(owner.0, part),
             value,
-            expected_version: place.versions.get(part).copied().unwrap_or(0),
+            expected_version: match is_lease {
+                true => VERSION_ANY,
+                false => place.versions.get(part).copied().unwrap_or(0),
+            },
             operation_id: self.id(part),
         });
         records.collect()

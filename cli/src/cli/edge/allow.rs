@@ -10,7 +10,7 @@ use farthing_ledger::amount;
 use super::super::items::scales;
 use super::super::values::duration;
 use super::At;
-use crate::cli::account_ref::AccountRef;
+use crate::cli::account_ref::{AccountRef, resolve_optional};
 use crate::cli::ledger_ref::LedgerRef;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -18,15 +18,18 @@ use crate::failure::{Code, Failure};
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Allow {
     /// Account to reserve funds from.
-    #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
-    account: AccountRef,
+    #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT", required_unless_present = "prefix")]
+    account: Option<AccountRef>,
+    /// In place of an account: each wallet whose name starts with this, while it has many metered calls.
+    #[arg(long, value_name = "PREFIX", requires = "ledger", conflicts_with_all = ["account", "caps", "net"])]
+    prefix: Option<String>,
     /// The account's currency or ledger number [default: looked up].
     #[arg(long, value_parser = LedgerRef::parse, value_name = "LEDGER")]
     ledger: Option<LedgerRef>,
     /// Maximum reservation, in the ledger's unit. The actual reservation adapts to spending.
     #[arg(long, value_name = "AMOUNT")]
     max: String,
-    /// Minimum reservation.
+    /// Minimum reservation [default: a tenth of --max if the account can spare it, and 0 with --prefix].
     #[arg(long, value_name = "AMOUNT")]
     min: Option<String>,
     /// Maximum amount per payment.
@@ -67,17 +70,15 @@ pub(in crate::cli) struct Allow {
 
 impl Allow {
     pub(super) async fn terms(&self, client: &Client) -> Result<Terms, Failure> {
-        let account = self.account.resolve(client).await?;
-        let ledger = if let Some(ledger) = &self.ledger {
-            ledger.resolve(client).await?
-        } else {
-            let found = client
-                .lookup_accounts(&[account])
-                .await
-                .map_err(failure)?
-                .pop()
-                .flatten();
-            found.ok_or_else(|| self.account.not_found())?.ledger
+        let account = resolve_optional(self.account.as_ref(), client).await?;
+        let ledger = match (&self.ledger, self.account.as_ref().zip(account)) {
+            (Some(ledger), _) => ledger.resolve(client).await?,
+            (None, Some((reference, id))) => {
+                let mut found = client.lookup_accounts(&[id]).await.map_err(failure)?;
+                let found = found.pop().flatten();
+                found.ok_or_else(|| reference.not_found())?.ledger
+            }
+            (None, None) => 0,
         };
         let scales = scales(client, std::iter::once(ledger)).await?;
         let scale = scales.get(&ledger).copied().unwrap_or(0);
@@ -101,7 +102,9 @@ impl Allow {
             })
         });
         Ok(Terms {
-            account: account.0,
+            account: account.map_or(0, |id| id.0),
+            prefix: self.prefix.clone().unwrap_or_default(),
+            has_standby: self.min.is_none() && self.prefix.is_none(),
             ledger,
             name: self.name.clone(),
             amount_max: units("--max", &self.max)?,

@@ -61,6 +61,9 @@ pub(super) struct Named {
     /// Only this account's allowances [default: all].
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]
     account: Option<AccountRef>,
+    /// Only the allowance for this prefix, and the wallets that it has leased.
+    #[arg(long, value_name = "PREFIX", conflicts_with = "account")]
+    prefix: Option<String>,
     #[command(flatten)]
     at: At,
 }
@@ -185,11 +188,19 @@ impl EdgeCommand {
                         break;
                     }
                 }
+                let prefixes = edge.prefixes().await.map_err(failure)?;
+                all.splice(..0, prefixes.into_iter().map(rows::of_prefix));
                 printer.print(&Allowances(rows(&client, all).await?))?;
                 return Ok(ExitCode::SUCCESS);
             }
             Self::Allow(allow) => {
                 let terms = allow.terms(&client).await?;
+                if !terms.prefix.is_empty() {
+                    edge.allow_prefix(&terms).await.map_err(failure)?;
+                    let allowed = vec![rows::of_prefix((&terms).into())];
+                    printer.print(&Allowances(rows(&client, allowed).await?))?;
+                    return Ok(ExitCode::SUCCESS);
+                }
                 let (allowance, right) = edge.allow(&terms).await.map_err(failure)?;
                 let mut rows = rows(&client, vec![allowance]).await?;
                 for row in &mut rows {
@@ -220,6 +231,14 @@ impl EdgeCommand {
                 return Err(Failure::new(Code::NotFound, what)
                     .advise("an edge's payments reach it within about a second"));
             }
+            Self::Settle(Named {
+                prefix: Some(prefix),
+                ..
+            }) => edge.settle_prefix(prefix, false).await,
+            Self::Release(Named {
+                prefix: Some(prefix),
+                ..
+            }) => edge.settle_prefix(prefix, true).await,
             Self::Settle(named) => {
                 edge.settle(resolve_optional(named.account.as_ref(), &client).await?)
                     .await
@@ -245,7 +264,7 @@ impl EdgeCommand {
         }
         if settled.left_count > 0 {
             let what = format!(
-                "{} allowances could not be settled",
+                "{} allowances could not be settled, or still cover running calls",
                 count(settled.left_count)
             );
             return Err(Failure::new(Code::NotReachable, what)

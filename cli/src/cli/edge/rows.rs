@@ -13,9 +13,16 @@ pub(super) struct AllowanceRow {
     account: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     account_name: Option<String>,
+    /// With an account, it is the lease of a busy wallet.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    prefix: String,
     ledger: u32,
     name: String,
     pub(super) reserved: String,
+    /// The part of it that is granted credit.
+    credit: String,
+    /// The estimates of running calls.
+    held: String,
     unsettled: String,
     valid_for_s: u32,
     accepted_count: u64,
@@ -35,6 +42,7 @@ impl Report for Allowances {
             ("ledger", Align::Right),
             ("name", Align::Left),
             ("reserved", Align::Right),
+            ("held", Align::Right),
             ("unsettled", Align::Right),
             ("valid for", Align::Right),
             ("accepted", Align::Right),
@@ -42,10 +50,14 @@ impl Report for Allowances {
         ]);
         for row in &self.0 {
             table.row(vec![
-                row.account_name.as_ref().unwrap_or(&row.account).clone(),
+                match row.account.as_str() {
+                    "" => format!("{}*", row.prefix),
+                    _ => row.account_name.as_ref().unwrap_or(&row.account).clone(),
+                },
                 row.ledger.to_string(),
                 row.name.clone(),
                 row.reserved.clone(),
+                row.held.clone(),
                 row.unsettled.clone(),
                 format!("{} s", row.valid_for_s),
                 count(row.accepted_count),
@@ -56,6 +68,14 @@ impl Report for Allowances {
     }
 }
 
+pub(super) fn of_prefix(terms: farthing_client::edge::WireTerms) -> Allowance {
+    Allowance {
+        terms: Some(terms),
+        ..Allowance::default()
+    }
+}
+
+/// Those of prefixes come first.
 pub(super) async fn rows(
     client: &Client,
     found: Vec<Allowance>,
@@ -67,13 +87,17 @@ pub(super) async fn rows(
     let rows = found.into_iter().map(|allowance| {
         let terms = allowance.terms.unwrap_or_default();
         let scale = scales.get(&terms.ledger).copied().unwrap_or(0);
+        let amount = |units: &str| scaled(if units.is_empty() { "0" } else { units }, scale);
         AllowanceRow {
             account: terms.account,
             account_name: None,
+            prefix: terms.prefix,
+            credit: amount(&allowance.credit),
+            held: amount(&allowance.held),
             ledger: terms.ledger,
             name: terms.name,
-            reserved: scaled(&allowance.reserved, scale),
-            unsettled: scaled(&allowance.unsettled, scale),
+            reserved: amount(&allowance.reserved),
+            unsettled: amount(&allowance.unsettled),
             valid_for_s: allowance.valid_for_s,
             accepted_count: allowance.accepted_count,
             settled_count: allowance.settled_count,
@@ -81,7 +105,8 @@ pub(super) async fn rows(
         }
     });
     let mut rows: Vec<AllowanceRow> = rows.collect();
-    for page in rows.chunks_mut(super::PAGE as usize) {
+    let prefixes = rows.partition_point(|row| row.account.is_empty());
+    for page in rows[prefixes..].chunks_mut(super::PAGE as usize) {
         let ids: Vec<String> = page.iter().map(|row| row.account.clone()).collect();
         // An edge's operator may lack `read`, and then sees ids.
         let Ok(views) = client.billing().accounts(&ids).await else {

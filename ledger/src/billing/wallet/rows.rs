@@ -54,8 +54,10 @@ pub struct Draw {
     pub settlement: Option<u128>,
     /// Whether it is a hold whose settlement may spend no credit either.
     pub cash_only: bool,
+    /// It took credit that had ended under an edge's reservation.
+    pub was_reserved: bool,
 }
-layout!(Draw, usually 64: kind, parts, spenders, shortfall, debt, settlement, cash_only);
+layout!(Draw, usually 64: kind, parts, spenders, shortfall, debt, settlement, cash_only; was_reserved);
 
 impl Draw {
     /// The sum of its parts.

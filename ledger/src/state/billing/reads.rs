@@ -1,6 +1,8 @@
 //! The keys that billing commands name.
 
-use crate::billing::{Command, Decoded, Name, Row, Transaction, legacy};
+use crate::RecordItem;
+use crate::billing::{Command, Decoded, EdgeKind, EdgeTransaction, Name, Row, Transaction, legacy};
+use crate::edge::Directive;
 use crate::ids::{AccountId, TransferId};
 use crate::state::Keys;
 use crate::transfer::Transfer;
@@ -29,6 +31,19 @@ pub(in crate::state) fn name(decoded: &Decoded<'_>, keys: &mut Keys) {
         Some(Command::Import(import)) => transfer(import.transfer.id, &import.transfer, None, keys),
         Some(Command::Transaction(sent)) => transaction(sent, keys),
         Some(Command::Legacy(sent)) => legacy_transaction(sent, &decoded.options, keys),
+    }
+}
+
+/// Adds the keys of an edge's transaction that its items do not name.
+pub(in crate::state) fn name_of_edge(item: &RecordItem<'_>, keys: &mut Keys) {
+    if Directive::acts_for_client(item)
+        && let Some(sent) = EdgeTransaction::from_bytes(item.value)
+    {
+        match sent.kind {
+            EdgeKind::Charge => keys.transfers.push(sent.other_id),
+            EdgeKind::Call => {}
+            EdgeKind::Unpaid => transaction(&sent.transaction, keys),
+        }
     }
 }
 

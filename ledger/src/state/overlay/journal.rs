@@ -50,6 +50,10 @@ impl<V: View> Overlay<'_, V> {
         });
     }
 
+    pub(in crate::state) fn has_chain(&self) -> bool {
+        self.chain.is_some()
+    }
+
     pub(in crate::state) fn keep_chain(&mut self) {
         self.chain = None;
     }

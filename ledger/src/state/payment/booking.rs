@@ -4,6 +4,7 @@ use crate::billing::{Credit, Shortfall, Transaction};
 use crate::state::create_transfer::create_transfer;
 use crate::state::policy::{Access, Funds, LegResult, Limiting, Policy, WalletTerms};
 use crate::state::wallet::holds::Carry;
+use crate::state::wallet::reserved::Reserved;
 use crate::state::{Broken, Overlay, View, wallet};
 use crate::{Transfer, TransferFlags, TransferId};
 
@@ -47,6 +48,8 @@ pub(super) struct Booking<'b, 'a, V> {
     pub(super) now: u64,
     /// The rest of the last voided hold, which later debits of its account continue.
     pub(super) voided: Option<Box<Carry>>,
+    /// That hold was an edge's reservation.
+    pub(super) reserved: Option<Reserved<'b>>,
 }
 
 impl<'b, 'a, V: View> Booking<'b, 'a, V> {
@@ -71,6 +74,7 @@ impl<'b, 'a, V: View> Booking<'b, 'a, V> {
             left: transfer_count,
             now,
             voided: None,
+            reserved: None,
         }
     }
 
@@ -101,6 +105,8 @@ impl<'b, 'a, V: View> Booking<'b, 'a, V> {
                 credit,
                 up_to: matches!(shortfall, Shortfall::Collect | Shortfall::Debt),
                 limits,
+                reserved: self.reserved,
+                counts_now: self.reserved.is_some(),
                 ..WalletTerms::default()
             },
             ..Policy::default()

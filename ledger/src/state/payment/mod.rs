@@ -4,6 +4,7 @@
 
 mod booking;
 mod credit;
+pub(super) mod edge;
 mod pay;
 mod refund;
 mod settle;
@@ -12,6 +13,7 @@ mod states;
 use self::booking::{Booking, Declined, Step, Stop};
 use super::billing::{declines, record};
 use super::policy::LegResult;
+use super::wallet::holds::Carry;
 use super::{Broken, Overlay, View, wallet};
 use crate::archive::ORIGINAL_ARCHIVED;
 use crate::billing::{
@@ -56,7 +58,7 @@ fn decide<V: View>(
     }
     let description = transaction.notes.description;
     overlay.begin_chain();
-    let Some((number, declined)) = book(overlay, &mut transaction, principal, now)? else {
+    let Err((number, declined)) = book(overlay, &mut transaction, principal, None, now)? else {
         overlay.keep_chain();
         return Ok(Status::Ok.code());
     };
@@ -112,13 +114,17 @@ fn decide<V: View>(
     Ok(status)
 }
 
-/// Books the details and every leg, or returns the first leg that is declined.
+/// The rest of the last hold that a transaction has voided, or the first leg that is declined.
+type Booked = Result<Option<Box<Carry>>, (u8, Box<Declined>)>;
+
+/// Books the details and every leg.
 fn book<V: View>(
     overlay: &mut Overlay<'_, V>,
     transaction: &mut Transaction<'_>,
     principal: &str,
+    cover: Option<edge::Cover<'_>>,
     now: u64,
-) -> Result<Option<(u8, Box<Declined>)>, Broken> {
+) -> Result<Booked, Broken> {
     if let Some((number, status)) = transaction.declined {
         let mut first: Option<Transfer> = None;
         transaction.legs[usize::from(number)].plan(|planned| {
@@ -129,7 +135,7 @@ fn book<V: View>(
             ..LegResult::default()
         };
         let transfer = first.unwrap_or_default();
-        return Ok(Some((number, Box::new(Declined { transfer, result }))));
+        return Ok(Err((number, Box::new(Declined { transfer, result }))));
     }
     transaction.usage.bound(now);
     let mut details = TransactionDetails {
@@ -151,15 +157,18 @@ fn book<V: View>(
     overlay.add_event(now, event)?;
 
     let mut booking = Booking::new(overlay, transaction, details.kinds.len(), principal, now);
+    if let Some((voided, reserved)) = cover {
+        (booking.voided, booking.reserved) = (Some(Box::new(voided.clone())), Some(reserved));
+    }
     for (number, leg) in (0..).zip(&transaction.legs) {
         match book_leg(&mut booking, leg) {
             Ok(()) => {}
-            Err(Stop::Declined(declined)) => return Ok(Some((number, declined))),
+            Err(Stop::Declined(declined)) => return Ok(Err((number, declined))),
             Err(Stop::Broken(broken)) => return Err(broken),
         }
     }
     assert!(booking.is_complete(), "the legs book what they planned");
-    Ok(None)
+    Ok(Ok(booking.voided))
 }
 
 fn book_leg<V: View>(booking: &mut Booking<'_, '_, V>, Leg { route, intent }: &Leg) -> Step {

@@ -4,6 +4,7 @@ use super::credit::{Purpose, merge};
 use super::holds::Carry;
 use super::limits::Limits;
 use super::payees::{self, Payable};
+use super::reserved::sum;
 use super::{find, load, put, returns, store};
 use crate::billing::wallet::{CountedDebit, Draw, DrawKind, Grant, RULES_FEATURE_LEVEL, Wallet};
 use crate::billing::{Credit, Row};
@@ -45,8 +46,14 @@ pub(in crate::state) fn admit<V: View>(
     let beneficiary = terms.beneficiary.and_then(|id| find(overlay, id));
     let beneficiary = beneficiary.map_or(credit, |slot| *overlay.account(slot));
     let payable = Payable::new(overlay, &wallet, &beneficiary, grants, now);
-    let is_usable = |grant: &Grant| terms.reverses == Some(grant.id) || payable.includes(grant);
-    let limits = Limits::of_debit(overlay, debit.id, &wallet, policy, &carry, is_hold, now);
+    let reserved = terms.reserved.filter(|it| it.slot == debit_slot);
+    let reserved = reserved.unwrap_or_default();
+    let is_usable = |grant: &Grant| match reserved.grants {
+        Some((ids, _)) => ids.contains(&grant.id) && grant.is_usable_at(now),
+        None => terms.reverses == Some(grant.id) || payable.includes(grant),
+    };
+    let credit_max = reserved.grants.map_or(u128::MAX, |(_, most)| most);
+    let mut limits = Limits::of_debit(overlay, debit.id, &wallet, policy, &carry, is_hold, now);
     let asked = balanced_amount(
         &Transfer {
             flags: item.flags.without(TransferFlags::BALANCING_DEBIT),
@@ -55,7 +62,8 @@ pub(in crate::state) fn admit<V: View>(
         &debit,
         &credit,
     );
-    let usable = wallet.free_credit(is_usable);
+    let free_credit = wallet.free_credit(is_usable);
+    let usable = free_credit.min(credit_max) + sum(reserved.parked);
     let free_cash = debit
         .credits_posted
         .saturating_sub(wallet.committed(&debit));
@@ -76,7 +84,8 @@ pub(in crate::state) fn admit<V: View>(
         _ if planted("credit-or-cash") => usable.max(cash),
         _ => usable.saturating_add(cash),
     };
-    let most = funds.min(limits.room());
+    let most = funds.min(limits.room()).saturating_sub(reserved.others);
+    let most = most.max(reserved.own.min(funds));
     let amount = if is_balancing || terms.up_to {
         asked.min(most)
     } else {
@@ -103,13 +112,18 @@ pub(in crate::state) fn admit<V: View>(
     } else {
         Purpose::Charge { backing: 0 }
     };
-    let mut parts = wallet.spend(is_usable, amount, purpose);
+    let mut parts = wallet.take_parked(reserved.parked, amount, is_hold);
+    let parked = sum(&parts);
+    parts.extend(wallet.spend(is_usable, credit_max.min(amount - parked), purpose));
+    if reserved.own > 0 {
+        limits.admit_all();
+    }
     if !is_hold {
         wallet.note_debit(amount, &parts);
     }
-    let paid_in_cash = amount - parts.iter().map(|part| part.amount).sum::<u128>();
+    let paid_in_cash = amount - sum(&parts);
     // It includes the cash that now backs other holds.
-    let from_cash = amount - (usable - wallet.free_credit(is_usable));
+    let from_cash = amount - parked - (free_credit - wallet.free_credit(is_usable));
     if !carry.spent.is_empty() {
         let later = std::mem::replace(&mut parts, carry.spent.clone());
         merge(&mut parts, later);
@@ -122,6 +136,7 @@ pub(in crate::state) fn admit<V: View>(
         debt: Some(from_cash.saturating_sub(cash).min(paid_in_cash)).filter(|debt| *debt > 0),
         settlement: policy.settles.map(|hold| hold.0),
         cash_only: is_hold && terms.cash_only,
+        was_reserved: parked > 0,
         kind: DrawKind::default(),
     };
     debug_assert!(paid_in_cash <= from_cash);

@@ -24,12 +24,14 @@ pub(in crate::state) struct Carry {
     /// What they may still take whatever the limits say.
     pub(super) amount: u128,
     /// The cash that they may still take, also if the account has gone into debt.
-    pub(super) cash: u128,
+    pub(in crate::state) cash: u128,
     pub(super) spenders: Vec<String>,
     /// They settle a hold that could spend no credit.
     pub(super) cash_only: bool,
     /// The credit that their settlement has already taken through its hold.
     pub(super) spent: Vec<Part>,
+    /// See [`super::reserved`].
+    pub(in crate::state) parked: Vec<Part>,
 }
 
 impl Carry {
@@ -142,10 +144,14 @@ fn release_wallet<V: View>(
     };
     let payable = Payable::new(overlay, &wallet, &payee, grants, now);
     let is_usable = |grant: &Grant| payable.includes(grant);
-    let mut held_cash = hold.amount;
+    let (mut held_cash, mut parked) = (hold.amount, Vec::new());
     for part in &held.parts {
         let mut part = wallet.unreserve(*part);
         held_cash -= part.amount;
+        if policy.wallet.parks_ended && wallet.park(part, now) {
+            parked.push(part);
+            continue;
+        }
         if !wallet
             .grants
             .iter()
@@ -198,6 +204,7 @@ fn release_wallet<V: View>(
         admitted_at: hold.timestamp,
         amount: hold.amount,
         cash: held_cash,
+        parked,
         ..Carry::new(slot, &held)
     });
     if held != Draw::default() {

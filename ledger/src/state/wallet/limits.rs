@@ -154,6 +154,11 @@ impl Limits {
         rooms.chain(self.cap).min().unwrap_or(u128::MAX)
     }
 
+    /// From here on they only count the debit.
+    pub(super) fn admit_all(&mut self) {
+        self.admits_all = true;
+    }
+
     /// Of the limits that `amount` exceeds, the last to reset.
     pub(super) fn exceeded_by(&self, amount: u128) -> Option<Exceeded> {
         let (group, limit, _) = self

@@ -10,6 +10,7 @@ pub(super) mod limits;
 pub(super) mod payees;
 mod posted;
 pub(super) mod refunds;
+pub(super) mod reserved;
 mod returns;
 pub(super) mod room;
 pub(super) mod sales;

@@ -6,13 +6,21 @@ use crate::billing::PAYMENTS_FEATURE_LEVEL;
 use crate::state::{Overlay, View};
 
 pub(in crate::state) struct Room {
-    /// The cash that the account's own limits admit.
+    pub(in crate::state) cash: u128,
+    /// The cash and credit that the account's own limits admit.
     pub(in crate::state) available: u128,
     /// The part of it that a hold can take without raising the alert.
     pub(in crate::state) spare: u128,
 }
 
-pub(in crate::state) fn of<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, now: u64) -> Room {
+/// With the credit of these grants, and this much parked credit.
+pub(in crate::state) fn of<V: View>(
+    overlay: &mut Overlay<'_, V>,
+    slot: usize,
+    grants: &[u128],
+    parked: u128,
+    now: u64,
+) -> Room {
     let (account, wallet) = (*overlay.account(slot), load(overlay, slot));
     let cash = if account
         .flags
@@ -24,11 +32,12 @@ pub(in crate::state) fn of<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, n
     } else {
         u128::MAX
     };
+    let credit = wallet.free_credit(|grant| grants.contains(&grant.id) && grant.is_usable_at(now));
     let available = wallet
         .limits
         .iter()
         .map(|limit| limit.at(now).remaining())
-        .fold(cash, u128::min);
+        .fold(cash.saturating_add(credit + parked), u128::min);
     let above_alert = wallet
         .alert
         .filter(|_| {
@@ -36,6 +45,7 @@ pub(in crate::state) fn of<V: View>(overlay: &mut Overlay<'_, V>, slot: usize, n
         })
         .and_then(|alert| wallet.funds(&account, now).checked_sub(alert.threshold));
     Room {
+        cash,
         available,
         spare: available.min(above_alert.unwrap_or(u128::MAX)),
     }

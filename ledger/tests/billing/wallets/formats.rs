@@ -124,6 +124,7 @@ fn rows_are_frozen() {
             debt: Some(5),
             settlement: Some(6),
             cash_only: true,
+            was_reserved: false,
         };
         assert_eq!(
             draw.to_bytes(),

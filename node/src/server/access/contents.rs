@@ -1,6 +1,7 @@
 //! What a request holds, item by item, and what of an answer may be seen.
 
 use farthing_ledger::billing::closed_accounts;
+use farthing_ledger::edge::Directive;
 use farthing_ledger::{
     Account, Ledger, RecordItem, RecordKey, SectionKind, Transfer, TransferFlags,
 };
@@ -138,6 +139,12 @@ fn records(rights: &Rights, mut bytes: &[u8]) -> Option<String> {
         let why = record(rights, item.namespace).or_else(|| queued(rights, &item));
         if why.is_some() {
             return why;
+        }
+        if Directive::acts_for_client(&item) && !rights.acts_for_clients() {
+            return Some(
+                "an edge books its callers' transactions only with `transfer` without limits"
+                    .to_owned(),
+            );
         }
         bytes = rest;
     }

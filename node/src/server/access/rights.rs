@@ -131,6 +131,11 @@ impl Rights {
         })
     }
 
+    /// Whether an edge may book transactions under its callers' keys. It can then already move any money.
+    pub(in crate::server) fn acts_for_clients(&self) -> bool {
+        self.may(Verb::Reserve) && self.may_anywhere(Verb::Transfer)
+    }
+
     /// Whether something may be done on this ledger, whatever the accounts.
     pub(in crate::server) fn may_on(&self, verb: Verb, ledger: u32) -> bool {
         self.allows_any_name(verb, |grant| grant.covers_ledger(ledger))

@@ -99,6 +99,7 @@ const RULES: &[(&str, Needs)] = &[
     ("/farthing.v1.Books/ListDeclines", Needs::One(Verb::Read)),
     ("/farthing.v1.Books/FindPayout", Needs::WhatItHolds),
     ("/farthing.v1.Relay/RelayTransactions", Needs::WhatItHolds),
+    ("/farthing.v1.Relay/GetKeySpace", Needs::One(Verb::Reserve)),
     (
         "/farthing.v1.Imports/ImportTransfers",
         Needs::One(Verb::Transfer),

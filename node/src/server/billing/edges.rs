@@ -1,11 +1,17 @@
-//! Edge payments as originals and as results of keys. An edge books a payment some time after it has issued the receipt.
+//! The keys of edge payments. An edge books a payment some time after it has issued the receipt.
 
-use farthing_ledger::{Transfer, TransferRow, edge};
+use farthing_ledger::billing::BillingStatus;
+use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferRow, edge};
 use farthing_proto::access::Verb;
-use farthing_proto::convert::id::parse_id;
+use farthing_proto::convert::id::{format_id, parse_id};
+use farthing_proto::error::Refused;
+use farthing_proto::{keys, v1};
 
-use super::input::invalid;
-use super::{Failure, Views};
+use super::hashes::Secret;
+use super::input::{self, invalid};
+use super::results::{KEY_CONFLICT, Parts, finish};
+use super::wallets::view::fixed;
+use super::{Call, Failure, Views, transactions};
 use crate::server::access::visible_transfer;
 
 /// The caller's edge payment with this key.
@@ -59,4 +65,86 @@ pub(super) fn check_rivals(views: &Views<'_>, row: &TransferRow) -> Result<(), F
         ));
     }
     Ok(())
+}
+
+/// Books a keyed payment that an edge has left to the ledger, as the transaction that the edge would have booked.
+pub(super) async fn fall_back(
+    call: &Call,
+    secret: Secret,
+    key: &str,
+    item: &v1::ImportedTransfer,
+    transfer: Transfer,
+) -> Result<v1::ImportTransfersReply, Failure> {
+    let (payer, payee) = (transfer.debit_account_id, transfer.credit_account_id);
+    let (amount, fingerprint) = call
+        .read(None, |views| {
+            let amount = fixed(transfer.amount, views.scale(transfer.ledger)?);
+            let reference = |id: AccountId| {
+                let name = call.context.names().name_in(views.reader, id)?;
+                Ok::<_, Failure>(match name.is_empty() {
+                    true => format_id(id.0),
+                    false => name.to_string(),
+                })
+            };
+            let named = keys::edge_payment(
+                &reference(payer)?,
+                &reference(payee)?,
+                &amount,
+                transfer.code,
+            );
+            let fingerprint = keys::fingerprint(&named, &input::notes("", &item.metadata)?);
+            Ok((amount, fingerprint))
+        })
+        .await?;
+    // The caller may be allowed to pay an account whose name it must not use.
+    let sent = [v1::Transaction {
+        key: key.to_owned(),
+        metadata: item.metadata.clone(),
+        ..keys::edge_payment(
+            &format_id(payer.0),
+            &format_id(payee.0),
+            &amount,
+            transfer.code,
+        )
+    }];
+    let committed = call.commit(
+        &sent,
+        |views, sent| transactions::prepare(views, secret, sent, Some(fingerprint)),
+        |views, done| Ok(finish(views, done, Parts::of(&sent[0], false))?),
+    );
+    let (mut results, log_index) = committed.await?;
+    let result = results.swap_remove(0);
+    if let Some(refusal) = result.refusal {
+        return Err(Refused::from(refusal).into());
+    }
+    let is_paid = result.status == BillingStatus::Ok.name();
+    let mut statuses = CreateTransferStatus::all().iter().copied();
+    let status = match statuses.find(|status| status.name() == result.status) {
+        _ if is_paid && result.replayed => CreateTransferStatus::Exists,
+        _ if is_paid => CreateTransferStatus::Created,
+        _ if result.status == KEY_CONFLICT => CreateTransferStatus::ExistsWithDifferentAmount,
+        Some(status) if !result.replayed => status,
+        _ => CreateTransferStatus::IdAlreadyFailed,
+    };
+    Ok(v1::ImportTransfersReply {
+        statuses: vec![status.code()],
+        log_index,
+        timestamp: result.timestamp + u64::from(is_paid),
+    })
+}
+
+pub(super) async fn key_space(call: &Call, principal: &str) -> Result<v1::KeySpace, Failure> {
+    let secret = call.secret().await?;
+    let found = call
+        .read(None, |views| Ok(super::books::key_space(views, principal)?))
+        .await?;
+    let rights = call.access.rights().await?;
+    Ok(match found.zip(secret.dated_from) {
+        Some((key_space, dated_from)) if rights.acts_for_clients() => v1::KeySpace {
+            key_space,
+            secret: secret.value.to_le_bytes().to_vec().into(),
+            dated_from,
+        },
+        _ => v1::KeySpace::default(),
+    })
 }

@@ -1,11 +1,10 @@
 //! Derived ids and content fingerprints. Both are stored, so they must never change.
 
 use farthing_ledger::TransferId;
+use farthing_ledger::billing::dated;
 use farthing_ledger::billing::wallet::Sweep;
-use farthing_ledger::billing::{LEGS_MAX, Notes, dated};
-use farthing_proto::convert::id::parse_id;
-use sha2::{Digest as _, Sha256};
-use xxhash_rust::xxh3::xxh3_128;
+use farthing_proto::keys;
+pub(super) use farthing_proto::keys::{Fingerprint, short};
 
 use crate::storage::{Error, Reader};
 
@@ -26,22 +25,12 @@ impl Secret {
         }))
     }
 
-    /// A principal has no zero byte. The id leaves room for the legs of a transaction.
     fn derive(self, kind: u8, principal: &str, key: &str) -> u128 {
-        let hash = Sha256::new_with_prefix(self.value.to_le_bytes())
-            .chain_update([kind])
-            .chain_update(principal)
-            .chain_update([0])
-            .chain_update(key)
-            .finalize();
-        u128::from_le_bytes(std::array::from_fn(|at| hash[at])) & !(LEGS_MAX as u128 - 1)
+        keys::derive(self.value, kind, principal, key)
     }
 
     pub(super) fn transaction_id(self, principal: &str, key: &str) -> u128 {
-        let permanent = self.derive(b't', principal, key);
-        let is_dated = |second: &u32| self.dated_from.is_some_and(|from| from <= (*second).into());
-        let second = dated::key_second(key).filter(is_dated);
-        second.map_or(permanent, |second| dated::id(second, permanent))
+        keys::transaction_id(self.value, self.dated_from, principal, key)
     }
 
     /// The id under which a key was booked, if it was.
@@ -93,58 +82,10 @@ pub(super) fn is_expired(reader: &Reader, id: u128) -> Result<bool, Error> {
     Ok(dated::id_second(id).is_some() && reader.seal()?.expires(TransferId(id)))
 }
 
-/// What a transaction stores of its fingerprint from feature level 5, and so what a repeat compares.
-pub(super) fn short(fingerprint: u128) -> u128 {
-    fingerprint & u128::from(u64::MAX)
-}
-
-/// The content of a request as written, so that it is the same whether or not its accounts exist. It only tells one
-/// principal's requests apart, and need not resist attacks.
-#[derive(Clone)]
-pub(super) struct Fingerprint(Vec<u8>);
-
-impl Fingerprint {
-    pub(super) fn new(notes: &Notes<'_>) -> Self {
-        let mut content = notes.to_bytes();
-        // Enough for a settlement with a share.
-        content.reserve(320);
-        Self(content)
-    }
-
-    pub(super) fn number(&mut self, number: impl Into<u64>) -> &mut Self {
-        self.0.extend_from_slice(&number.into().to_le_bytes());
-        self
-    }
-
-    pub(super) fn text(&mut self, text: Option<&str>) -> &mut Self {
-        self.number(text.map_or(0, |it| it.len() as u64 + 1));
-        self.0
-            .extend_from_slice(text.unwrap_or_default().as_bytes());
-        self
-    }
-
-    /// A name, or an id in any spelling.
-    pub(super) fn reference(&mut self, text: &str) -> &mut Self {
-        match parse_id(text) {
-            Ok(id) => self.text(None).number(id as u64).number((id >> 64) as u64),
-            Err(_) => self.text(Some(text)),
-        }
-    }
-
-    /// Ignores zeros that do not change the value.
-    pub(super) fn amount(&mut self, text: Option<&str>) -> &mut Self {
-        let parts = text.map(|it| it.split_once('.').unwrap_or((it, "")));
-        self.text(parts.map(|it| it.0.trim_start_matches('0')))
-            .text(parts.map(|it| it.1.trim_end_matches('0')))
-    }
-
-    pub(super) fn finish(&self) -> u128 {
-        xxh3_128(&self.0)
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use farthing_ledger::billing::Notes;
+
     use super::*;
 
     const SECRET: Secret = Secret {

@@ -58,7 +58,13 @@ async fn import(
     }
 
     // The setup row precedes every other billing command.
-    call.secret().await?;
+    let secret = call.secret().await?;
+    if let [item] = &transfers[..]
+        && let transfer = read(item, "")?.transfer
+        && transfer.id.0 == secret.transaction_id(&call.key_space, &request.edge_key)
+    {
+        return super::edges::fall_back(call, secret, &request.edge_key, item, transfer).await;
+    }
     let key = edge_key(request)?;
     let mut timestamp = 0;
     let (statuses, log_index) = call

@@ -100,7 +100,7 @@ pub(super) fn by_key(
     let key =
         input::key(key).map_err(|failure| input::renamed(failure, |_| "original_key".into()))?;
     let id = secret.booked_id(views.reader, &views.call.key_space, key)?;
-    let row = match views.reader.transfer(TransferId(id))? {
+    let row = match views.reader.transfer_of_key(TransferId(id))? {
         Some(lead) => lead.row(),
         None => {
             views.has_missed = true;

@@ -27,6 +27,14 @@ impl Relay for Service {
         let (call, request) = self.call(request).await?;
         call.reply(relay(&call, request).await)
     }
+
+    async fn get_key_space(
+        &self,
+        request: Request<v1::GetKeySpaceRequest>,
+    ) -> Result<Response<v1::KeySpace>, Status> {
+        let (call, request) = self.call(request).await?;
+        call.reply(super::edges::key_space(&call, &request.principal).await)
+    }
 }
 
 pub(super) async fn relay(

@@ -220,10 +220,11 @@ pub(super) fn stored(
     id: u128,
     parts: Parts,
 ) -> Result<Option<(u128, v1::TransactionResult)>, Error> {
-    let found = match views.reader.transfer(TransferId(id))? {
+    let found = match views.reader.transfer_of_key(TransferId(id))? {
         None => None,
         Some(Lead::Refused) => declined(views, id, parts)?,
         Some(Lead::Transfer(first)) => {
+            let id = first.transfer.id.0;
             let (row, _) = views
                 .reader
                 .transaction_of(TransferId(id), first.sequence)?

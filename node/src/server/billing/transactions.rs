@@ -3,15 +3,14 @@
 use farthing_ledger::archive::ORIGINAL_ARCHIVED;
 use farthing_ledger::billing::{Command, LEGS_MAX, Leg, Transaction, dated};
 use farthing_ledger::{Pending, PendingStatus, TransferId};
-use farthing_proto::v1;
+use farthing_proto::{keys, v1};
 
 use super::super::transfers::check_count;
 use super::commit::Prepared;
 use super::draft::{Draft, unbooked_leg};
-use super::hashes::{Fingerprint, Secret, is_expired};
+use super::hashes::{Secret, is_expired};
 use super::input::{self, invalid};
 use super::results::{Parts, finish};
-use super::wallets::terms;
 use super::{Call, Failure, Views, inherit, usage};
 use crate::storage::{Found, Lead};
 
@@ -31,7 +30,7 @@ pub(super) async fn create(
     let mut sent = transactions.iter();
     let committed = call.commit(
         transactions,
-        |views, transaction| prepare(views, secret, transaction),
+        |views, transaction| prepare(views, secret, transaction, None),
         |views, done| {
             let parts = sent
                 .next()
@@ -43,17 +42,18 @@ pub(super) async fn create(
     Ok(v1::TransactionResults { results, log_index })
 }
 
-fn prepare<'a>(
+/// `fingerprint` replaces that of the message.
+pub(super) fn prepare<'a>(
     views: &mut Views<'_>,
     secret: Secret,
     message: &'a v1::Transaction,
+    fingerprint: Option<u128>,
 ) -> Result<Prepared<'a>, Failure> {
     let key = input::key(&message.key)?;
     let notes = input::notes(&message.description, &message.metadata)?;
     if !(1..=LEGS_MAX).contains(&message.transfers_max()) {
         return Err(invalid("legs", "a transaction must have 1 to 64 legs"));
     }
-    let mut content = Fingerprint::new(&notes);
     let (spenders, usage) = (usage::spenders(message)?, usage::read(message)?);
     let (mut draft, mut archived) = (Draft::new(), None);
     for (number, leg) in message.legs.iter().enumerate() {
@@ -72,35 +72,10 @@ fn prepare<'a>(
                 added.map_err(|it| input::renamed(it, |field| format!("legs[{number}].{field}")))?
             }
         }
-        for reference in [
-            &leg.debit_account,
-            &leg.credit_account,
-            &leg.original_id,
-            &leg.user_data_128,
-        ] {
-            content.reference(reference);
-        }
-        for number in [
-            leg.kind.unsigned_abs(),
-            leg.code,
-            leg.timeout_s,
-            leg.ledger,
-            leg.user_data_32,
-        ] {
-            content.number(number);
-        }
-        content
-            .number(leg.user_data_64)
-            .amount(leg.amount.as_deref());
-        if !leg.controlling_payee.is_empty() {
-            content.reference(&leg.controlling_payee);
-        }
     }
-    terms::fingerprint(message, &mut content);
-    usage::fingerprint(message, &mut content);
     let transaction = Transaction {
         id: id_of(views, secret, key, &draft)?,
-        fingerprint: content.finish(),
+        fingerprint: fingerprint.unwrap_or_else(|| keys::fingerprint(message, &notes)),
         spenders,
         key,
         notes,

@@ -10,7 +10,6 @@ use farthing_proto::v1;
 
 use super::commit::Permission;
 use super::draft::Draft;
-use super::hashes::Fingerprint;
 use super::input::invalid;
 use super::originals::Original;
 use super::wallets::terms::spender;
@@ -136,24 +135,6 @@ pub(super) fn check_refunded(
         }
     }
     Ok(())
-}
-
-/// Adds these fields and the nonce. A request without any keeps its released fingerprint.
-pub(super) fn fingerprint(sent: &v1::Transaction, content: &mut Fingerprint) {
-    for label in &sent.spenders {
-        content.text(Some("spender")).text(Some(label));
-    }
-    for (name, value) in &sent.quantities {
-        content
-            .text(Some("quantity"))
-            .text(Some(name))
-            .number(*value);
-    }
-    for (name, number) in [("used at", sent.used_at), ("nonce", sent.nonce)] {
-        if number != 0 {
-            content.text(Some(name)).number(number);
-        }
-    }
 }
 
 pub(super) fn quantities(usage: &Usage<'_>) -> BTreeMap<String, u64> {

@@ -10,7 +10,7 @@ use farthing_proto::services::second_id;
 
 use super::Paging;
 use crate::storage::rows::billing::{Term, is_edge_payment};
-use crate::storage::{Error, Lead, Reader};
+use crate::storage::{Error, Lead, Reader, unless_archived};
 
 /// The start of an allowance's record.
 #[derive(serde::Deserialize)]
@@ -60,9 +60,26 @@ impl Reader {
         Ok(page.rows)
     }
 
+    /// What a key's id stands for. If it was declined after an edge had accepted the key, that is the edge's payment.
+    pub(crate) fn transfer_of_key(&self, id: TransferId) -> Result<Option<Lead>, Error> {
+        let found = self.transfer(id)?;
+        if found != Some(Lead::Refused) {
+            return Ok(found);
+        }
+        let second = unless_archived(self.transfer(edge::second_transaction_id(id)))?;
+        // A client can choose the id of a plain transfer, but cannot give it a key.
+        if let Some(Lead::Transfer(row)) = second.flatten()
+            && let Some((details, 0)) = self.transaction_of(row.transfer.id, row.sequence)?
+            && TransactionDetails::from_bytes(&details.value).is_some_and(|it| !it.key.is_empty())
+        {
+            return Ok(Some(Lead::Transfer(row)));
+        }
+        Ok(found)
+    }
+
     /// The transfer with this id. If a decline used the id up, it is the payment that an edge has booked in its place.
     pub(crate) fn transfer_of_receipt(&self, id: TransferId) -> Result<Option<TransferRow>, Error> {
-        let row = match self.transfer(id)? {
+        let row = match self.transfer_of_key(id)? {
             Some(Lead::Refused) => self.transfer(second_id(id))?.and_then(|lead| lead.row()),
             found => return Ok(found.and_then(|lead| lead.row())),
         };

@@ -6,6 +6,7 @@ use farthing_ledger::edge::Directive;
 
 use super::Engine;
 use crate::accepted::Accepted;
+use crate::clock::Now;
 use crate::unpaid::UnpaidList;
 
 /// Of the keys and metadata of all payments that are not booked.
@@ -27,13 +28,14 @@ impl Engine {
 
     /// What precedes the items of the turn in flight.
     #[doc(hidden)]
-    pub fn directives(&self, id: AllowanceId) -> Vec<Directive> {
-        self.get(id)
-            .map(|allowance| allowance.directives())
-            .unwrap_or_default()
+    pub fn directives(&self, id: AllowanceId, now: &Now) -> Vec<Directive> {
+        let mut all = self.get(id).map_or_else(Vec::new, |it| it.directives(now));
+        all.retain(|it| self.acts_for_clients || !matches!(it, Directive::Credit(_)));
+        all
     }
 
-    pub(crate) fn is_unsettled(&self, accepted: &Accepted) -> bool {
+    /// Whether the payment waits for a turn.
+    pub fn is_unsettled(&self, accepted: &Accepted) -> bool {
         self.get(accepted.allowance).is_some_and(|allowance| {
             allowance
                 .unsettled
@@ -42,8 +44,20 @@ impl Engine {
         })
     }
 
+    /// Whether the ledger may lack this accepted payment.
+    pub(crate) fn is_unbooked(&self, payer: (u128, u32), sequence: u64) -> bool {
+        let mut allowances = self.allowances.of(payer).into_iter().flatten();
+        self.unpaid.get(sequence).is_some()
+            || allowances.any(|it| {
+                it.unsettled
+                    .front()
+                    .is_some_and(|first| first.sequence <= sequence)
+            })
+    }
+
     /// Gives an unsettled payment its encoded key and metadata.
-    pub(crate) fn describe(&mut self, accepted: &Accepted, details: Vec<u8>) {
+    #[doc(hidden)]
+    pub fn describe(&mut self, accepted: &Accepted, details: Vec<u8>) {
         if let Some(allowance) = self.allowances.get_mut(accepted.allowance) {
             self.details_bytes += details.len();
             allowance.details_bytes += details.len();
@@ -53,11 +67,11 @@ impl Engine {
 
     /// How many unsettled payments an allowance of this payer may have. Listed payments count like unsettled ones.
     pub(super) fn places(&self, payer: AccountId) -> usize {
-        if self.details_bytes + self.unpaid.details_bytes >= DETAILS_BYTES_MAX {
+        if self.details_bytes + self.unpaid.details_bytes + self.calls.bytes >= DETAILS_BYTES_MAX {
             return 0;
         }
-        self.settings
-            .unsettled_max
-            .saturating_sub(self.unsettled + self.unpaid.len() + self.unpaid.count_of(payer))
+        self.settings.unsettled_max.saturating_sub(
+            self.unsettled + self.calls.len() + self.unpaid.len() + self.unpaid.count_of(payer),
+        )
     }
 }

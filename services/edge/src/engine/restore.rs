@@ -22,6 +22,7 @@ impl Engine {
 
     /// Forgets an allowance that is over.
     pub fn forget(&mut self, id: AllowanceId) {
+        self.end_lease(id);
         self.allowances.remove(id);
     }
 
@@ -34,8 +35,9 @@ impl Engine {
         let id = saved.terms.id(&self.settings.edge);
         let place = (saved.terms.account, saved.terms.ledger);
         self.sequence = self.sequence.max(saved.counted_through);
-        self.allowances
-            .insert(place, Allowance::new(id, saved, now));
+        let mut allowance = Allowance::new(id, saved, now);
+        allowance.set_aside(now);
+        self.allowances.insert(place, allowance);
         Ok(())
     }
 

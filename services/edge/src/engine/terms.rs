@@ -9,7 +9,20 @@ use super::{Engine, Found};
 use crate::allowance::{Allowance, Saved};
 use crate::clock::Now;
 use crate::demand::Demand;
+use crate::funds::Funds;
+use crate::holds::Slack;
 use crate::window::Window;
+
+/// The allowances that an operator means.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Selected<'a> {
+    /// Every one.
+    All,
+    /// Those of this account.
+    Account(AccountId),
+    /// The leases of this prefix.
+    Prefix(&'a str),
+}
 
 impl Engine {
     /// Puts an allowance on terms, new ones or other ones. The next turn reserves for it. Returns its epoch as well, which the right to
@@ -33,6 +46,9 @@ impl Engine {
                 if saved.terms.caps != terms.caps {
                     saved.windows = windows;
                     saved.referrals.clear();
+                }
+                if !saved.terms.prefix.is_empty() {
+                    saved.versions = found.versions;
                 }
                 saved.terms = terms;
                 if std::mem::take(&mut saved.is_closing) {
@@ -67,6 +83,9 @@ impl Engine {
             is_listed: false,
             is_paused: false,
             obstacles: Vec::new(),
+            funds: Funds::default(),
+            slack: Slack::default(),
+            lost: Slack::default(),
             demand,
             accepted_count: 0,
             settled_count: 0,
@@ -93,21 +112,25 @@ impl Engine {
         })
     }
 
-    /// Gives back what is left of the allowances for an account, or of all; `None` when there are none.
-    pub fn release(&mut self, account: Option<AccountId>) -> Vec<AllowanceId> {
-        self.ask(account, true)
+    /// Gives back what is left of these allowances, and returns them.
+    pub fn release(&mut self, selected: Selected<'_>) -> Vec<AllowanceId> {
+        self.ask(selected, true)
     }
 
     /// Has them settled now.
-    pub fn settle(&mut self, account: Option<AccountId>) -> Vec<AllowanceId> {
-        self.ask(account, false)
+    pub fn settle(&mut self, selected: Selected<'_>) -> Vec<AllowanceId> {
+        self.ask(selected, false)
     }
 
-    fn ask(&mut self, account: Option<AccountId>, closes: bool) -> Vec<AllowanceId> {
-        let all = self.allowances.iter_mut();
-        let named = all.filter(|((id, _), _)| account.is_none_or(|account| account.0 == *id));
+    fn ask(&mut self, selected: Selected<'_>, closes: bool) -> Vec<AllowanceId> {
+        let all = self.allowances.iter_mut().flat_map(|(_, all)| all);
+        let named = all.filter(|allowance| match selected {
+            Selected::All => true,
+            Selected::Account(account) => allowance.saved.terms.account == account.0,
+            Selected::Prefix(prefix) => allowance.saved.terms.prefix == prefix,
+        });
         let mut asked = Vec::new();
-        for allowance in named.flat_map(|(_, allowances)| allowances) {
+        for allowance in named {
             allowance.is_asked = true;
             allowance.saved.is_closing |= closes;
             asked.push(allowance.id);

@@ -62,6 +62,8 @@ pub(super) fn allowance(allowance: &Allowance, now: &Now) -> wire::Allowance {
         valid_for_s: u32::try_from(allowance.valid_for_s(now)).unwrap_or(u32::MAX),
         accepted_count: saved.accepted_count,
         settled_count: saved.settled_count,
+        held: allowance.held().to_string(),
+        credit: saved.funds.credit().to_string(),
     }
 }
 

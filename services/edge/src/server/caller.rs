@@ -93,6 +93,14 @@ impl Caller<'_> {
         self.is_operator || self.is_trusted
     }
 
+    pub(super) fn is_trusted(&self) -> bool {
+        self.is_trusted
+    }
+
+    pub(super) fn pays_any(&self) -> bool {
+        self.is_trusted || !self.prefixes.is_empty()
+    }
+
     pub(super) fn assesses_any(&self) -> bool {
         self.sees_all() || !self.prefixes.is_empty()
     }

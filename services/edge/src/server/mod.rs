@@ -3,6 +3,7 @@
 mod access;
 mod answers;
 mod caller;
+mod meter;
 mod named;
 mod pay;
 mod payments;
@@ -30,6 +31,7 @@ use tonic::{Request, Response, Status};
 
 pub use self::access::Access;
 use crate::answer::{Answer, Refusal};
+use crate::engine::Selected;
 use crate::error::Error;
 use crate::service::{Handle, Remember};
 
@@ -115,7 +117,13 @@ pub async fn serve(
         let refused = Refused::new(Reason::Overloaded, message);
         refused.with_retry_after(RETRY_AFTER).into()
     };
+    let trusted = access
+        .trusted
+        .iter()
+        .map(|it| it.split('=').next().unwrap_or(it).to_owned());
+    tokio::spawn(handle.clone().learn_key_spaces(trusted.collect()));
     let service = EdgeService { handle, access };
+    let meter = wire::meter_server::MeterServer::new(service.clone());
     let unpaid = UnpaidServer::new(service.clone());
     let scoring = wire::scoring_server::ScoringServer::new(service.clone());
     let payments =
@@ -135,6 +143,7 @@ pub async fn serve(
         .add_service(risk)
         .add_service(scoring)
         .add_service(payments)
+        .add_service(meter)
         .add_service(unpaid)
         .serve_with_incoming_shutdown(incoming, stop)
         .await
@@ -192,6 +201,21 @@ impl EdgeService {
                 .ok_or_else(|| invalid("account", "not found in the ledger"))?
                 .id,
         ))
+    }
+
+    async fn allowances<'a>(
+        &self,
+        request: &'a wire::SettleRequest,
+    ) -> Result<Selected<'a>, Status> {
+        match (
+            self.selected(&request.account).await?,
+            request.prefix.as_str(),
+        ) {
+            (None, "") => Ok(Selected::All),
+            (None, prefix) => Ok(Selected::Prefix(prefix)),
+            (Some(account), "") => Ok(Selected::Account(account)),
+            (Some(_), _) => Err(invalid("prefix", "cannot be combined with an account")),
+        }
     }
 
     async fn decide(
@@ -267,6 +291,20 @@ impl Edge for EdgeService {
     ) -> Result<Response<wire::AllowReply>, Status> {
         self.access.check_operator(&access::who(&request))?;
         let mut terms = request.into_inner();
+        if !terms.prefix.is_empty() {
+            let terms = Terms::try_from(terms).map_err(|error| status(error.into()))?;
+            self.handle
+                .allow_prefix(terms.clone())
+                .await
+                .map_err(status)?;
+            return Ok(Response::new(wire::AllowReply {
+                allowance: Some(wire::Allowance {
+                    terms: Some((&terms).into()),
+                    ..Default::default()
+                }),
+                ..Default::default()
+            }));
+        }
         // This also stores the payer's name for use during a partition.
         match self.handle.account(&terms.account).await {
             Ok(Some(account)) => {
@@ -298,8 +336,8 @@ impl Edge for EdgeService {
         request: Request<wire::SettleRequest>,
     ) -> Result<Response<wire::SettleReply>, Status> {
         self.access.check_operator(&access::who(&request))?;
-        let account = self.selected(&request.get_ref().account).await?;
-        let settled = self.handle.settle(account).await.map_err(status)?;
+        let selected = self.allowances(request.get_ref()).await?;
+        let settled = self.handle.settle(selected).await.map_err(status)?;
         Ok(Response::new(answers::settled(settled)))
     }
 
@@ -308,8 +346,8 @@ impl Edge for EdgeService {
         request: Request<wire::SettleRequest>,
     ) -> Result<Response<wire::SettleReply>, Status> {
         self.access.check_operator(&access::who(&request))?;
-        let account = self.selected(&request.get_ref().account).await?;
-        let settled = self.handle.release(account).await.map_err(status)?;
+        let selected = self.allowances(request.get_ref()).await?;
+        let settled = self.handle.release(selected).await.map_err(status)?;
         Ok(Response::new(answers::settled(settled)))
     }
 
@@ -342,6 +380,11 @@ impl Edge for EdgeService {
         let allowances = page.map(|it| answers::allowance(it, &now));
         Ok(Response::new(wire::ListReply {
             allowances: allowances.collect(),
+            prefixes: engine
+                .prefixes()
+                .filter(|_| only.or(after).is_none())
+                .map(Into::into)
+                .collect(),
         }))
     }
 

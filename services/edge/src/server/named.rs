@@ -40,7 +40,7 @@ pub(super) fn payable(
 }
 
 /// As in a transaction, zeros beyond the scale are allowed.
-fn units(text: &str, scale: u8) -> Result<u128, amount::AmountError> {
+pub(super) fn units(text: &str, scale: u8) -> Result<u128, amount::AmountError> {
     match amount::parse(text, scale) {
         Err(amount::AmountError::TooManyDecimals) => {
             amount::parse(text.trim_end_matches('0').trim_end_matches('.'), scale)

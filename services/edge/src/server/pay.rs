@@ -4,18 +4,23 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use farthing_client::edge::keyed_id;
-use farthing_client::parse_id;
-use farthing_ledger::billing::{KEY_BYTES_MAX, Notes};
+use farthing_client::{format_id, parse_id};
+use farthing_ledger::billing::{
+    Credit, EdgeKind, EdgeTransaction, Intent, KEY_BYTES_MAX, Leg, Notes, Pay, Route, Transaction,
+    Usage,
+};
 use farthing_ledger::{Transfer, edge};
 use farthing_proto::edge::v1 as wire;
 use farthing_proto::error::{ARCHIVED_KEY, Reason, Refused};
+use farthing_proto::keys::{edge_payment, fingerprint, short};
 use tonic::{Request, Response, Status};
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::caller::{Action, Caller, denied};
 use super::{EdgeService, answers, invalid, named, risk, status};
 use crate::answer::{Answer, Refusal};
 use crate::error::Error;
-use crate::service::{Booked, Keyed};
+use crate::service::{Booked, KeyedPayment};
 use crate::store::Account;
 
 /// One response for both, so that a caller cannot probe for names.
@@ -23,6 +28,24 @@ fn unknown_or_denied() -> Status {
     denied(
         "the payment is not permitted, or this edge cannot find its accounts; see --trust and `farthing edge narrow --payee`",
     )
+}
+
+fn reference(account: &Account) -> String {
+    match account.name.is_empty() {
+        true => format_id(account.id.0),
+        false => account.name.clone(),
+    }
+}
+
+fn pay_leg(transfer: &Transfer) -> Leg {
+    Leg {
+        route: Route::of(transfer),
+        intent: Intent::Pay(Pay {
+            amount: transfer.amount,
+            credit: Credit::Any,
+            ..Pay::default()
+        }),
+    }
 }
 
 impl EdgeService {
@@ -89,10 +112,55 @@ impl EdgeService {
             Err(_) => return Err(unknown_or_denied()),
         };
         let is_permitted = knows_both && caller.permits(Action::Debit(&transfer), &payer);
-        let keyed = Keyed {
-            metadata_hash: (!metadata.is_empty())
-                .then(|| xxhash_rust::xxh3::xxh3_64(&notes.to_bytes())),
-            details: edge::details(transfer.id, &caller.principal, &key, notes).to_bytes(),
+        // A caller that may do nothing here must not make the edge ask the ledger, or store anything.
+        let space = match is_permitted {
+            true => self.handle.key_space(&caller.principal).await,
+            false => self.handle.known_key_space(&caller.principal),
+        };
+        let was_used = self.handle.shared.lookups.key(transfer.id);
+        let was_used = was_used.map_err(|error| status(error.into()))?.is_some();
+        let space = space.map_err(status)?.filter(|_| !was_used);
+        let mut keyed = KeyedPayment {
+            principal: caller.principal.clone(),
+            payee_name: payee.name.clone(),
+            details: Vec::new(),
+            is_transaction: space.is_some(),
+            content: (!metadata.is_empty()).then(|| xxh3_64(&notes.to_bytes())),
+        };
+        keyed.details = match space {
+            None => edge::details(transfer.id, &caller.principal, &key, notes).to_bytes(),
+            Some(space) => {
+                let other_id = std::mem::replace(&mut transfer.id, space.id(&key));
+                keyed.content = Some(xxh3_64(
+                    &[&payer.id.0.to_le_bytes()[..], &notes.to_bytes()].concat(),
+                ));
+                let sent = edge_payment(
+                    &reference(&payer),
+                    &reference(&payee),
+                    &payment.amount,
+                    transfer.code,
+                );
+                let transaction = Transaction {
+                    id: transfer.id.0,
+                    fingerprint: short(fingerprint(&sent, &notes)),
+                    legs: vec![pay_leg(&transfer)],
+                    key: &key,
+                    notes,
+                    usage: Usage {
+                        used_at: self.handle.shared.clock.now().unix_ns,
+                        ..Usage::default()
+                    },
+                    ..Transaction::default()
+                };
+                let charge = EdgeTransaction {
+                    kind: EdgeKind::Charge,
+                    principal: &caller.principal,
+                    other_id,
+                    sent_at: 0,
+                    transaction,
+                };
+                charge.to_bytes()
+            }
         };
         let decided = self
             .handle

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use farthing_client::edge::{ASSESSED_MAX, keyed_id, second_id};
 use farthing_client::{format_id, parse_id};
+use farthing_ledger::edge::second_transaction_id;
 use farthing_ledger::{Transfer, TransferId};
 use farthing_proto::edge::v1 as wire;
 use farthing_proto::edge::v1::payments_server::Payments;
@@ -159,6 +160,7 @@ impl Payments for EdgeService {
         let caller = self.caller(&request, &[])?;
         self.check_scoring(caller.assesses_any(), 1)?;
         let request = request.into_inner();
+        let mut ids = Vec::new();
         let id = match [&request.transfer_id, &request.key, &request.debit_account]
             .map(|text| !text.is_empty())
         {
@@ -169,6 +171,13 @@ impl Payments for EdgeService {
                     .account(&request.debit_account)
                     .await
                     .map_err(status)?;
+                let space = self.handle.key_space(&caller.principal).await;
+                let shared = space.map_err(status)?.map(|space| space.id(&request.key));
+                ids.extend(
+                    shared
+                        .into_iter()
+                        .flat_map(|id| [id, second_transaction_id(id)]),
+                );
                 payer.map(|payer| keyed_id(&caller.principal, payer.id, &request.key))
             }
             _ => {
@@ -179,11 +188,12 @@ impl Payments for EdgeService {
             }
         };
         let mut reply = wire::ReportReply::default();
-        if let Some(id) = id
-            && let Some(transfer) = self
-                .reportable(&caller, &[id, second_id(id)])
-                .await
-                .map_err(status)?
+        ids.extend(
+            id.into_iter()
+                .flat_map(|id| [id, second_id(id), second_transaction_id(id)]),
+        );
+        if id.is_some()
+            && let Some(transfer) = self.reportable(&caller, &ids).await.map_err(status)?
         {
             reply.transfer_id = format_id(transfer.id.0);
             reply.replayed = self.handle.report(transfer).await.map_err(status)?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use farthing_client::{format_id, parse_id};
 use farthing_ledger::AccountId;
-use farthing_ledger::billing::TransactionDetails;
+use farthing_ledger::edge::SHARE_UNPAYABLE;
 
 use farthing_proto::edge::v1 as wire;
 use farthing_proto::edge::v1::unpaid_server::Unpaid;
@@ -23,7 +23,7 @@ const PAGE: usize = 500;
 /// A settlement that takes longer counts as failing.
 const STALLED_NS: u64 = 5 * NS_PER_S;
 
-fn decimal(units: u128, scale: usize) -> String {
+pub(super) fn decimal(units: u128, scale: usize) -> String {
     let mut digits = format!("{units:0width$}", width = scale + 1);
     if scale > 0 {
         digits.insert(digits.len() - scale, '.');
@@ -38,10 +38,7 @@ impl EdgeService {
         accepted: &Accepted,
         details: &[u8],
     ) -> Result<wire::UnpaidPayment, Status> {
-        let (payment, details) = (
-            accepted.transfer,
-            TransactionDetails::from_bytes(details).unwrap_or_default(),
-        );
+        let (payment, details) = (accepted.transfer, accepted.described(details));
         let describe = |id: AccountId| -> Result<_, Status> {
             let account = self
                 .handle
@@ -105,6 +102,8 @@ impl EdgeService {
                 Ok(wire::UnpaidPayment {
                     reason: if entry.status() == ARCHIVED_ID {
                         "archived_key"
+                    } else if entry.status() == SHARE_UNPAYABLE {
+                        "share_unpayable"
                     } else if entry.is_conflict() {
                         "key_conflict"
                     } else {

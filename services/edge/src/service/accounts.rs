@@ -1,22 +1,57 @@
 //! Resolves account names. Names are permanent, so the edge keeps them on disk and knows them during a partition.
 
 use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
 
 use farthing_client::billing::AccountView;
 use farthing_client::{AccountId, parse_id};
 use farthing_ledger::billing::is_name;
 use farthing_proto::convert::query::PAGE_MAX;
+use farthing_proto::keys::derive;
 
 use super::Handle;
 use crate::error::Error;
 use crate::store::{Account, Write};
 
+const RECIPIENT_WAIT: Duration = Duration::from_secs(2);
+/// An edge asks the ledger something more often than this.
+const SILENT_AFTER: Duration = Duration::from_secs(6);
+
 impl Handle {
     pub(crate) async fn account(&self, id_or_name: &str) -> Result<Option<Account>, Error> {
-        Ok(self
-            .accounts(BTreeSet::from([id_or_name]))
-            .await?
-            .remove(id_or_name))
+        if let Some(account) = self.shared.lookups.account(id_or_name)? {
+            return Ok(Some(account));
+        }
+        let found = Box::pin(self.accounts(BTreeSet::from([id_or_name]))).await;
+        Ok(found?.remove(id_or_name))
+    }
+
+    /// The recipient of a share of `payer`'s payment. The work is done, so without the ledger this assumes the id that its name derives.
+    pub(crate) async fn recipient(
+        &self,
+        principal: &str,
+        reference: &str,
+        payer: &Account,
+    ) -> Result<Option<Account>, Error> {
+        let is_silent = self.shared.counts.silent_for() > SILENT_AFTER;
+        let wait = if is_silent {
+            Duration::ZERO
+        } else {
+            RECIPIENT_WAIT
+        };
+        match tokio::time::timeout(wait, self.account(reference)).await {
+            Ok(Err(Error::Ledger(_))) | Err(_) => {}
+            Ok(found) => return found,
+        }
+        let space = self
+            .known_key_space(principal)?
+            .filter(|_| is_name(reference));
+        let derived = space.map(|space| derive(space.secret, b'a', "", reference));
+        Ok(derived.or(parse_id(reference).ok()).map(|id| Account {
+            id: AccountId(id),
+            name: derived.map(|_| reference.to_owned()).unwrap_or_default(),
+            ..payer.clone()
+        }))
     }
 
     /// Those of these ids and names that exist, and that the edge's role may read.

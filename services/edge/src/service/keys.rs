@@ -5,12 +5,16 @@ use std::time::Duration;
 
 use farthing_client::archives::Stored;
 use farthing_client::edge::{PaymentContext, second_id};
+use farthing_ledger::edge::second_transaction_id;
 use farthing_ledger::{Transfer, TransferId};
 use tokio::sync::Mutex;
 
-use super::{Handle, Remember};
+use super::{Handle, Known, Remember};
 use crate::answer::{Answer, Refusal};
+use crate::engine::Keyed;
 use crate::error::Error;
+use crate::funds::Spender;
+use crate::key::{PaidKey, UsedKey, is_current};
 use crate::store::Lost;
 use crate::turn::is_same_payment;
 
@@ -44,11 +48,14 @@ impl Locks {
 }
 
 /// What a keyed payment has beside its transfer.
-#[derive(PartialEq, Eq)]
-pub(crate) struct Keyed {
-    /// Encoded as the ledger stores them.
+pub(crate) struct KeyedPayment {
+    pub(crate) principal: String,
+    pub(crate) payee_name: String,
+    /// See [`Keyed`].
     pub(crate) details: Vec<u8>,
-    pub(crate) metadata_hash: Option<u64>,
+    pub(crate) is_transaction: bool,
+    /// See [`PaidKey`].
+    pub(crate) content: Option<u64>,
 }
 
 pub(crate) struct Decided {
@@ -72,29 +79,46 @@ impl Handle {
         &self,
         transfer: Transfer,
         context: PaymentContext,
-        keyed: Keyed,
+        payment: KeyedPayment,
         is_permitted: bool,
     ) -> Result<Decided, Error> {
         let handle = self.clone();
         let work = async move {
-            let (answer, replayed) = match handle.shared.lookups.key(&transfer)? {
-                Some(used)
-                    if used.transfer == transfer
-                        && handle.shared.lookups.metadata(transfer.id)? == keyed.metadata_hash =>
-                {
+            let shared = &handle.shared;
+            let known = super::calls::known(shared, &shared.engine(), transfer.id)?;
+            let is_same =
+                |used: &PaidKey, content| PaidKey::new(&transfer, content, used.answer) == *used;
+            let (answer, replayed) = match known {
+                Some(Known::Used(UsedKey::Payment(used))) if is_same(&used, payment.content) => {
                     (used.answer, true)
                 }
                 _ if !is_permitted => (Answer::refused(Refusal::NotPermitted), false),
-                Some(used) => {
+                Some(known) => {
                     return Ok(Decided {
                         answer: Answer::refused(Refusal::IdTaken),
                         replayed: false,
-                        differs: used.transfer == transfer,
+                        differs: !matches!(known, Known::Used(UsedKey::Payment(used)) if !is_same(&used, used.content)),
                     });
                 }
                 None => {
+                    let is_bookable = shared.engine().acts_for_clients
+                        && is_current(transfer.id, &shared.clock.now());
+                    let keyed = Keyed {
+                        spender: Spender {
+                            principal: &payment.principal,
+                            labels: &[],
+                            payee_name: &payment.payee_name,
+                            needs_ledger: payment.is_transaction && !is_bookable,
+                        },
+                        details: &payment.details,
+                        is_transaction: payment.is_transaction,
+                    };
                     let (answers, _) = handle
-                        .decide(&[transfer], &[context], Remember::Key(&keyed))
+                        .decide(
+                            &[transfer],
+                            &[context],
+                            Remember::Key(&keyed, payment.content),
+                        )
                         .await?;
                     (answers[0], false)
                 }
@@ -111,7 +135,11 @@ impl Handle {
     /// The payment, if the ledger has booked it: as a fallback, for another edge, or before this edge lost its disk.
     pub(crate) async fn booked(&self, payment: &Transfer) -> Option<Booked> {
         let client = self.shared.client.with_deadline(LOOKUP_TIMEOUT);
-        let ids = [payment.id, second_id(payment.id)];
+        let ids = [
+            payment.id,
+            second_id(payment.id),
+            second_transaction_id(payment.id),
+        ];
         let found = client.lookup_stored(&ids).await.ok()?;
         let is_same = |found: &Transfer| {
             is_same_payment(

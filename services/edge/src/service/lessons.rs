@@ -142,7 +142,7 @@ async fn look(shared: &Shared) -> Result<(), Error> {
     let found = shared.client.lookup_retained(&referred).await?;
     learn(shared, |engine| {
         let made = found.iter().flatten().filter_map(|transfer| {
-            let (lesson, context) = engine.risk_mut()?.made(transfer)?;
+            let (lesson, context) = engine.risk_mut()?.made(transfer, &shared.clock.now())?;
             engine.learn_with_context(transfer, lesson, context)
         });
         made.collect()

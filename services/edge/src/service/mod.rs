@@ -1,44 +1,46 @@
 //! An edge at work: decisions under one lock, on disk before they are told, and turns that bring them to the ledger.
 
 mod accounts;
+mod calls;
 mod doubt;
+mod endings;
 mod fallback;
 pub(crate) mod feedback;
+mod key_spaces;
 mod keys;
 mod lessons;
 mod prepare;
 mod settlements;
 mod sharing;
+mod terms;
 mod turns;
 mod unpaid;
+mod wallets;
 
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use ed25519_dalek::SigningKey;
-use farthing_client::edge::{
-    AllowanceId, PaymentContext, Right, Terms, record_key, reserve_account,
-};
-use farthing_client::{
-    Account, AccountFlags, AccountId, Client, CreateAccountStatus, RecordKey, Transfer,
-};
+use farthing_client::edge::PaymentContext;
+use farthing_client::{Client, Transfer};
 use farthing_risk::{Baselines, Frozen, Model, Policy};
 
 use crate::answer::{Answer, Refusal};
 use crate::clock::Clock;
 use crate::counts::Counts;
-use crate::engine::{Engine, Found, Settings};
+use crate::engine::{Engine, Keyed, Settings};
 use crate::error::Error;
+use crate::key::{PaidKey, UsedKey};
 use crate::risk::{PaymentTime, Risk};
-use crate::store::{Lookups, Store, UsedKey, Write, Writer};
+use crate::store::{Lookups, Store, Write, Writer};
 
-pub(crate) use self::keys::{Booked, Keyed};
+pub(crate) use self::calls::{Ended, Held, Known};
+pub(crate) use self::key_spaces::PROBED_CLIENT;
+pub(crate) use self::keys::{Booked, KeyedPayment};
 pub use self::lessons::Labelled;
+pub use self::terms::Settled;
 
-/// Records that an allowance has at most: its terms, verdicts and notes.
-const RECORDS_MAX: usize = 25;
 /// Between two copies of the baselines on disk.
 const SAVED_EVERY: Duration = Duration::from_secs(300);
 /// Between two looks at what is old enough to be forgotten.
@@ -65,6 +67,8 @@ pub(crate) struct Shared {
     pub(crate) lookups: Lookups,
     locks: keys::Locks,
     doubts: doubt::Doubts,
+    recent: Mutex<calls::Recent>,
+    key_spaces: key_spaces::KeySpaces,
     /// Held while listed payments are retried.
     retrying: tokio::sync::Mutex<()>,
     pub(crate) sharing: sharing::State,
@@ -85,24 +89,13 @@ pub struct Handle {
 }
 
 /// Which answers are repeated, besides acceptances.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) enum Remember<'a> {
     Nothing,
     /// In memory, because an earlier request may still arrive.
     Refusals,
-    /// Every answer, on disk.
-    Key(&'a Keyed),
-}
-
-/// What settling has done.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Settled {
-    /// Payments that the ledger has now.
-    pub settled: u64,
-    /// Payments that it refused.
-    pub refused: u64,
-    /// Allowances that could not be settled.
-    pub left: u64,
+    /// Every answer, on disk, with [`PaidKey::content`].
+    Key(&'a Keyed<'a>, Option<u64>),
 }
 
 impl Service {
@@ -150,7 +143,17 @@ impl Service {
         lessons.for_each(|taught| engine.restore_lesson(taught, note(taught.row.sequence)));
         sharing::resume(&mut engine, &store)?;
         store.restore_unpaid(&kept, &mut engine)?;
+        for terms in kept.prefixes {
+            engine.allow_prefix(terms).map_err(Error::Busy)?;
+        }
+        kept.calls
+            .into_iter()
+            .for_each(|call| engine.restore_call(call));
+        for ending in kept.endings {
+            engine.add_ending(ending);
+        }
         let lookups = store.lookups();
+        engine.acts_for_clients = lookups.key_space(PROBED_CLIENT)?.flatten().is_some();
         let writer = store.start().map_err(crate::store::StoreError::Io)?;
         tracing::info!(
             allowances = kept.allowances.len(),
@@ -166,6 +169,8 @@ impl Service {
                 lookups,
                 locks: keys::Locks::new(),
                 doubts: doubt::Doubts::default(),
+                recent: Mutex::default(),
+                key_spaces: key_spaces::KeySpaces::default(),
                 retrying: tokio::sync::Mutex::default(),
                 sharing: sharing::State::default(),
                 clock,
@@ -216,9 +221,13 @@ impl Service {
             ended = housekeeping => ended,
             ended = unpaid::run(shared) => ended,
             ended = lessons::run(shared) => ended,
+            ended = calls::run(shared) => ended,
+            ended = endings::run(shared) => ended,
+            ended = key_spaces::run(shared) => ended,
             () = stop => Ok(()),
         };
         ended?;
+        calls::stop(shared).await?;
         save_baselines(shared).await
     }
 }
@@ -293,6 +302,10 @@ impl Handle {
     ) -> Result<(Vec<Answer>, bool), Error> {
         let shared = &self.shared;
         let began = Instant::now();
+        let keyed = match remember {
+            Remember::Key(keyed, _) => Some(keyed),
+            _ => None,
+        };
         let mut preparation = prepare::Preparation::new(shared);
         let mut writes = Vec::with_capacity(transfers.len());
         let mut times = Vec::with_capacity(transfers.len());
@@ -303,7 +316,9 @@ impl Handle {
                 mut engine,
                 now,
                 asked_at: mut before,
-            } = preparation.run(transfers).await?;
+            } = preparation
+                .run(transfers, keyed.map(|it| &it.spender))
+                .await?;
             let decided = transfers.iter().enumerate().map(|(at, transfer)| {
                 let context = engine.risk_mut().zip(contexts.get(at));
                 let context = context
@@ -319,24 +334,24 @@ impl Handle {
                     {
                         (Answer::refused(Refusal::OverCap), None)
                     }
-                    None => engine.decide_with_context(transfer, context, &now),
+                    None => engine.decide_with_context(transfer, keyed, context, &now),
                 };
-                if let Remember::Key(keyed) = remember {
-                    writes.extend(
-                        keyed
-                            .metadata_hash
-                            .map(|hash| Write::Metadata(transfer.id.0, hash)),
-                    );
+                if let Remember::Key(keyed, content) = remember {
                     if let Some((accepted, _)) = &accepted {
-                        engine.describe(accepted, keyed.details.clone());
-                        writes.push(Write::Details(accepted.sequence, keyed.details.clone()));
+                        writes.push(Write::Details(accepted.sequence, keyed.details.to_vec()));
                     }
-                    writes.push(Write::Key(UsedKey {
-                        transfer: *transfer,
-                        answer,
-                    }));
+                    if let (true, Answer::Refused { why, .. }) = (keyed.is_transaction, answer) {
+                        writes.extend(endings::decline(
+                            &mut engine,
+                            transfer.id,
+                            keyed.details,
+                            why,
+                        ));
+                    }
+                    let paid = PaidKey::new(transfer, content, answer);
+                    writes.push(Write::Key(transfer.id, UsedKey::Payment(paid)));
                 }
-                if remember == Remember::Refusals && !answer.is_accepted() {
+                if matches!(remember, Remember::Refusals) && !answer.is_accepted() {
                     has_room &= engine.refusals.keep(transfer, answer, now.moment.ns);
                 }
                 if let Some((accepted, note)) = accepted {
@@ -362,138 +377,12 @@ impl Handle {
             (answers, !referred.is_empty(), place.write(writes))
         };
         drop(preparation);
-        if matches!(remember, Remember::Key(_))
-            || is_counted
-            || has_repeat
-            || answers.iter().any(Answer::is_accepted)
-        {
+        if keyed.is_some() || is_counted || has_repeat || answers.iter().any(Answer::is_accepted) {
             written.await?;
         }
         shared.counts.answered(&answers);
         shared.counts.took(&times, began.elapsed());
         Ok((answers, has_room))
-    }
-
-    /// Has funds reserved on these terms, and gives the right to pay out of them.
-    ///
-    /// # Errors
-    /// [`Error::Terms`] when they make no sense for the account; [`Error::Ledger`] when the ledger cannot be reached.
-    pub async fn allow(&self, terms: Terms) -> Result<(AllowanceId, Right), Error> {
-        terms.check()?;
-        let shared = &self.shared;
-        let (account, ledger) = (terms.account, terms.ledger);
-        let found = self.find(&terms).await?;
-        let place = shared.writer.place().await?;
-        let now = shared.clock.now();
-        let (id, epoch, written) = {
-            let mut engine = shared.engine();
-            let (id, epoch) = engine.allow(terms, found, &now).map_err(Error::Busy)?;
-            let saved = Write::Allowance(id, engine.saved(id));
-            (id, epoch, place.write(vec![saved]))
-        };
-        written.await?;
-        fallback::list_caps(shared, id, true).await?;
-        turns::renew(shared, id).await?;
-        Ok((id, Right::new(&shared.key, account, ledger, epoch)))
-    }
-
-    /// What the ledger has of an allowance, and an account to reserve against.
-    async fn find(&self, terms: &Terms) -> Result<Found, Error> {
-        let shared = &self.shared;
-        let (edge, code) = {
-            let engine = shared.engine();
-            let settings = engine.settings();
-            (settings.edge.clone(), settings.code)
-        };
-        let wrong = |why: &str| {
-            Error::Terms(farthing_client::edge::TermsError {
-                field: "account",
-                why: why.to_owned(),
-            })
-        };
-        let accounts = shared
-            .client
-            .lookup_accounts(&[AccountId(terms.account)])
-            .await?;
-        let account = accounts.first().copied().flatten();
-        let account = account.ok_or_else(|| wrong("not found in the ledger"))?;
-        if account.ledger != terms.ledger {
-            return Err(wrong("belongs to another ledger"));
-        }
-        let reserve = Account {
-            id: AccountId(reserve_account(&edge, terms.ledger)),
-            ledger: terms.ledger,
-            code,
-            ..Account::default()
-        };
-        let created = shared.client.create_accounts(vec![reserve]).await?;
-        let status = created.first().map(|outcome| outcome.status);
-        if !matches!(
-            status,
-            Some(CreateAccountStatus::Created | CreateAccountStatus::Exists)
-        ) {
-            return Err(wrong(&format!("no account to reserve against: {status:?}")));
-        }
-        let id = terms.id(&edge);
-        let keys = (0..RECORDS_MAX).filter_map(|part| {
-            RecordKey::new(
-                farthing_client::edge::ALLOWANCE_NAMESPACE,
-                &record_key(id.0, part),
-            )
-        });
-        let keys: Vec<RecordKey> = keys.collect();
-        let records = shared.client.lookup_records(&keys).await?;
-        let version = |record: &Option<farthing_client::StoredRecord>| {
-            record.as_ref().map_or(0, |record| record.version)
-        };
-        Ok(Found {
-            versions: records.iter().map(version).collect(),
-            is_limited: account
-                .flags
-                .contains(AccountFlags::DEBITS_MUST_NOT_EXCEED_CREDITS),
-        })
-    }
-
-    /// Settles what was accepted for an account, or for all.
-    ///
-    /// # Errors
-    /// [`Error::Lost`] when the disk has failed.
-    pub async fn settle(&self, account: Option<AccountId>) -> Result<Settled, Error> {
-        let asked = self.shared.engine().settle(account);
-        self.until_settled(asked).await
-    }
-
-    /// The same, and gives back what is left.
-    ///
-    /// # Errors
-    /// [`Error::Lost`] when the disk has failed.
-    pub async fn release(&self, account: Option<AccountId>) -> Result<Settled, Error> {
-        let place = self.shared.writer.place().await?;
-        let (asked, written) = {
-            let mut engine = self.shared.engine();
-            let asked = engine.release(account);
-            let saved = asked
-                .iter()
-                .map(|id| Write::Allowance(*id, engine.saved(*id)));
-            let saved = saved.collect();
-            (asked, place.write(saved))
-        };
-        // The ledger may be away for long: a right that was taken back must not be good again after a restart.
-        written.await?;
-        self.until_settled(asked).await
-    }
-
-    async fn until_settled(&self, asked: Vec<AllowanceId>) -> Result<Settled, Error> {
-        let counts = &self.shared.counts;
-        let before = [&counts.settled, &counts.unpaid].map(|it| it.load(Ordering::Relaxed));
-        let through = self.shared.engine().sequence();
-        let left = turns::settle(&self.shared, asked, through).await?;
-        let after = [&counts.settled, &counts.unpaid].map(|it| it.load(Ordering::Relaxed));
-        Ok(Settled {
-            settled: after[0] - before[0],
-            refused: after[1] - before[1],
-            left,
-        })
     }
 }
 

@@ -11,6 +11,7 @@ use super::{Shared, turns};
 use crate::clock::Now;
 use crate::engine::Engine;
 use crate::error::Error;
+use crate::funds::Spender;
 use crate::store::Turnstile;
 use crate::top_up::WAIT_NS;
 
@@ -42,20 +43,30 @@ impl<'a> Preparation<'a> {
         }
     }
 
+    /// For a caller that may go to the ledger by itself, so that the caps of other edges do not bind it.
+    pub(super) fn without_caps(mut self) -> Self {
+        self.capped = Some(BTreeSet::new());
+        self
+    }
+
     pub(super) fn is_capped_elsewhere(&self, payment: &Transfer) -> bool {
         self.capped
             .as_ref()
             .is_some_and(|capped| capped.contains(&payment.debit_account_id))
     }
 
-    pub(super) async fn run(&mut self, transfers: &[Transfer]) -> Result<Ready<'a>, Error> {
+    pub(super) async fn run(
+        &mut self,
+        transfers: &[Transfer],
+        spender: Option<&Spender<'_>>,
+    ) -> Result<Ready<'a>, Error> {
         let (shared, until, mut rounds) = (self.shared, Instant::now() + WAIT, 0);
         loop {
             let strangers = {
                 let place = shared.writer.place().await?;
                 let asked_at = Instant::now();
                 let (mut engine, now) = (shared.engine(), shared.clock.now());
-                let mut short = engine.shortfalls(transfers, &now);
+                let mut short = engine.shortfalls(transfers, spender, &now);
                 short.strangers.retain(|_| self.capped.is_none());
                 short
                     .funds

@@ -13,7 +13,7 @@ use farthing_client::{
 use farthing_ledger::edge::Directive;
 use tokio::task::JoinSet;
 
-use super::{Shared, fallback, unpaid};
+use super::{Shared, calls, fallback, unpaid, wallets};
 use crate::error::Error;
 use crate::finish::{ARCHIVED_ID, Astray, is_paid};
 use crate::store::Write;
@@ -82,17 +82,24 @@ pub(super) async fn settle(
 
 async fn settle_one(shared: &Arc<Shared>, id: AllowanceId, through: u64) -> Result<(), Error> {
     for _ in 0..TRIES_MAX {
-        let is_settled = {
+        let (is_settled, is_held) = {
             let engine = shared.engine();
-            engine.get(id).is_none_or(|allowance| {
+            engine.get(id).map_or((true, false), |allowance| {
                 let waits = allowance.unsettled.front();
                 let waits = waits.is_some_and(|accepted| accepted.sequence <= through);
                 let is_open = allowance.saved.is_closing && !allowance.saved.is_closed;
-                !waits && !is_open
+                let has_asked = !allowance.is_asked && allowance.saved.turn.is_none();
+                (
+                    !waits && !is_open,
+                    !waits && has_asked && allowance.held() > 0,
+                )
             })
         };
         if is_settled {
             return Ok(());
+        }
+        if is_held {
+            break;
         }
         if !turn(shared, id).await? {
             // Another task has it under way.
@@ -162,10 +169,15 @@ pub(super) async fn turn(shared: &Arc<Shared>, id: AllowanceId) -> Result<bool, 
     let (items, written) = {
         let mut engine = shared.engine();
         let Some(items) = engine.begin(id, &now, ids::new()) else {
+            // The last hold of a closed allowance has ended.
+            if engine.get(id).is_some_and(|it| it.is_over()) {
+                engine.forget(id);
+                drop(place.write(vec![Write::Allowance(id, None)]));
+            }
             return Ok(false);
         };
         let saved = Write::Allowance(id, engine.saved(id));
-        (items, place.write(vec![saved]))
+        (items, calls::write(shared, &mut engine, place, vec![saved]))
     };
     let mut on_its_way = OnItsWay {
         shared,
@@ -180,11 +192,29 @@ pub(super) async fn turn(shared: &Arc<Shared>, id: AllowanceId) -> Result<bool, 
         listed => listed?,
     }
     let taken = fallback::claim(shared, id, &items).await?;
-    let outcome = if taken.is_empty() {
+    let mut outcome = if taken.is_empty() {
         Some(send(shared, id, &items).await?)
     } else {
         None
     };
+    let account = shared.engine().wallet_to_see(id);
+    let mut seen = None;
+    if let Some(Outcome::Applied { reserved }) = &mut outcome {
+        let asked = shared.engine().asked(id);
+        *reserved = match (account, asked) {
+            (_, None) => 0,
+            (Some(account), Some((reservation, _))) => {
+                seen.insert(wallets::read(shared, account, reservation).await?)
+                    .amount
+            }
+            (None, Some((_, Some(exact)))) => exact,
+            (None, Some((reservation, None))) => {
+                // An archived reservation has ended.
+                let found = shared.client.lookup_retained(&[reservation]).await?;
+                found.first().copied().flatten().map_or(0, |it| it.amount)
+            }
+        };
+    }
     shared.counts.heard();
     let is_applied = matches!(outcome, Some(Outcome::Applied { .. } | Outcome::Each(_)));
     if outcome == Some(Outcome::Superseded) {
@@ -202,6 +232,9 @@ pub(super) async fn turn(shared: &Arc<Shared>, id: AllowanceId) -> Result<bool, 
             Some(outcome) => engine.finish(id, outcome, &shared.clock.now()),
             None => engine.abandon_for(id, taken, &shared.clock.now()),
         };
+        if let Some(seen) = seen {
+            engine.see_wallet(id, seen.wallet, &seen.grants, &shared.clock.now());
+        }
         let done = before - engine.unsettled_count();
         let refused = apart.iter().filter(|(_, status)| !is_paid(*status)).count();
         let counts = &shared.counts;
@@ -282,7 +315,7 @@ pub(super) async fn submit(
     Ok((written, paid))
 }
 
-/// Sends the items of a turn and says what came of them.
+/// Sends the items of a turn and says what came of them, but not how much was reserved.
 async fn send(
     shared: &Shared,
     id: AllowanceId,
@@ -306,7 +339,7 @@ async fn send(
         }
     });
     let records: Vec<RecordItem<'_>> = records.collect();
-    let directives = shared.engine().directives(id);
+    let directives = shared.engine().directives(id, &shared.clock.now());
     let (written, paid) = submit(shared, &directives, &records, &items.transfers).await?;
     let mut outcome = items.outcome(&written, &paid).unwrap_or_else(|status| {
         tracing::warn!(allowance = id.0, %status, "cannot write an allowance record");
@@ -337,26 +370,5 @@ async fn send(
         };
         outcome = items.decided(outcome, &found);
     }
-    if let Outcome::Applied { reserved } = &mut outcome {
-        *reserved = self::reserved(shared, id).await?;
-    }
     Ok(outcome)
-}
-
-/// How much the turn under way has reserved: as much as it wanted, or what the account had.
-async fn reserved(shared: &Shared, id: AllowanceId) -> Result<u128, farthing_client::Error> {
-    let asked = shared.engine().asked(id);
-    match asked {
-        None => Ok(0),
-        Some((_, Some(exact))) => Ok(exact),
-        Some((transfer, None)) => {
-            // An archived reservation has ended.
-            let found = shared.client.lookup_retained(&[transfer]).await?;
-            Ok(found
-                .first()
-                .copied()
-                .flatten()
-                .map_or(0, |transfer| transfer.amount))
-        }
-    }
 }

@@ -8,11 +8,10 @@ use farthing_client::{AccountId, CreateTransferStatus, Transfer, ids};
 use tokio::task::JoinSet;
 
 use super::{Handle, Shared, turns};
-use crate::answer::{Answer, Refusal};
 use crate::engine::Engine;
 use crate::error::Error;
 use crate::finish::ARCHIVED_ID;
-use crate::store::{UsedKey, Write};
+use crate::store::Write;
 use crate::unpaid::{Attempt, Entry, Goal};
 
 const IDLE: Duration = Duration::from_millis(250);
@@ -29,12 +28,7 @@ pub(super) fn writes(engine: &mut Engine) -> Vec<Write> {
             .unpaid
             .get(sequence)
             .filter(|entry| entry.is_conflict() && entry.state.goal == Goal::Ask);
-        writes.extend(conflict.map(|entry| {
-            Write::Key(UsedKey {
-                transfer: entry.accepted.transfer,
-                answer: Answer::refused(Refusal::IdTaken),
-            })
-        }));
+        writes.extend(conflict.map(|entry| Write::Conflict(entry.accepted.transfer.id)));
         writes.push(Write::Unpaid(sequence, row));
     }
     writes

@@ -1,16 +1,15 @@
 //! What a scorer imported since it last saved its baselines, so that a restart needs no cluster.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use farthing_client::edge::Lesson;
-use redb::{ReadableDatabase as _, ReadableTable as _, TableDefinition, WriteTransaction};
 
-use super::{Lookups, Store, StoreError, lookups};
+use super::tables::{Batch, Table};
+use super::{Store, StoreError, lookups};
 use crate::scorer::{Import, Mark, Progress, Step};
 
-/// A [`Mark`] followed by its imports, by sequence.
-const MARKS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("marks");
-const PROGRESS: TableDefinition<'_, (), (u64, Vec<u64>)> = TableDefinition::new("sharing");
+/// In `about`: the cursor, and then the seeds.
+const PROGRESS: &[u8] = b"sharing";
 
 #[derive(Debug)]
 pub(crate) enum Change {
@@ -19,40 +18,25 @@ pub(crate) enum Change {
 }
 
 impl Change {
-    pub(super) fn put(&self, transaction: &WriteTransaction) -> Result<(), StoreError> {
+    pub(super) fn put(&self, batch: &mut Batch<'_>) {
         match self {
             Self::Step(step) => {
                 let mut bytes = step.mark.to_bytes().to_vec();
                 for import in &step.imports {
                     import.write_to(&mut bytes);
                     if import.taught.row.lesson == Lesson::Fraud {
-                        lookups::put_report(transaction, import.taught.row.transfer)?;
+                        lookups::put_report(batch, import.taught.row.transfer);
                     }
                 }
-                transaction
-                    .open_table(MARKS)?
-                    .insert(step.mark.sequence, bytes.as_slice())?;
+                batch.put(Table::Marks, &step.mark.sequence.to_be_bytes(), &bytes);
             }
             Self::Progress(progress) => {
-                transaction
-                    .open_table(PROGRESS)?
-                    .insert((), (progress.cursor, progress.seeds.clone()))?;
+                let numbers = std::iter::once(&progress.cursor).chain(&progress.seeds);
+                let row = Vec::from_iter(numbers.flat_map(|number| number.to_le_bytes()));
+                batch.put(Table::About, PROGRESS, &row);
             }
         }
-        Ok(())
     }
-}
-
-pub(super) fn create(transaction: &WriteTransaction) -> Result<(), StoreError> {
-    transaction.open_table(MARKS)?;
-    transaction.open_table(PROGRESS)?;
-    Ok(())
-}
-
-pub(super) fn forget(transaction: &WriteTransaction, through: u64) -> Result<(), StoreError> {
-    Ok(transaction
-        .open_table(MARKS)?
-        .retain_in(..=through, |_, _| false)?)
 }
 
 fn step(bytes: &[u8]) -> Option<Step> {
@@ -68,35 +52,24 @@ fn step(bytes: &[u8]) -> Option<Step> {
 
 impl Store {
     pub(crate) fn marks(&self) -> Result<VecDeque<Step>, StoreError> {
-        let mut steps = VecDeque::new();
-        for row in self.database.begin_read()?.open_table(MARKS)?.iter()? {
-            let (sequence, bytes) = row?;
-            steps.push_back(
-                step(bytes.value())
-                    .ok_or_else(|| StoreError::Damaged(format!("marks/{}", sequence.value())))?,
-            );
-        }
-        Ok(steps)
+        Ok(self.tables.all(Table::Marks, |_, row| step(row))?.into())
     }
 
     pub(crate) fn progress(&self) -> Result<Progress, StoreError> {
-        let table = self.database.begin_read()?.open_table(PROGRESS)?;
-        let row = table.get(())?;
-        let (cursor, seeds) = row.map(|row| row.value()).unwrap_or_default();
-        Ok(Progress { cursor, seeds })
+        let found = self.tables.read(Table::About, PROGRESS, |row| {
+            let mut numbers = row.as_chunks().0.iter().copied().map(u64::from_le_bytes);
+            Some(Progress {
+                cursor: numbers.next()?,
+                seeds: numbers.collect(),
+            })
+        })?;
+        Ok(found.unwrap_or_default())
     }
 
     /// For changes before the writer thread starts.
     pub(crate) fn put_scorer(&self, change: &Change) -> Result<(), StoreError> {
-        let transaction = self.database.begin_write()?;
-        change.put(&transaction)?;
-        Ok(transaction.commit()?)
-    }
-}
-
-impl Lookups {
-    pub(crate) fn reports(&self) -> Result<BTreeSet<u128>, StoreError> {
-        let table = self.0.begin_read()?.open_table(lookups::REPORTS)?;
-        table.iter()?.map(|row| Ok(row?.0.value())).collect()
+        let mut batch = self.tables.batch();
+        change.put(&mut batch);
+        batch.commit()
     }
 }

@@ -2,8 +2,8 @@
 //!
 //! Every step can be repeated after a lost response or a crash, provided that the entry was on disk before the step was sent.
 
-use farthing_client::edge::is_keyed_id;
-use farthing_ledger::edge::Directive;
+use farthing_ledger::billing::ReservedCredit;
+use farthing_ledger::edge::{Directive, KEY_IS_HOLD};
 use farthing_ledger::{
     AccountId, CreateTransferStatus as Status, Transfer, TransferFlags, TransferId,
 };
@@ -80,10 +80,10 @@ pub(crate) struct Entry {
 
 /// Whether the id is archived, or the key paid something else or has no id left that another edge would choose too.
 pub(crate) fn needs_operator(accepted: &Accepted, status: Status) -> bool {
+    let is_next_known =
+        status == Status::IdAlreadyFailed || (status == KEY_IS_HOLD && accepted.used_at.is_some());
     status == ARCHIVED_ID
-        || is_keyed_id(accepted.transfer.id)
-            && (status.is_of_another()
-                || (status == Status::IdAlreadyFailed && accepted.paid_as.is_some()))
+        || accepted.has_key() && is_taken(status) && !(is_next_known && accepted.paid_as.is_none())
 }
 
 impl Entry {
@@ -143,7 +143,12 @@ impl Entry {
         };
     }
 
-    pub(super) fn attempt(&self, edge: &str, [id, spare_id]: [u128; 2]) -> Option<Attempt> {
+    pub(super) fn attempt(
+        &self,
+        edge: &str,
+        [id, spare_id]: [u128; 2],
+        unix_ns: u64,
+    ) -> Option<Attempt> {
         let (step, payment) = (self.step()?, self.accepted.sent());
         let void = |hold, flags: TransferFlags| Transfer {
             id: TransferId(id),
@@ -153,10 +158,17 @@ impl Entry {
             flags: flags.with(TransferFlags::VOID_PENDING_TRANSFER),
             ..Transfer::default()
         };
+        let (items, booking) = self.accepted.booking(&self.details, unix_ns);
         let transfers = match step {
             Step::Hold(hold) => vec![suspense::hold(edge, &self.accepted, TransferId(hold))],
-            Step::Book(Some(hold)) => vec![void(hold, TransferFlags::LINKED), payment],
-            Step::Book(None) => vec![payment],
+            Step::Book(Some(hold)) => {
+                let mut chain = [vec![void(hold, TransferFlags::default())], items].concat();
+                for transfer in chain.iter_mut().rev().skip(1) {
+                    transfer.flags = transfer.flags.with(TransferFlags::LINKED);
+                }
+                chain
+            }
+            Step::Book(None) => items,
             Step::Claim => vec![Transfer {
                 credit_account_id: AccountId(id),
                 amount: 0,
@@ -170,7 +182,17 @@ impl Entry {
                 floor: 0,
                 needed: 0,
             });
-            directives.extend(self.accepted.directive(transfers.last()?.id, &self.details));
+            directives.extend(self.accepted.used_at.map(|_| {
+                Directive::Credit(ReservedCredit {
+                    payees: vec![payment.credit_account_id],
+                    spend: payment.amount,
+                    ..ReservedCredit::default()
+                })
+            }));
+            directives.extend(match step {
+                Step::Hold(hold) => self.accepted.directive(TransferId(hold), &self.details),
+                _ => booking,
+            });
         }
         Some(Attempt {
             directives,
@@ -202,11 +224,11 @@ impl Entry {
                 };
                 return is_paid(status);
             }
-            (Step::Book(Some(_)), [Status::Created, Status::Created]) => {
+            (Step::Book(Some(_)), [Status::Created, .., Status::Created]) => {
                 (self.state.goal, self.state.hold) = (Goal::Release, Hold::None)
             }
-            (Step::Book(None), &[status])
-            | (Step::Book(Some(_)), &[Status::LinkedEventFailed, status]) => {
+            (Step::Book(None), &[.., status])
+            | (Step::Book(Some(_)), &[Status::LinkedEventFailed, .., status]) => {
                 let is_same =
                     found.is_some_and(|found| is_same_payment(&self.accepted.sent(), &found));
                 return self.booked_or_not(
@@ -233,7 +255,8 @@ impl Entry {
         }
         if is_archived && self.state.goal == Goal::Force && self.status() == ARCHIVED_ID {
             // If the new id turns out to be archived too, it may be this very booking, so the operator is asked again.
-            self.accepted.rename(TransferId(spare_id));
+            self.accepted
+                .rename(status, &self.details, TransferId(spare_id));
             self.state.status = Status::IdAlreadyFailed.code();
             return true;
         }
@@ -241,7 +264,8 @@ impl Entry {
             self.state.goal == Goal::Book || (self.state.goal == Goal::Force && is_archived);
         let asks = may_ask && needs_operator(&self.accepted, status);
         if is_taken(status) && !asks && !is_archived {
-            self.accepted.rename(TransferId(spare_id));
+            self.accepted
+                .rename(status, &self.details, TransferId(spare_id));
             return true;
         }
         self.state.status = status.code();

@@ -186,7 +186,7 @@ impl UnpaidList {
             .filter_map(|sequence| {
                 self.entries
                     .get(&sequence)?
-                    .attempt(edge, [new_id(), new_id()])
+                    .attempt(edge, [new_id(), new_id()], now.unix_ns)
             })
             .take(ATTEMPTS_MAX)
             .collect()

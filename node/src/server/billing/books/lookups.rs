@@ -93,7 +93,7 @@ fn by_key(
     let (mut transactions, mut searched_spaces) = (Vec::new(), BTreeSet::new());
     let mut is_expired = false;
     for principal in principals {
-        let key_space = key_space(views, &principal)?;
+        let key_space = key_space(views, &principal)?.unwrap_or_else(|| principal.clone());
         let is_own = key_space == call.key_space;
         // Edge payments belong to a principal, and everything else to its key space.
         let secret = secret.filter(|_| searched_spaces.insert(key_space.clone()));
@@ -106,7 +106,7 @@ fn by_key(
             .into_iter()
             .chain(secret.map(|_| payout_id::derive(&key_space, key)))
         {
-            match reader.transfer(TransferId(id)) {
+            match reader.transfer_of_key(TransferId(id)) {
                 // Another key space may still have this key.
                 Err(Error::Archived(0)) => is_expired = true,
                 lead => match lead? {
@@ -160,16 +160,22 @@ fn by_key(
 }
 
 /// What the ids of a principal's keys derive from.
-fn key_space(views: &Views<'_>, principal: &str) -> Result<String, Error> {
+/// `None` if it has never had a role.
+pub(in crate::server::billing) fn key_space(
+    views: &Views<'_>,
+    principal: &str,
+) -> Result<Option<String>, Error> {
     let key = RecordKey::new(NAMESPACE, principal.as_bytes());
     let record = key
         .map(|key| views.reader.record(&key))
         .transpose()?
         .flatten();
+    let has_role = record.is_some() || matches!(principal, "" | "client/admin");
     let key_space = record.and_then(|record| Member::read(&record.value).ok()?.key_space);
-    Ok(key_space
+    let key_space = key_space
         .as_deref()
-        .map_or_else(|| principal.to_owned(), id_source))
+        .map_or_else(|| principal.to_owned(), id_source);
+    Ok(has_role.then_some(key_space))
 }
 
 /// Every principal that can have sent a key. Removing a client's roles leaves its record.

@@ -28,6 +28,7 @@ use farthing_proto::v1;
 use farthing_proto::v1::books_server::Books;
 use tonic::{Request, Response, Status};
 
+pub(super) use self::lookups::key_space;
 pub(in crate::server) use self::pacing::Pacing;
 pub(in crate::server) use self::summing::keep_summing;
 use super::lifecycle::payouts;

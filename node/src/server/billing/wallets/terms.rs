@@ -2,9 +2,7 @@
 
 use farthing_ledger::AccountId;
 use farthing_ledger::billing::wallet::{SERVICE_CODES_FROM, is_client, is_spender, spender_of};
-use farthing_proto::v1::{self, share::Size};
 
-use super::super::hashes::Fingerprint;
 use super::super::input::invalid;
 use super::super::{Failure, Views};
 
@@ -26,57 +24,6 @@ pub(super) fn bound_spender<'a>(field: &str, text: &'a str) -> Result<&'a str, F
     match is_client(text) {
         true => Ok(text),
         false => spender(field, text),
-    }
-}
-
-/// Adds the wallet fields. A request without any keeps its released fingerprint.
-pub(in crate::server::billing) fn fingerprint(sent: &v1::Transaction, content: &mut Fingerprint) {
-    for (number, leg) in (0_u8..).zip(&sent.legs) {
-        if leg.incurred || !leg.suspense_account.is_empty() || !leg.original_key.is_empty() {
-            content
-                .text(Some("wallet rules"))
-                .number(number)
-                .number(leg.incurred)
-                .reference(&leg.suspense_account)
-                .text(Some(&leg.original_key))
-                .number(leg.original_index.map_or(u64::MAX, u64::from));
-        }
-        if leg.payee_bears {
-            content.text(Some("payee bears")).number(number);
-        }
-        for share in &leg.shares {
-            let (unit, size) = match &share.size {
-                Some(Size::Percent(percent)) => ("percent share", percent.as_str()),
-                Some(Size::Amount(amount)) => ("share", amount.as_str()),
-                None => ("share", ""),
-            };
-            content
-                .text(Some(unit))
-                .number(number)
-                .reference(&share.account)
-                .amount(Some(size));
-        }
-    }
-    if sent.spender().is_empty()
-        && !sent
-            .legs
-            .iter()
-            .any(|leg| leg.is_flexible() || leg.cash_only)
-    {
-        return;
-    }
-    content
-        .text(Some("wallet terms"))
-        .text(Some(sent.spender()));
-    for leg in &sent.legs {
-        content
-            .number(leg.on_shortfall.unsigned_abs())
-            .number(leg.cash_only)
-            .number(leg.settle)
-            .number(leg.fallback_accounts.len() as u64);
-        for account in &leg.fallback_accounts {
-            content.reference(account);
-        }
     }
 }
 

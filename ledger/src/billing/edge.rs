@@ -1,0 +1,105 @@
+//! What an edge adds to a settlement from feature level 5. They travel as [`crate::edge::Directive`]s.
+
+use super::encoding::{layout, numbered};
+use super::{Intent, Leg, Pay, Settle, Shortfall, Transaction};
+use crate::entry::PRINCIPAL_BYTES_MAX;
+use crate::{AccountId, Transfer, TransferId};
+
+/// Payees in a [`ReservedCredit`].
+pub const RESERVED_PAYEES_MAX: usize = super::LEGS_MAX;
+
+/// What an edge has decided.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub enum EdgeKind {
+    /// It accepted a payment of a fixed amount.
+    #[default]
+    Charge = 1,
+    /// It accepted the cost of a metered call. Another cost under the same key is the same call.
+    Call = 2,
+    /// It declined a payment, or a hold has ended without a cost. The ledger only stores that under the key.
+    Unpaid = 3,
+}
+numbered!(EdgeKind: Charge, Call, Unpaid);
+
+/// A client's transaction that an edge has decided.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct EdgeTransaction<'a> {
+    /// How it is booked.
+    pub kind: EdgeKind,
+    /// The client.
+    pub principal: &'a str,
+    /// For a charge: its id at an edge that keeps keys apart from those of transactions. For a call: the id of `KEY:cost`.
+    pub other_id: TransferId,
+    /// ns. The edge's clock when it sent this, to correct the time of use if that clock is wrong.
+    pub sent_at: u64,
+    /// One payment or settlement, or a hold with or without its void.
+    pub transaction: Transaction<'a>,
+}
+layout!(EdgeTransaction<'a>: kind, principal, other_id, sent_at, transaction);
+
+impl EdgeTransaction<'_> {
+    /// The items that stand for it in a request, one for each of its transfers. The ledger books at least `amount`, or nothing.
+    pub fn items(&self, amount: u128) -> Vec<Transfer> {
+        let Some(Leg { route, intent }) = self.transaction.legs.first() else {
+            return Vec::new();
+        };
+        let first = match intent {
+            Intent::Settle(settle) => route.post(settle.hold, amount),
+            _ => route.transfer(amount),
+        };
+        let ids = (0..self.transaction.transfer_count()).map(|at| self.transaction.id + at as u128);
+        let items = std::iter::once(first).chain(std::iter::repeat(route.transfer(0)));
+        ids.zip(items)
+            .map(|(id, item)| Transfer {
+                id: TransferId(id),
+                ..item
+            })
+            .collect()
+    }
+
+    /// A node authorises only the items, so the legs must do nothing that those do not show.
+    pub(crate) fn is_valid(&self) -> bool {
+        let (sent, is_unpaid) = (&self.transaction, self.kind == EdgeKind::Unpaid);
+        let is_bounded = |shortfall| matches!(shortfall, Shortfall::Decline | Shortfall::Collect);
+        let has_form = match &Vec::from_iter(sent.legs.iter().map(|leg| &leg.intent))[..] {
+            [
+                Intent::Pay(Pay {
+                    shortfall,
+                    fallbacks,
+                    suspense: None,
+                    ..
+                }),
+            ] => {
+                is_bounded(*shortfall)
+                    && fallbacks.is_empty()
+                    && is_unpaid == sent.declined.is_some()
+            }
+            [Intent::Settle(Settle { shortfall, .. })] => {
+                is_bounded(*shortfall) && self.kind == EdgeKind::Call && sent.declined.is_none()
+            }
+            [Intent::Hold(_)] => is_unpaid,
+            [Intent::Hold(_), Intent::Void(hold)] => is_unpaid && hold.0 == sent.id,
+            _ => false,
+        };
+        has_form
+            && sent.is_valid()
+            && sent.legs.iter().all(|leg| leg.route.user_data.is_none())
+            && self.principal.len() <= PRINCIPAL_BYTES_MAX
+    }
+}
+
+/// How a settlement uses granted credit. Credit that has ended under the old reservation still pays what the edge accepted before.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct ReservedCredit {
+    /// The grants that the next reservation takes from.
+    pub grants: Vec<u128>,
+    /// How much of it is cash, as far as there is any.
+    pub cash: u128,
+    /// The accounts that the old reservation's credit may pay.
+    pub payees: Vec<AccountId>,
+    /// How much of its ended credit those payments may take.
+    pub spend: u128,
+    /// How much of its ended credit the next reservation may take over.
+    pub keep: u128,
+}
+layout!(ReservedCredit: grants, cash, payees, spend, keep);
