@@ -36,8 +36,9 @@ PRICES = {"small": (Decimal("0.00000015"), Decimal("0.0000006")), "large": (Deci
 OUTPUT_TOKENS_MAX = 200
 ID, AMOUNT, MODEL = "[A-Za-z0-9_-]{1,64}", r"[0-9]{1,9}(\.[0-9]{1,9})?", "|".join(PRICES)
 SECRET, OPERATOR_TOKEN = environ["APP_SECRET"], environ["APP_OPERATOR_TOKEN"]
+EDGE = environ.get("APP_EDGE")
 
-client = AsyncClient(environ["FARTHING_ENDPOINTS"], identity=environ["FARTHING_IDENTITY"])
+client = AsyncClient(environ["FARTHING_ENDPOINTS"], identity=environ["FARTHING_IDENTITY"], metering_edge=EDGE)
 costs = CostLog(Path("costs"))
 routes = web.RouteTableDef()
 

@@ -21,6 +21,23 @@ pub enum EdgeKind {
 }
 numbered!(EdgeKind: Charge, Call, Unpaid);
 
+/// What the key of a metered call's settlement ends in.
+pub const COST_SUFFIX: &str = ":cost";
+
+impl EdgeKind {
+    /// A stored fingerprint has 64 bits. That of an edge's payment has its kind above them.
+    pub fn mark(self, fingerprint: u128) -> u128 {
+        (self as u128) << 64 | fingerprint & u128::from(u64::MAX)
+    }
+
+    /// The kind in a stored fingerprint.
+    pub fn of(fingerprint: u128) -> Option<Self> {
+        [Self::Charge, Self::Call]
+            .into_iter()
+            .find(|kind| kind.mark(fingerprint) == fingerprint)
+    }
+}
+
 /// A client's transaction that an edge has decided.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct EdgeTransaction<'a> {

@@ -1,16 +1,14 @@
 //! A payment that was accepted, as it waits on this machine's disk for the ledger.
 
 use farthing_ledger::billing::{
-    EdgeKind, EdgeTransaction, Intent, Notes, Settle, Shortfall, TransactionDetails, dated,
+    COST_SUFFIX, EdgeKind, EdgeTransaction, Intent, Notes, Settle, Shortfall, TransactionDetails,
+    dated,
 };
 use farthing_ledger::edge::{self, Directive, KEY_IS_HOLD, second_transaction_id};
 use farthing_ledger::{CreateTransferStatus, Transfer, TransferId};
 use farthing_risk::VERDICT_BYTES;
 
 use farthing_client::edge::{AllowanceId, is_keyed_id, second_id};
-
-/// What the key of a metered call's settlement ends in.
-pub(crate) const COST_SUFFIX: &str = ":cost";
 
 /// A payment that was accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

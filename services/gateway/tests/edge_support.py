@@ -37,7 +37,7 @@ class Edge(contextlib.AbstractContextManager):
         self.cluster, self.address, self.directory = cluster, "127.0.0.1:0", cluster.directory.parent / name
         self.log = cluster.directory.parent / f"{name}.log"
         cluster.run("cert", "edge", name)
-        cluster.run("role", "set", "edge", grant)
+        cluster.run("role", "set", "edge", *grant.split(";"))
         cluster.run("role", "assign", f"edge/{name}", "edge")
         self.command = ["farthing-edge", f"--dir={self.directory}", f"--endpoints={endpoint(cluster)}"]
         self.command += [f"--certificates={cluster.directory}/certs/edge-{name}", "--settle-ms=600000"]

@@ -89,7 +89,10 @@ fn context_and_the_label_delay_survive_restarts_and_replay() {
         &vec![device("usual-phone"); 1_000],
     );
     edge.kill();
-    let stored = std::fs::read(cluster.path().join("edge-rome/edge.redb")).unwrap();
+    let files = std::fs::read_dir(cluster.path().join("edge-rome/store")).unwrap();
+    let stored =
+        Vec::from_iter(files.flat_map(|file| std::fs::read(file.unwrap().path()).unwrap()));
+    assert!(stored.len() > 100_000);
     assert!(!stored.windows(11).any(|it| it == b"usual-phone"));
     let edge = Edge::spawn(&mut scoring(&cluster));
     runtime.block_on(client(&edge).release(None)).unwrap();

@@ -33,6 +33,7 @@ pub(in crate::state) fn book_accepted<V: View>(
         }));
     }
     let mut transaction = sent.transaction;
+    transaction.fingerprint = sent.kind.mark(transaction.fingerprint);
     let used_at = &mut transaction.usage.used_at;
     if *used_at != 0 && sent.sent_at.abs_diff(now) > SKEW_MIN_NS {
         *used_at = now.saturating_sub(sent.sent_at.saturating_sub(*used_at));

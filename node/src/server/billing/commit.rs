@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use farthing_ledger::billing::wallet::{UpdateWallet, WalletSetting};
-use farthing_ledger::billing::{Command, Intent, Leg, StreamAction, legacy};
+use farthing_ledger::billing::{Command, EdgeKind, Intent, Leg, StreamAction, legacy};
 use farthing_ledger::entry::REQUEST_BYTES_MAX;
 use farthing_ledger::{AccountId, ItemResult, SectionKind, Transfer};
 use farthing_proto::access::Verb;
@@ -96,7 +96,9 @@ impl<'a> Prepared<'a> {
     ) -> Result<Self, Failure> {
         let mut items = Vec::with_capacity(640);
         let item_count = if level::has_payments(&views.call.context, views.reader)? {
-            if let Command::Transaction(transaction) = &mut command {
+            if let Command::Transaction(transaction) = &mut command
+                && EdgeKind::of(transaction.fingerprint).is_none()
+            {
                 transaction.fingerprint = short(transaction.fingerprint);
             }
             command.write_to(&mut items);

@@ -1,18 +1,22 @@
 //! The keys of edge payments. An edge books a payment some time after it has issued the receipt.
 
-use farthing_ledger::billing::BillingStatus;
-use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferRow, edge};
-use farthing_proto::access::Verb;
+use farthing_ledger::billing::{BillingStatus, COST_SUFFIX, EdgeKind, dated};
+use farthing_ledger::{
+    AccountId, CreateTransferStatus, Transfer, TransferFlags, TransferId, TransferRow, edge,
+};
+use farthing_proto::access::{NAMESPACE as ROLES, Verb};
 use farthing_proto::convert::id::{format_id, parse_id};
 use farthing_proto::error::Refused;
 use farthing_proto::{keys, v1};
 
 use super::hashes::Secret;
 use super::input::{self, invalid};
+use super::originals::Original;
 use super::results::{KEY_CONFLICT, Parts, finish};
 use super::wallets::view::fixed;
 use super::{Call, Failure, Views, transactions};
 use crate::server::access::visible_transfer;
+use crate::storage::{Error, Lead, unless_archived};
 
 /// The caller's edge payment with this key.
 pub(super) fn by_key(
@@ -42,13 +46,50 @@ pub(super) fn by_key(
     Ok(found.pop())
 }
 
+/// How an edge has decided the transaction that starts with this transfer, if one has.
+fn kind(views: &Views<'_>, row: TransferRow) -> Result<Option<EdgeKind>, Error> {
+    Ok(EdgeKind::of(
+        Original::of(views, row)?.details().fingerprint,
+    ))
+}
+
+/// The id that a lookup of this key means. An edge books a metered call under `KEY` alone, so `KEY:cost` then stands for that.
+pub(super) fn id_of_key(
+    views: &Views<'_>,
+    secret: Secret,
+    key_space: &str,
+    key: &str,
+) -> Result<u128, Error> {
+    if let Some(call) = key.strip_suffix(COST_SUFFIX)
+        && let id = TransferId(secret.transaction_id(key_space, call))
+        && let Some(Lead::Transfer(row)) =
+            unless_archived(views.reader.transfer_of_key(id))?.flatten()
+        && kind(views, row)? == Some(EdgeKind::Call)
+    {
+        return Ok(row.transfer.id.0);
+    }
+    secret.booked_id(views.reader, key_space, key)
+}
+
+/// Whether an edge may have issued a receipt with this unused id.
+fn may_be_receipt(views: &Views<'_>, id: u128) -> Result<bool, Error> {
+    Ok(edge::is_keyed(id)
+        || dated::first_leg(id) == id
+            && views.reader.transfer(TransferId(id))?.is_none()
+            && views
+                .reader
+                .records_with_prefix(ROLES, b"edge/")?
+                .next()
+                .is_some())
+}
+
 /// The original with this id. A missing edge payment is refused, because a decline would use up the refund's key.
 pub(super) fn original(views: &mut Views<'_>, id: &str) -> Result<Option<TransferRow>, Failure> {
     let found = views.find_transfer("original_id", id)?;
-    if found.is_none() && parse_id(id).is_ok_and(edge::is_keyed) {
+    if found.is_none() && parse_id(id).map_or(Ok(false), |id| may_be_receipt(views, id))? {
         return Err(invalid(
             "original_id",
-            "that edge payment is not booked yet; send this request again in a second, or see `farthing edge unpaid`",
+            "no transfer has that id; if an edge has accepted it, it is not booked yet: send this request again in a second, or see `farthing edge unpaid`",
         ));
     }
     found.iter().try_for_each(|row| check_rivals(views, row))?;
@@ -56,7 +97,8 @@ pub(super) fn original(views: &mut Views<'_>, id: &str) -> Result<Option<Transfe
 }
 
 pub(super) fn check_rivals(views: &Views<'_>, row: &TransferRow) -> Result<(), Failure> {
-    if edge::is_keyed(row.transfer.id.0)
+    let is_payment = row.transfer.flags.without(TransferFlags::LINKED) == TransferFlags::default();
+    if (edge::is_keyed(row.transfer.id.0) || is_payment && kind(views, *row)?.is_some())
         && views.reader.has_rival(&row.transfer, views.call.until)?
     {
         return Err(invalid(
@@ -109,7 +151,14 @@ pub(super) async fn fall_back(
     }];
     let committed = call.commit(
         &sent,
-        |views, sent| transactions::prepare(views, secret, sent, Some(fingerprint)),
+        |views, sent| {
+            transactions::prepare(
+                views,
+                secret,
+                sent,
+                Some(EdgeKind::Charge.mark(fingerprint)),
+            )
+        },
         |views, done| Ok(finish(views, done, Parts::of(&sent[0], false))?),
     );
     let (mut results, log_index) = committed.await?;

@@ -99,7 +99,7 @@ pub(super) fn by_key(
     }
     let key =
         input::key(key).map_err(|failure| input::renamed(failure, |_| "original_key".into()))?;
-    let id = secret.booked_id(views.reader, &views.call.key_space, key)?;
+    let id = edges::id_of_key(views, secret, &views.call.key_space, key)?;
     let row = match views.reader.transfer_of_key(TransferId(id))? {
         Some(lead) => lead.row(),
         None => {
@@ -111,10 +111,11 @@ pub(super) fn by_key(
                      Another client's transaction needs its id",
                 )
             })?;
-            edges::check_rivals(views, &row)?;
             Some(row)
         }
     };
+    row.iter()
+        .try_for_each(|row| edges::check_rivals(views, row))?;
     let original = row.map(|row| Original::of(views, row)).transpose()?;
     Ok(original.map(|original| Original {
         is_by_key: true,

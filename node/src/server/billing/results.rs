@@ -6,7 +6,7 @@ use farthing_ledger::archive::ORIGINAL_ARCHIVED;
 use farthing_ledger::billing::dated::{KEY_AHEAD, KEY_EXPIRED};
 use farthing_ledger::billing::wallet::{Cause, Decline, SUSPENSE_CODE};
 use farthing_ledger::billing::{
-    ACCOUNT_UNUSABLE, BillingStatus, Command, Intent, LegKind, TransactionDetails,
+    ACCOUNT_UNUSABLE, BillingStatus, Command, EdgeKind, Intent, LegKind, TransactionDetails,
 };
 use farthing_ledger::{AccountId, Balances, CreateTransferStatus, ItemResult, TransferId};
 use farthing_proto::convert::{self, id::format_id};
@@ -167,13 +167,16 @@ pub(super) fn get(
         movements: is_small,
     };
     for key in &request.references {
-        let id = secret.map(|secret| secret.booked_id(views.reader, &call.key_space, key));
+        let id = secret.map(|secret| super::edges::id_of_key(views, secret, &call.key_space, key));
         let found = id
             .map(|id| stored(views, id?, parts))
             .transpose()
             .map_err(Failure::from);
         let result = found.and_then(|found| match found.flatten() {
-            Some((_, result)) => Ok(result),
+            Some((fingerprint, result)) => Ok(v1::TransactionResult {
+                is_edge_payment: EdgeKind::of(fingerprint).is_some(),
+                ..result
+            }),
             None => of_edge_key(views, key, parts),
         });
         let result = match result {

@@ -2,7 +2,7 @@
 
 use farthing_ledger::archive::ORIGINAL_ARCHIVED;
 use farthing_ledger::billing::{Command, LEGS_MAX, Leg, Transaction, dated};
-use farthing_ledger::{Pending, PendingStatus, TransferId};
+use farthing_ledger::{Pending, PendingStatus, TransferFlags, TransferId};
 use farthing_proto::{keys, v1};
 
 use super::super::transfers::check_count;
@@ -10,8 +10,9 @@ use super::commit::Prepared;
 use super::draft::{Draft, unbooked_leg};
 use super::hashes::{Secret, is_expired};
 use super::input::{self, invalid};
+use super::originals::Original;
 use super::results::{Parts, finish};
-use super::{Call, Failure, Views, inherit, usage};
+use super::{Call, Failure, Views, edges, inherit, usage};
 use crate::storage::{Found, Lead};
 
 pub(super) const PATH: &str = "/farthing.v1.Billing/CreateTransactions";
@@ -110,7 +111,12 @@ pub(super) fn prepare<'a>(
 /// An expired key is refused, unless every leg ends a hold that is still open. No earlier attempt can have done that.
 fn id_of(views: &mut Views<'_>, secret: Secret, key: &str, draft: &Draft) -> Result<u128, Failure> {
     let (reader, key_space) = (views.reader, &views.call.key_space);
-    let id = secret.booked_id(reader, key_space, key)?;
+    // A repeated settlement of a call that an edge has booked gets that payment as its result.
+    let is_of_edge = |it: &Original| !it.row.transfer.flags.contains(TransferFlags::PENDING);
+    let id = match draft.originals.first().is_some_and(is_of_edge) {
+        true => edges::id_of_key(views, secret, key_space, key)?,
+        false => secret.booked_id(reader, key_space, key)?,
+    };
     if !is_expired(reader, id)? {
         return Ok(id);
     }

@@ -5,7 +5,7 @@ mod results;
 mod ticket;
 
 use farthing_client::format_id;
-use farthing_ledger::billing::EdgeTransaction;
+use farthing_ledger::billing::{COST_SUFFIX, EdgeTransaction};
 use farthing_ledger::{CreateTransferStatus as Declined, TransferId};
 use farthing_proto::edge::v1::meter_server::Meter;
 use farthing_proto::edge::v1::{MeterReply, MeterRequest};
@@ -14,7 +14,6 @@ use tonic::{Request, Response, Status};
 
 use super::caller::{Action, Caller, denied};
 use super::{EdgeService, invalid, status};
-use crate::accepted::COST_SUFFIX;
 use crate::call::Call;
 use crate::funds::Spender;
 use crate::key::{End, EndedCall, KeySpace, UsedKey};

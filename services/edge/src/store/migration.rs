@@ -40,7 +40,7 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 pub(super) fn run(dir: &Path, tables: &Tables) -> Result<(), StoreError> {
     let path = dir.join("edge.redb");
     let has = |key| Ok::<_, StoreError>(tables.read(Table::About, key, |_| Some(()))?.is_some());
-    if path.try_exists()? {
+    if path.is_file() {
         if !has(b"version")? {
             tracing::info!("converting the edge's store");
             copy(&path, tables).map_err(StoreError::Disk)?;
@@ -49,6 +49,8 @@ pub(super) fn run(dir: &Path, tables: &Tables) -> Result<(), StoreError> {
             return Err(StoreError::Disk(why.into()));
         }
         std::fs::remove_file(&path)?;
+        // An older edge would otherwise start with an empty store, and forget what this one has accepted.
+        std::fs::create_dir(&path)?;
         std::fs::File::open(dir)?.sync_all()?;
     }
     let mut batch = tables.batch();
@@ -277,6 +279,8 @@ mod tests {
                 .map(|it| (it.accepted.sequence, it.state.goal));
             assert_eq!(Vec::from_iter(listed), [(2, Goal::Ask)]);
         }
+        assert!(Database::create(dir.path().join("edge.redb")).is_err());
+        std::fs::remove_dir(dir.path().join("edge.redb")).unwrap();
         write_version_1(dir.path());
         let refused = Store::open(dir.path(), "berlin", 1 << 20).err().unwrap();
         assert!(refused.to_string().contains("an older edge"), "{refused}");

@@ -71,7 +71,7 @@ impl Case {
             ..Transfer::default()
         };
         let now = self.now();
-        self.engine.decide(&transfer, &now).0
+        self.engine.decide(&transfer, None, &now).0
     }
 }
 
@@ -87,7 +87,7 @@ fn terms(payer: u128) -> Terms {
 fn what_is_allowed_again_while_it_is_given_back_is_open() {
     let mut case = Case::new(|_| {});
     let (id, epoch) = case.reserve(&terms(1));
-    case.engine.release(None);
+    case.engine.release(farthing_edge::Selected::All);
     assert!(case.begin(id).is_some());
     let (_, again) = case.allow(&terms(1));
     assert_ne!(epoch, again, "rights that were given before are over");
@@ -336,7 +336,7 @@ fn a_right_that_was_taken_back_is_none_to_the_accounts_next_allowance() {
     });
     case.at_s += 1;
     case.reserve(&terms(1));
-    case.engine.release(None);
+    case.engine.release(farthing_edge::Selected::All);
     let (_, epoch) = case.allow(&terms(1));
     assert!(case.engine.honours(AccountId(1), LEDGER, epoch));
     assert!(!case.engine.honours(AccountId(1), LEDGER, stolen));

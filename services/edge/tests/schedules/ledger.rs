@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use farthing_edge::{Accepted, AllowanceId, Attempt, Items, Outcome};
-use farthing_ledger::billing::wallet::SUSPENSE_CODE;
-use farthing_ledger::billing::{self, Command, FREEZE_CODE, Intent, Route};
+use farthing_ledger::billing::wallet::{Draw, DrawKind, SUSPENSE_CODE, Wallet};
+use farthing_ledger::billing::{self, Command, FREEZE_CODE, Intent, Route, Row};
 use farthing_ledger::edge::{Directive, has_reservation_mark};
 use farthing_ledger::{
     Account, AccountFlags, AccountId, CreateTransferStatus, EntryBuilder, EntryReader, MemoryState,
@@ -20,7 +20,7 @@ pub(crate) const SHOPS: [u128; 3] = [2_001, 2_002, 2_003];
 pub(crate) const ELSEWHERE: u128 = 2_004;
 
 pub(crate) struct Books {
-    state: MemoryState,
+    pub(crate) state: MemoryState,
     /// ns; never goes back.
     time: u64,
     ids: u128,
@@ -206,15 +206,65 @@ impl Books {
             code: FREEZE_CODE,
             ..Route::default()
         };
+        assert_eq!(self.transact(self.ids * 64, route, intent), 0);
+    }
+
+    /// A transaction of one leg that a client sends straight to the ledger.
+    pub(crate) fn transact(&mut self, id: u128, route: Route, intent: Intent) -> u32 {
         let command = Command::Transaction(billing::Transaction {
-            id: self.ids * 64,
+            id,
             legs: vec![billing::Leg { route, intent }],
             ..billing::Transaction::default()
         });
         let mut items = Vec::new();
         command.write_to(&mut items);
         let request = RequestBuilder::new(b"").billing(command.item_count(), &items);
-        assert_eq!(self.apply(&request.finish().unwrap())[0][0], 0);
+        self.apply(&request.finish().unwrap())[0][0]
+    }
+
+    /// Stores a decline, or a hold that has ended without a cost.
+    pub(crate) fn end(&mut self, ending: &[u8]) {
+        let sent = billing::EdgeTransaction::from_bytes(ending).unwrap();
+        let directive = Directive::Transaction(TransferId(sent.transaction.id), ending.to_vec());
+        let request = directed(&[directive]).transfers(&sent.items(0));
+        let statuses = self.apply(&request.finish().unwrap()).concat();
+        assert!(statuses.iter().all(|status| *status == 0), "{statuses:?}");
+    }
+
+    fn row(&self, row: Row<'_>) -> Vec<u8> {
+        let found = self.state.record(&row.key());
+        found.map(|record| record.value.clone()).unwrap_or_default()
+    }
+
+    /// What a transfer took of each grant.
+    pub(crate) fn credit_of(&self, id: TransferId) -> Vec<(u128, u128)> {
+        let draw = Draw::from_bytes(&self.row(Row::Draw(id))).unwrap_or_default();
+        draw.parts.iter().map(|it| (it.grant, it.amount)).collect()
+    }
+
+    /// The payments that took credit which had ended under a reservation.
+    pub(crate) fn spent_ended_credit(&self) -> usize {
+        let draws = (self.state.transfers().iter())
+            .filter_map(|row| Draw::from_bytes(&self.row(Row::Draw(row.transfer.id))));
+        draws
+            .filter(|draw| draw.was_reserved && draw.kind == DrawKind::Spent)
+            .count()
+    }
+
+    /// As a node shows it. Every grant here names one payee.
+    pub(crate) fn wallet(&self, account: AccountId) -> farthing_edge::Wallet {
+        let wallet = Wallet::from_bytes(&self.row(Row::Wallet(account))).unwrap_or_default();
+        let live = (wallet.grants.iter())
+            .filter(|it| it.is_usable_at(self.time) && it.remaining + it.held > 0);
+        let grants = live.map(|grant| farthing_edge::Grant {
+            id: grant.id,
+            payees: vec![farthing_client::format_id(grant.payee.unwrap())],
+            expires_at: grant.expires_at,
+        });
+        farthing_edge::Wallet {
+            grants: grants.collect(),
+            ..Default::default()
+        }
     }
 
     pub(crate) fn attempt(

@@ -9,6 +9,7 @@
     clippy::cast_sign_loss
 )]
 
+mod calls;
 mod cases;
 mod ledger;
 mod world;
@@ -19,12 +20,16 @@ fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
 }
 
+fn seeds(usually: u64) -> std::ops::Range<u64> {
+    match number("FARTHING_SCHEDULE") {
+        Some(seed) => seed..seed + 1,
+        None => 0..number("FARTHING_SCHEDULES").unwrap_or(usually),
+    }
+}
+
 #[test]
 fn nothing_is_promised_that_is_not_reserved_and_nothing_is_paid_twice() {
-    let seeds = match number("FARTHING_SCHEDULE") {
-        Some(seed) => seed..seed + 1,
-        None => 0..number("FARTHING_SCHEDULES").unwrap_or(1_000),
-    };
+    let seeds = seeds(1_000);
     let (mut accepted, mut lapsed, mut crashes) = (0, 0, 0);
     let (mut uncovered, mut suspended) = (0, 0);
     for seed in seeds.clone() {

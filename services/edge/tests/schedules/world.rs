@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use farthing_client::edge::{is_keyed_id, reserve_account, second_id};
 use farthing_edge::{
     Accepted, AllowanceId, Answer, Astray, Attempt, Engine, Found, Items, Moment, Now, Outcome,
-    Settings, Terms,
+    Selected, Settings, Terms,
 };
 use farthing_ledger::edge::{Directive, KEYED_MARK};
 use farthing_ledger::{AccountId, CreateTransferStatus, Transfer, TransferId};
@@ -240,7 +240,9 @@ impl World {
             // Under an id that the edge has.
             97..98 => self.go_to_the_ledger(edge),
             98..99 => {
-                self.edges[edge].engine.release(Some(AccountId(payer)));
+                self.edges[edge]
+                    .engine
+                    .release(Selected::Account(AccountId(payer)));
             }
             _ => {
                 let id = self.terms(payer).id(self.edges[edge].name);
@@ -356,7 +358,7 @@ impl World {
             .filter(|earlier| is_keyed_id(earlier.id) && self.random.random_bool(0.1));
         let transfer = repeated.unwrap_or(transfer);
         let now = self.edges[edge].now(self.time);
-        let (answer, accepted) = self.edges[edge].engine.decide(&transfer, &now);
+        let (answer, accepted) = self.edges[edge].engine.decide(&transfer, None, &now);
         assert!(repeated.is_some() || answer.is_accepted() == accepted.is_some());
         let Some(accepted) = accepted else { return };
         self.edges[edge].unwritten.push(accepted);
@@ -366,13 +368,13 @@ impl World {
         ));
         self.accepted += 1;
         // Whoever asks again hears the same.
-        let (again, none) = self.edges[edge].engine.decide(&transfer, &now);
+        let (again, none) = self.edges[edge].engine.decide(&transfer, None, &now);
         assert!(again == answer && none.is_none());
         let other = Transfer {
             amount: transfer.amount + 1,
             ..transfer
         };
-        let (other, _) = self.edges[edge].engine.decide(&other, &now);
+        let (other, _) = self.edges[edge].engine.decide(&other, None, &now);
         assert!(matches!(other, Answer::Refused { .. }));
         // The bound: whatever happened, at this moment the ledger has the money.
         if !self.is_robbed && !self.terms.net {
@@ -441,7 +443,7 @@ impl World {
                 self.keep(edge, id, astray);
                 continue;
             }
-            let directives = engine.directives(id);
+            let directives = engine.directives(id, &now);
             self.edges[edge]
                 .sent
                 .push((items.clone(), reservation, directives.clone()));
@@ -508,7 +510,7 @@ impl World {
         for edge in &mut self.edges {
             edge.cut_off_until = 0;
             edge.sync();
-            edge.engine.release(None);
+            edge.engine.release(Selected::All);
         }
         self.run_for(200);
         self.check_books();

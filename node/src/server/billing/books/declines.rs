@@ -225,6 +225,7 @@ fn reason(status: &str, limit: Option<&v1::SpendingLimit>, state: &str) -> Strin
         "risk_denied" => "Risk scoring denied the payment",
         "risk_review" => "Risk scoring asked for a review",
         "risk_not_scored" => "The payment could not be scored for risk",
+        "over_cap" => "The payment exceeded a cap at an edge",
         "exceeds_refundable" => "The refund was more than what remained of the payment",
         "exceeds_pending_transfer_amount" => "The capture was more than its hold",
         "pending_transfer_expired" => "The hold had expired",

@@ -100,7 +100,8 @@ fn by_key(
         let may_see = |leg: &Transfer| is_own || supports(&call.rights, leg);
         let mut rows = reader.edge_payments(&principal, key, call.until, may_see)?;
         let mut found = Vec::new();
-        let ids = secret.map(|secret| secret.booked_id(reader, &key_space, key));
+        let ids =
+            secret.map(|secret| super::super::edges::id_of_key(views, secret, &key_space, key));
         for id in ids
             .transpose()?
             .into_iter()

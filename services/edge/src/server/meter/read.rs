@@ -3,15 +3,14 @@
 use farthing_client::parse_id;
 use farthing_ledger::billing::wallet::{SPENDERS_MAX, is_spender};
 use farthing_ledger::billing::{
-    Credit, Hold, Intent, KEY_BYTES_MAX, Leg, Notes, PERCENT_DECIMALS, PERCENT_WHOLE, Route,
-    SHARES_MAX, Share, ShareSize, Transaction, Usage,
+    COST_SUFFIX, Credit, Hold, Intent, KEY_BYTES_MAX, Leg, Notes, PERCENT_DECIMALS, PERCENT_WHOLE,
+    Route, SHARES_MAX, Share, ShareSize, Transaction, Usage,
 };
 use farthing_ledger::{Transfer, TransferId};
 use farthing_proto::keys::{fingerprint, short};
 use farthing_proto::v1::{self, share::Size};
 use tonic::Status;
 
-use crate::accepted::COST_SUFFIX;
 use crate::call::Cost;
 use crate::clock::NS_PER_S;
 use crate::server::caller::{Action, Caller, denied};
