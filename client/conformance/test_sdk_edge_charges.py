@@ -85,15 +85,12 @@ def test_a_payment_is_refunded_by_key_or_id(
 
 
 @pytest.mark.wiring
-def test_a_key_of_two_payers_is_refused_in_lookups_and_refunds(sdk: Driver, shop: Shop, edge: str) -> None:
+def test_a_key_pays_once_whoever_the_payer_is(sdk: Driver, shop: Shop, edge: str) -> None:
     call = new_payment(shop, edge)
-    assert sdk.ok(**call)["paid"] and sdk.ok(**changed(call, debit_account=shop.bank))["paid"]
-    shared, other = sdk.ok("get_transactions", references=[call["key"], shop.prefix + "top-up"])
-    assert (shared["status"], shared["refusal"]["reason"], other["status"]) == ("refused", "INVALID_FIELD", "ok")
-    assert "several edge payments" in shared["refusal"]["message"]
-    assert not other.get("is_edge_payment")
-    refund = {"key": shop.key(), "legs": [{"kind": "refund", "original_key": call["key"], "amount": "1"}]}
-    assert "several edge payments" in sdk.call("transact", item=refund)["message"]
+    assert sdk.ok(**call)["paid"] and sdk.ok(**changed(call, debit_account=shop.bank))["status"] == "id_taken"
+    paid, other = sdk.ok("get_transactions", references=[call["key"], shop.prefix + "top-up"])
+    assert paid["is_edge_payment"] and not other.get("is_edge_payment")
+    assert sdk.ok("transact", item={"key": call["key"], "legs": [shop.charge("3")], "metadata": METADATA})["replayed"]
     assert shop.funds() == (17, 17)
 
 

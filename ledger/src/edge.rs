@@ -30,7 +30,7 @@ pub const KEY_IS_HOLD: CreateTransferStatus = CreateTransferStatus::ExistsWithDi
 pub const SHARE_UNPAYABLE: CreateTransferStatus =
     CreateTransferStatus::PendingTransferHasDifferentCreditAccountId;
 
-/// The id of a transaction that an edge had accepted when the ledger declined its key.
+/// The id of a transaction that an edge had accepted when the ledger declined its key, or used it for something else.
 pub fn second_transaction_id(id: TransferId) -> TransferId {
     TransferId(id.0 ^ LEGS_MAX as u128)
 }

@@ -268,9 +268,7 @@ impl EdgeClient {
             ..Transfer::default()
         };
         let booked = billing.transaction(key).await.ok().flatten();
-        let id = booked
-            .filter(|found| !found.is_edge_payment)
-            .and_then(|found| parse_id(found.transfer_ids.first()?).ok());
+        let id = booked.and_then(|found| parse_id(found.transfer_ids.first()?).ok());
         let transfer = Transfer {
             id: id.map_or(transfer.id, TransferId),
             ..transfer

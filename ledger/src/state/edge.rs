@@ -12,7 +12,7 @@ use crate::billing::wallet::{Part, SUSPENSE_CODE};
 use crate::billing::{Credit, EdgeKind, EdgeTransaction, ReservedCredit, Row, TransactionDetails};
 use crate::edge::{Directive, has_reservation_mark, is_keyed};
 use crate::status::CreateTransferStatus as Status;
-use crate::{AccountId, EventBody, Transfer, TransferFlags, TransferId};
+use crate::{AccountId, EventBody, PendingStatus, Transfer, TransferFlags, TransferId};
 
 /// A reservation takes one of this many parts of the spare funds.
 const SPARE_PARTS: u128 = 4;
@@ -131,8 +131,13 @@ impl Settlement {
         let slot = wallet::find(overlay, item.debit_account_id);
         let voided = policy.carry.filter(|carry| slot == Some(carry.slot));
         // A settlement takes its hold first.
-        let takes = voided.filter(|_| !item.flags.resolves_pending());
-        let own = takes.map_or(0, |carry| carry.cover(item.amount).own);
+        let hold = item.flags.resolves_pending().then_some(item.pending_id);
+        let hold = hold.and_then(|id| overlay.find_pending(id));
+        let hold = hold.map(|slot| overlay.pending(slot));
+        let held = hold
+            .filter(|it| it.status == PendingStatus::Pending)
+            .map_or(0, |it| it.transfer.amount);
+        let own = voided.map_or(0, |carry| carry.cover(item.amount).own.saturating_sub(held));
         let parked = self.parked_for(slot, item.credit_account_id, own);
         let cover = voided.map(|carry| {
             let terms = Reserved {

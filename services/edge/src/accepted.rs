@@ -111,8 +111,7 @@ impl Accepted {
             _ if self.paid_as.is_some() => None,
             None => Some(second_id(self.transfer.id)),
             Some(sent) if status == KEY_IS_HOLD => Some(sent.other_id),
-            Some(_) => (status == CreateTransferStatus::IdAlreadyFailed)
-                .then(|| second_transaction_id(self.transfer.id)),
+            Some(_) => Some(second_transaction_id(self.transfer.id)),
         }
     }
 

@@ -442,7 +442,8 @@ impl Engine {
             return;
         };
         let had_none = allowance.saved.funds.credit() == 0;
-        allowance.saved.funds.see(wallet, reserved, now.unix_ns);
+        let latest = allowance.latest_use().max(now.unix_ns);
+        allowance.saved.funds.see(wallet, reserved, latest);
         allowance.recount();
         // The first reservation is made before the grants are known.
         if had_none && allowance.saved.funds.better_terms().is_some() {

@@ -153,7 +153,7 @@ impl Funds {
         let last = self.last_payee.as_ref().map(|(payee, _)| *payee);
         let exact = terms.iter().filter_map(|text| parse_id(text).ok());
         self.pool = Some(Pool {
-            payees: exact.chain(last).collect(),
+            payees: exact.filter(|id| Some(*id) != last).chain(last).collect(),
             terms,
             amount: self.credit(),
             until: 0,
@@ -216,8 +216,9 @@ impl Funds {
         }
     }
 
-    /// Takes the wallet after a turn, and the new reservation's amount of each grant.
-    pub(crate) fn see(&mut self, wallet: Wallet, reserved: &[(u128, u128)], unix_ns: u64) {
+    /// Takes the wallet after a turn, and the new reservation's amount of each grant. `latest` (ns since 1970) is no earlier than
+    /// any usage so far.
+    pub(crate) fn see(&mut self, wallet: Wallet, reserved: &[(u128, u128)], latest: u64) {
         if let Some(pool) = &mut self.pool {
             let expiry = |(id, _): &(u128, u128)| {
                 let grant = wallet.grants.iter().find(|grant| grant.id == *id);
@@ -226,7 +227,7 @@ impl Funds {
             pool.amount = reserved.iter().map(|(_, amount)| amount).sum();
             // What was accepted on credit stays so.
             let expires_at = reserved.iter().map(expiry).min().unwrap_or(0);
-            pool.until = expires_at.max(pool.until.min(unix_ns));
+            pool.until = expires_at.max(pool.until.min(latest + 1));
         }
         let has_grant = |pool: &Pool| wallet.grants.iter().any(|it| it.payees == pool.terms);
         self.pool

@@ -146,6 +146,16 @@ impl Allowance {
         };
     }
 
+    /// ns since 1970. The clock may have been set back since.
+    pub(crate) fn latest_use(&self) -> u64 {
+        let held = self.holds.open.values().map(|held| held.held_at);
+        let paid = self
+            .unsettled
+            .iter()
+            .map(|it| it.used_at.unwrap_or(it.decided_at));
+        held.chain(paid).max().unwrap_or(0)
+    }
+
     /// Sorts the holds by what may pay them now.
     pub(crate) fn split_holds(&mut self) -> Split {
         let mut split = Split::default();

@@ -82,7 +82,7 @@ class Edge(contextlib.AbstractContextManager):
         return self.run("edge", "allow", books.wallet, "--min=20", "--max=20", "--valid=1h", *flags)[0]["right"]
 
     def pay(self, books: Books, key: str, amount: str, *flags: Any, **options: Any) -> Any:
-        return self.run("edge", "pay", *payment(books, amount), "--key", key, *flags, **options)
+        return self.run("edge", "pay", *payment(books, amount), "--key", key_of(books, key), *flags, **options)
 
     def replay(self) -> Any:
         return json.loads(subprocess.check_output([*self.command, "--replay"], env=ENVIRONMENT))
@@ -100,3 +100,8 @@ class Edge(contextlib.AbstractContextManager):
 
 def payment(books: Books, amount: str = "10") -> list[str]:
     return ["--debit", books.wallet, "--credit", books.shop, "--amount", amount]
+
+
+def key_of(books: Books, key: str) -> str:
+    """All tests share a key space, so a plain word gets the prefix of its books."""
+    return f"{books.prefix}/{key}" if key.isalpha() else key

@@ -41,9 +41,9 @@ def test_a_receipt_is_refundable_although_a_decline_used_up_its_id(cluster, api,
     with Edge(cluster) as edge, Edge(cluster) as other:
         edge.allow(books)
         paid = edge.pay(books, "order", "5")["id"]
-        cluster.run("account", "close", books.shop)
+        cluster.run("account", "freeze", books.wallet)
         other.pay(books, "order", "5", status=1)
-        cluster.run("account", "reopen", books.shop)
+        cluster.run("account", "unfreeze", books.wallet)
         edge.run("edge", "release")
         assert other.pay(books, "order", "5")["id"] == paid
     assert api.get(f"transfers/{paid}")["amount"] == "5.00"
@@ -58,13 +58,14 @@ def test_the_guides_allowance_leaves_the_wallet_usable(cluster, api, books):
     start = newest(api)
     with Edge(cluster) as edge:
         edge.run("edge", "allow", books.wallet, "--max=500", "--payment-max=20", "--cap=100/24h")
-        assert api.funds(books.wallet) == ("50.00", "49.37")
-        assert edge.pay(books, "more-than-reserved", "5")["paid_by"] == "edge"
+        # A tenth of the maximum is more than a quarter of what the limit admits.
+        assert api.funds(books.wallet) == ("50.00", "45.00")
+        assert edge.pay(books, "more-than-reserved", "8")["paid_by"] == "edge"
         edge.run("edge", "settle")
         # A quarter of what the limit has left.
-        assert api.funds(books.wallet) == ("45.00", "41.25")
+        assert api.funds(books.wallet) == ("42.00", "39.00")
         assert "limit of 20.00" in edge.pay(books, "over-the-limit", "19", status=1)
-        assert api.funds(books.wallet) == ("45.00", "41.25")
+        assert api.funds(books.wallet) == ("42.00", "39.00")
         api.post("transfers", books.charge("0.01"))
         assert kinds(events(api, start, account=books.wallet)) == ["transaction.created"] * 2
         # A client cannot hide a hold by copying a reservation's marks.

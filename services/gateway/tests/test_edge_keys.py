@@ -6,7 +6,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
-from edge_support import ACT, Edge, call, payment
+from edge_support import ACT, Edge, call, key_of, payment
 from farthing._proto import edge_pb2
 from gateway_support import Api, Books, Cluster, open_books, unique
 
@@ -27,7 +27,7 @@ def test_a_key_keeps_its_result_across_crashes(cluster: Cluster, api: Api, books
         edge.kill()
         assert edge.pay(books, "large", "30") == fallback | {"replayed": True}
         for key, amount in [("small", "1.50"), ("small", "2"), ("large", "2"), ("new", "2")]:
-            assert f"--key='{key}'" in edge.pay(books, key, amount, status=4)
+            assert f"--key='{key_of(books, key)}'" in edge.pay(books, key, amount, status=4)
         edge.start()
 
         # The edge could now pay all of them itself.
@@ -43,10 +43,21 @@ def test_a_key_keeps_its_result_across_crashes(cluster: Cluster, api: Api, books
         assert received(api, books, edge) == "31.50"
         assert api.get(f"transfers/{here['id']}")["amount"] == "1.50"
 
+
+def test_a_client_without_a_role_has_keys_of_its_own(cluster: Cluster, api: Api, books: Books) -> None:
+    cluster.run("cert", "client", holder := unique())
+    with Edge(cluster) as edge:
+        token = cluster.run("edge", "narrow", edge.allow(books), "--payee", books.shop)
+        paid = edge.pay(books, "order-1", "1", "--token", token, client=holder)
+        cluster.key(name=holder)
+        edge.restart()
+        for _ in range(2):
+            assert edge.pay(books, "order-1", "1", "--token", token, client=holder) == paid | {"replayed": True}
+        assert received(api, books, edge) == "1.00"
     # Ledgers store these ids, so their derivation must never change.
-    payer = uuid.UUID(by_id.wallet).int.to_bytes(16, "little")
-    digest = hashlib.sha256(b"farthing edge key 1\0" + payer + b"client/admin\0small").digest()
-    assert uuid.UUID(here["id"]).int == 0xED6E4B59 << 96 | int.from_bytes(digest[4:16], "little")
+    payer = uuid.UUID(api.get(f"accounts/{books.wallet}")["id"]).int.to_bytes(16, "little")
+    digest = hashlib.sha256(b"farthing edge key 1\0" + payer + f"client/{holder}\0order-1".encode()).digest()
+    assert uuid.UUID(paid["id"]).int == 0xED6E4B59 << 96 | int.from_bytes(digest[4:16], "little")
 
 
 def test_concurrent_retries_and_two_netting_edges_pay_once(cluster: Cluster, api: Api, books: Books) -> None:
@@ -148,7 +159,7 @@ def test_tenants_and_token_holders_are_confined(cluster: Cluster, api: Api, book
 
         assert (received(api, books, edge), received(api, foreign)) == ("6.00", "1.00")
         assert len({edge.run("risk", "report", it, client=tenant, status=2) for it in [theirs, 99]}) == 1
-        report = edge.run("risk", "report", "--key=order", "--debit", books.wallet, client=tenant)
+        report = edge.run("risk", "report", "--key", key_of(books, "order"), "--debit", books.wallet, client=tenant)
         assert report == {"transfer_ids": [own], "replayed": False}
         assert edge.run("risk", "report", own)["replayed"]
         assert not edge.run("risk", "report", theirs)["replayed"]

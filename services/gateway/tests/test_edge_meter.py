@@ -84,7 +84,7 @@ def test_holds_outlive_a_crash_and_unpaid_calls_reach_the_ledger(cluster, api, b
         with client.meter(crashed, books.wallet, books.shop, estimate="15") as call:
             edge.restart()
             assert repeat(client, books, crashed).status == "held"
-            assert "running calls" in edge.run("edge", "release", status=4)
+            assert "running calls" in edge.run("edge", "release", status=3)
             assert api.funds(books.wallet) == ("100.00", "85.00")
             call.charge("3")
         edge.run("edge", "release")
@@ -117,7 +117,7 @@ def test_credit_pays_in_a_partition_although_it_expires_before_the_settlement(cl
             keys = unique(), unique()
             bill(client, books, keys[0], cost="2")
             assert edge.pay(books, keys[1], "3")["paid_by"] == "edge"
-            cluster.run("wallet", "revoke", sold)
+            cluster.run("credit", "revoke", sold)
         edge.run("edge", "release")
         assert [client.get_payment(ByKey(key)).paid_by_credit for key in keys] == [2, 3]
     wait_until(lambda: api.funds(books.wallet) == (cash, cash))
@@ -187,7 +187,7 @@ def test_support_finds_the_declines_of_an_edge(cluster, api, books):
         edge.run("edge", "settle")
         assert [client.get_payment(ByKey(key)).status for key in keys] == ["declined"] * 2
     listed = cluster.run("account", "declines", books.wallet)
-    assert all(key in listed for key in keys) and listed.count("over_cap") == 2
+    assert all(key in listed for key in keys) and listed.count("exceeded a cap") == 2
 
 
 def test_a_prefix_leases_only_busy_wallets(cluster, api, books):

@@ -8,7 +8,7 @@ import time
 import uuid
 
 import pytest
-from edge_support import ACT, Edge, call, endpoint, payment
+from edge_support import ACT, Edge, call, endpoint, key_of, payment
 from farthing import Archived, Client, NamedPayment
 from farthing._proto import edge_pb2
 from farthing.billing import Leg, NewAccount, Transaction
@@ -93,7 +93,7 @@ def test_an_edge_settles_and_pays_nothing_twice(cluster, api, books):
         assert "ARCHIVED" in edge.pay(books, "large", "31", status=7)
         with Client(endpoint(cluster), identity=str(cluster.directory / "certs/client-admin")) as client:
             with pytest.raises(Archived):
-                client.pay_keyed("large", NamedPayment(books.wallet, books.shop, "31"), edge=edge.address)
+                client.pay_keyed(key_of(books, "large"), NamedPayment(books.wallet, books.shop, "31"), edge=edge.address)
         assert "key_conflict" in other.pay(books, "small", "4", status=1)
         assert received(api, books, edge) == "37.00"
         assert api.funds(books.wallet) == ("63.00", "56.00")

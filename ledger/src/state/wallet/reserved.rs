@@ -5,7 +5,7 @@
 
 use super::holds::Carry;
 use super::{WalletRow, grants, load, store};
-use crate::billing::wallet::Part;
+use crate::billing::wallet::{Part, Sweep};
 use crate::state::{Overlay, View};
 
 /// What a reservation adds to one debit of its account.
@@ -103,9 +103,17 @@ pub(in crate::state) fn give_back<V: View>(
     let (account, now) = (overlay.account(slot).id, overlay.clock.timestamp);
     let mut wallet = load(overlay, slot);
     for part in parked {
-        wallet.lapsed -= part.amount;
+        // The chain's last item may have queued the same grant at this tick.
+        let sweep = Sweep {
+            due_at: now,
+            queued_at: now,
+            grant: part.grant,
+        };
+        let queued = grants::lapse(overlay, sweep).map_or(0, |it| it.part.amount);
+        let amount = part.amount + queued;
+        wallet.lapsed -= amount;
         wallet.is_irregular = true;
-        grants::give_back(overlay, account, &mut wallet, *part, now);
+        grants::give_back(overlay, account, &mut wallet, Part { amount, ..*part }, now);
     }
     store(overlay, slot, &wallet, now);
 }

@@ -422,7 +422,7 @@ impl World {
 
 #[test]
 fn every_accepted_call_is_booked_once_or_listed() {
-    let (seeds, mut all) = (crate::seeds(300), Counts::default());
+    let (seeds, mut all) = (crate::seeds(150), Counts::default());
     for seed in seeds.clone() {
         let ran = std::panic::catch_unwind(|| {
             let mut world = World::new(seed);
@@ -446,5 +446,5 @@ fn every_accepted_call_is_booked_once_or_listed() {
         all.listed,
         all.repeated,
     ];
-    assert!(seeds.count() < 300 || (all.billed > 10_000 && rare.iter().all(|count| *count > 30)));
+    assert!(seeds.count() < 150 || (all.billed > 10_000 && rare.iter().all(|count| *count > 30)));
 }

@@ -164,8 +164,16 @@ impl Edge {
                 .then(|| books.turn(&items, base, &directives));
             if std::env::var_os("FARTHING_SCHEDULE").is_some() {
                 let saved = String::from_utf8_lossy(&self.allowances[&id]);
-                let amounts = Vec::from_iter(items.transfers.iter().map(|it| (it.credit_account_id.0, it.amount)));
-                println!("{time} {}: {saved} sends {amounts:?}: {outcome:?}", self.name);
+                let amounts = Vec::from_iter(
+                    items
+                        .transfers
+                        .iter()
+                        .map(|it| (it.credit_account_id.0, it.amount)),
+                );
+                println!(
+                    "{time} {}: {saved} sends {amounts:?}: {outcome:?}",
+                    self.name
+                );
             }
             self.sent.push((items, base, directives));
             let Some(outcome) = outcome.filter(|_| random.random_bool(0.9)) else {
