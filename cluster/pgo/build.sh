@@ -21,7 +21,7 @@ else
     fi
     cc -O1 -fPIC -march=x86-64 -c cluster/pgo/cpu_check.c -o "$work/cpu_check.new"
     # Cargo does not track this object, so a change must force the binaries to link again.
-    cmp -s "$work"/cpu_check.{new,o} || touch {cluster,services/edge,node,ledger/proofs}/src/main.rs
+    cmp -s "$work"/cpu_check.{new,o} || touch {cli,services/edge,node,ledger/proofs}/src/main.rs
     mv "$work"/cpu_check.{new,o}
     flags+=(-Ctarget-cpu=x86-64-v3 "-Clink-arg=$work/cpu_check.o")
   fi

@@ -1,4 +1,4 @@
-"""Metered calls through an edge, with the Python SDK. `services/edge/tests/schedules` has the crashes and races in detail."""
+"""Metered calls through an edge, with the Python SDK. `services/edge/tests/schedules` has more crashes and races."""
 
 import contextlib
 import socket

@@ -93,7 +93,9 @@ def test_an_edge_settles_and_pays_nothing_twice(cluster, api, books):
         assert "ARCHIVED" in edge.pay(books, "large", "31", status=7)
         with Client(endpoint(cluster), identity=str(cluster.directory / "certs/client-admin")) as client:
             with pytest.raises(Archived):
-                client.pay_keyed(key_of(books, "large"), NamedPayment(books.wallet, books.shop, "31"), edge=edge.address)
+                client.pay_keyed(
+                    key_of(books, "large"), NamedPayment(books.wallet, books.shop, "31"), edge=edge.address
+                )
         assert "key_conflict" in other.pay(books, "small", "4", status=1)
         assert received(api, books, edge) == "37.00"
         assert api.funds(books.wallet) == ("63.00", "56.00")
