@@ -7,7 +7,7 @@ import pytest
 from sdk_cluster import Cluster
 from sdk_driver import Driver
 from sdk_shop import Shop
-from test_sdk_meter import CHARGES, TOKENS, meter, outcome, shares
+from test_sdk_metering import CHARGES, TOKENS, meter, outcome, shares
 
 
 @pytest.fixture(scope="module")

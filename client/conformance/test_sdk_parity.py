@@ -22,6 +22,7 @@ EXEMPT = {
     "the unary form of a stream": "Billing/CreateTransactions",
     "listed by kind, in PACKED": "Packed",
     "by id, what Payments does by id or name": "Risk",
+    "chosen by a client's setting, in test_sdk_edge_meter.py": "Meter",
 }
 # Transfers/CreateTransfers is the typed form of the same write, and an SDK may use either.
 PACKED = {"Packed/CreateAccounts", "Packed/LookupAccounts", "Packed/LookupTransfers"}
