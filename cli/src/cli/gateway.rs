@@ -46,7 +46,7 @@ pub(super) struct GatewayArgs {
     /// Log every request, without its URL, credentials or body. Server errors are always logged.
     #[arg(long)]
     access_log: bool,
-    /// The edge that scores payments with a `risk_context`, HOST:PORT. It must run with --risk and trust this gateway.
+    /// The edge that scores customers' payments, HOST:PORT. It must run with --risk and trust this gateway.
     #[arg(long, value_name = "ADDRESS")]
     scorer: Option<String>,
     /// What happens to such a payment when the scorer fails or times out.

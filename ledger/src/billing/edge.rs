@@ -23,6 +23,8 @@ numbered!(EdgeKind: Charge, Call, Unpaid);
 
 /// What the key of a metered call's settlement ends in.
 pub const COST_SUFFIX: &str = ":cost";
+/// What the key of its void ends in.
+pub const VOID_SUFFIX: &str = ":void";
 
 impl EdgeKind {
     /// A stored fingerprint has 64 bits. That of an edge's payment has its kind above them.
@@ -46,13 +48,16 @@ pub struct EdgeTransaction<'a> {
     /// The client.
     pub principal: &'a str,
     /// For a charge: its id at an edge that keeps keys apart from those of transactions. For a call: the id of `KEY:cost`.
+    /// For a voided hold: that of `KEY:void`.
     pub other_id: TransferId,
+    /// For a voided hold: that of the void.
+    pub other_fingerprint: u64,
     /// ns. The edge's clock when it sent this, to correct the time of use if that clock is wrong.
     pub sent_at: u64,
     /// One payment or settlement, or a hold with or without its void.
     pub transaction: Transaction<'a>,
 }
-layout!(EdgeTransaction<'a>: kind, principal, other_id, sent_at, transaction);
+layout!(EdgeTransaction<'a>: kind, principal, other_id, other_fingerprint, sent_at, transaction);
 
 impl EdgeTransaction<'_> {
     /// The items that stand for it in a request, one for each of its transfers. The ledger books at least `amount`, or nothing.

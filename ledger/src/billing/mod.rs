@@ -22,7 +22,9 @@ pub mod wallet;
 pub use command::{
     Command, Decoded, Name, OpenAccount, UpdateAccount, commands, decode, has_unknown_command,
 };
-pub use edge::{COST_SUFFIX, EdgeKind, EdgeTransaction, RESERVED_PAYEES_MAX, ReservedCredit};
+pub use edge::{
+    COST_SUFFIX, EdgeKind, EdgeTransaction, RESERVED_PAYEES_MAX, ReservedCredit, VOID_SUFFIX,
+};
 pub use freeze::Freeze;
 pub use holds::{
     CLOSE_CODE, CLOSURE_ACCOUNT_CODE, FREEZE_CODE, HoldControl, closed_accounts, is_closing,

@@ -59,7 +59,7 @@ impl Transaction<'_> {
         !self.spenders.is_empty() || self.legs.iter().any(Leg::needs_wallets)
     }
 
-    pub(super) fn is_valid(&self) -> bool {
+    pub(crate) fn is_valid(&self) -> bool {
         let expires = |leg: &Leg| matches!(leg.intent, Intent::Expire(_));
         self.id != 0
             && self.id.is_multiple_of(LEGS_MAX as u128)

@@ -216,6 +216,12 @@ impl Allowance {
         self.unsettled_sum.saturating_add(self.held())
     }
 
+    /// The part of the reservation that a later limit or debt has taken. It pays nothing new.
+    fn excess(&self) -> u128 {
+        let reserved = self.saved.reservation.map_or(0, |it| it.amount);
+        self.saved.funds.excess(reserved, self.saved.is_limited)
+    }
+
     /// The reservation that there is, and the one that a turn under way asks for: nobody knows which of them the ledger has.
     fn possible(&self) -> impl Iterator<Item = Reservation> {
         let asked = self.saved.turn.as_ref().map(|turn| Reservation {
@@ -236,7 +242,8 @@ impl Allowance {
             return Err(Refusal::NoAllowance);
         }
         let limit = self.possible().map(|it| it.amount).min();
-        let mut room = limit.unwrap_or(0).saturating_sub(self.owed());
+        let admitted = limit.unwrap_or(0).saturating_sub(self.excess());
+        let mut room = admitted.saturating_sub(self.owed());
         if !self.possible().all(|it| it.is_valid(now)) {
             let is_kept = |it: Reservation| {
                 let until = u64::from(it.valid_s) + u64::from(it.grace_s) * 3 / 4;
@@ -266,7 +273,9 @@ impl Allowance {
             .as_ref()
             .and_then(|turn| turn.credit.as_ref()?.cash_bound);
         let cash = reserved.saturating_sub(saved.funds.credit());
-        let cash = cash.min(asked.unwrap_or(cash));
+        let cash = cash
+            .min(asked.unwrap_or(cash))
+            .saturating_sub(self.excess());
         Ok(room.min(cash.saturating_sub(self.in_cash)))
     }
 

@@ -37,6 +37,15 @@ pub struct Cost<'a> {
     pub fingerprint: u64,
 }
 
+/// The client's void of a call.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Void {
+    /// Of its key.
+    pub id: TransferId,
+    /// Of its request.
+    pub fingerprint: u64,
+}
+
 impl Call {
     /// `None` unless the transaction is one hold.
     #[must_use]
@@ -118,7 +127,7 @@ impl Call {
     }
 
     /// A hold that is voided at once, or expires at once. It holds what is free, so it needs no reservation.
-    pub(crate) fn unpaid(&self, is_voided: bool) -> Vec<u8> {
+    pub(crate) fn unpaid(&self, void: Option<Void>) -> Vec<u8> {
         let mut unpaid = self.hold();
         unpaid.kind = EdgeKind::Unpaid;
         let legs = &mut unpaid.transaction.legs;
@@ -129,11 +138,13 @@ impl Call {
             timeout_s: 1,
             payee_controls: false,
         });
-        let void = Leg {
-            route: legs[0].route,
-            intent: Intent::Void(self.transfer.id),
-        };
-        legs.extend(is_voided.then_some(void));
+        if let Some(void) = void {
+            (unpaid.other_id, unpaid.other_fingerprint) = (void.id, void.fingerprint);
+            legs.push(Leg {
+                route: legs[0].route,
+                intent: Intent::Void(self.transfer.id),
+            });
+        }
         unpaid.to_bytes()
     }
 }

@@ -29,6 +29,10 @@ pub struct Wallet {
     pub limited: Vec<String>,
     /// There are more of those.
     pub is_partial: bool,
+    /// The most by which its spending and holds exceed one of its own limits.
+    pub over_limit: u128,
+    /// By how much its holds exceed its cash.
+    pub debt: u128,
 }
 
 /// Who asks for a payment. A payment by id has none.
@@ -93,6 +97,17 @@ fn covers(terms: &[String], payee: u128, name: &str) -> bool {
 impl Funds {
     pub(crate) fn credit(&self) -> u128 {
         self.pool.as_ref().map_or(0, |pool| pool.amount)
+    }
+
+    /// The part of a reservation that the wallet's rules no longer admit. An account that `is_limited` may not be overdrawn.
+    pub(crate) fn excess(&self, reserved: u128, is_limited: bool) -> u128 {
+        let cash = reserved.saturating_sub(self.credit());
+        let uncovered = if is_limited {
+            self.wallet.debt.min(cash)
+        } else {
+            0
+        };
+        uncovered.max(self.wallet.over_limit)
     }
 
     pub(crate) fn has_pool(&self) -> bool {

@@ -43,7 +43,7 @@ mod window;
 
 pub use accepted::Accepted;
 pub use answer::{Answer, Refusal};
-pub use call::{Call, Cost};
+pub use call::{Call, Cost, Void};
 pub use clock::{Moment, Now};
 pub use engine::{Engine, Found, Keyed, Selected, Settings, Settlement};
 pub use error::Error;

@@ -3,6 +3,7 @@
 //! The baselines learn from the payments that were accepted here and from what this edge was told of others, in one order, and from
 //! nothing else: so whoever has those, from this disk or from the ledger's events, comes to the same verdicts again.
 
+mod estimates;
 mod holds;
 mod sharing;
 
@@ -15,6 +16,7 @@ use farthing_risk::{
     VERDICT_BYTES, Verdict,
 };
 
+use self::estimates::Estimates;
 use self::holds::OpenHolds;
 use crate::accepted::Accepted;
 use crate::answer::{Answer, Refusal};
@@ -73,6 +75,7 @@ pub struct Risk {
     /// Their ids, the oldest first, and some that are there no more.
     order: VecDeque<TransferId>,
     pub(crate) holds: OpenHolds,
+    estimates: Estimates,
     /// What the ledger has not been told yet.
     untold: VecDeque<Untold>,
     /// The first seed is that of the baselines.
@@ -122,6 +125,7 @@ impl Risk {
             referred: HashMap::new(),
             order: VecDeque::new(),
             holds: OpenHolds::default(),
+            estimates: Estimates::default(),
             untold: VecDeque::new(),
         }
     }
@@ -212,18 +216,26 @@ impl Risk {
 
     /// Why a hold is declined. The baselines learn only its cost.
     pub(crate) fn ask_hold(&self, hold: &Transfer, now: &Now) -> Option<Refusal> {
-        self.judge(PaymentKind::Hold, hold, &Context::default(), now)
-            .refusal
+        self.judge_hold(hold, &Context::default(), now).refusal
+    }
+
+    fn judge_hold(&self, hold: &Transfer, context: &Context, now: &Now) -> Judged {
+        match self.estimates.expected(hold) {
+            Some(charge) => self.judge(PaymentKind::Charge, &charge, context, now),
+            None => self.judge(PaymentKind::Hold, hold, context, now),
+        }
     }
 
     /// Like [`Risk::ask`], for the cost of work that is done, which is accepted whatever the verdict.
     pub(crate) fn ask_cost(
         &mut self,
         transfer: &Transfer,
+        estimate: u128,
         sequence: u64,
         note: Option<Note>,
         now: &Now,
     ) -> [u8; VERDICT_BYTES] {
+        self.estimates.learn(transfer, estimate);
         let judged = self.judge(PaymentKind::Charge, transfer, &note::context(note), now);
         self.accept(transfer, &judged, sequence, note)
     }
@@ -252,8 +264,10 @@ impl Risk {
         why: Refusal,
         now: &Now,
     ) -> Answer {
-        let kind = cost_id.map_or(PaymentKind::Charge, |_| PaymentKind::Hold);
-        let judged = self.judge(kind, transfer, &context, now);
+        let judged = match cost_id {
+            Some(_) => self.judge_hold(transfer, &context, now),
+            None => self.judge(PaymentKind::Charge, transfer, &context, now),
+        };
         let verdict = Some(judged.verdict);
         if let Some(why) = judged.refusal {
             return Answer::Refused { why, verdict };
@@ -302,6 +316,7 @@ impl Risk {
     pub(crate) fn made(&mut self, transfer: &Transfer, now: &Now) -> Option<(Lesson, Context)> {
         let (asked, lesson, context) = self.referred.remove(&transfer.id)?;
         if asked.id != transfer.id {
+            self.estimates.learn(transfer, asked.amount);
             return Some((
                 self.booked(PaymentKind::Charge, transfer, &context, now),
                 context,

@@ -3,7 +3,7 @@
 import contextlib
 import socket
 import time
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 
 import pytest
@@ -150,6 +150,87 @@ def test_calls_under_a_budget_go_to_the_ledger(cluster, api, books):
     assert api.funds(books.wallet) == ("97.00", "97.00")
 
 
+def test_a_cost_above_its_estimate_leaves_the_funds_of_running_calls(cluster, api, books):
+    over, running = unique(), unique()
+    with Edge(cluster) as edge, connect(cluster, edge) as client:
+        edge.allow(books)
+        with client.meter(running, books.wallet, books.shop, estimate="5") as call:
+            bill(client, books, over, cost="120")
+            edge.run("edge", "settle")
+            assert client.get_payment(ByKey(over)).charged == 95
+            call.charge("5")
+        edge.run("edge", "release")
+        assert (client.get_payment(ByKey(running)).charged, edge.run("edge", "unpaid")) == (5, [])
+
+
+@pytest.mark.parametrize("change", ["freeze", "limit", "lower limit", "budget", "revocation", "chargeback"])
+def test_an_idle_edge_follows_a_change_of_the_wallet(cluster, api, books, change):
+    if change == "lower limit":
+        limit(api, books, "90")
+    top_up = api.post("transfers", {"debit_account": books.bank, "credit_account": books.wallet, "amount": "1"})
+    if change == "revocation":
+        api.post("transfers", {"debit_account": books.wallet, "credit_account": books.bank, "amount": "101"})
+        credit = grant(api, books, "50")["id"]
+    with Edge(cluster) as edge, connect(cluster, edge) as client:
+        edge.allow(books)
+        bill(client, books, unique(), spenders=["agent"])
+        edge.run("edge", "settle")
+        settled = edge.run("edge", "status")["transfers"]
+        match change:
+            case "freeze":
+                cluster.run("account", "freeze", books.wallet)
+            case "limit" | "lower limit":
+                limit(api, books, "1")
+            case "budget":
+                limit(api, books, "1", spender="agent")
+            case "revocation":
+                cluster.run("credit", "revoke", credit)
+            case "chargeback":
+                api.post("transfers", {"debit_account": books.wallet, "credit_account": books.bank, "amount": "80"})
+                cluster.run("transaction", "refund", top_up["id"], "--key", unique(), "--incurred")
+        wait_until(lambda: edge.run("edge", "status")["transfers"] > settled)
+        with pytest.raises(Declined):
+            bill(client, books, unique(), estimate="19.50" if change == "chargeback" else "2", spenders=["agent"])
+        edge.run("edge", "release")
+    assert api.funds(books.shop)[0] == "1.00"
+
+
+def test_a_voided_call_is_a_hold_and_its_void(cluster, api, books):
+    key, start = unique(), newest(api)
+    with Edge(cluster) as edge, connect(cluster, edge) as client, connect(cluster) as direct:
+        edge.allow(books)
+        with pytest.raises(ZeroDivisionError), client.meter(key, books.wallet, books.shop, estimate="1"):
+            raise ZeroDivisionError
+        edge.run("edge", "release")
+        assert kinds(events(api, start, account=books.wallet)) == ["hold.created", "hold.voided"]
+        assert direct.get_payment(ByKey(f"{key}:void")).status == "voided"
+        direct.void_call(key)
+    cluster.run("verify")
+
+
+def test_usage_cannot_be_dated_before_its_hold(cluster, api, books):
+    key, now = unique(), datetime.now(timezone.utc)
+    with Edge(cluster) as edge, connect(cluster, edge) as client:
+        edge.allow(books)
+        with pytest.raises(ValueError), client.meter(key, books.wallet, books.shop, estimate="1"):
+            pass
+        with pytest.raises(Unsettled, match="between the hold and its settlement"):
+            client.settle_call(key, "1", used_at=now - timedelta(days=1))
+        client.settle_call(key, "1", used_at=now)
+        edge.run("edge", "release")
+
+
+def test_a_scorer_learns_the_estimates_of_its_own_calls(cluster, api, books):
+    with Edge(cluster, *ACT) as edge, connect(cluster, edge) as client:
+        edge.allow(books)
+        for _ in range(30):
+            bill(client, books, unique(), cost="0.01", estimate="0.02")
+        with pytest.raises(Declined, match="risk_"):
+            bill(client, books, unique(), cost="19", estimate="19")
+        bill(client, books, unique(), cost="0.01", estimate="0.02")
+        edge.run("edge", "release")
+
+
 def test_a_key_pays_once_at_an_edge_and_at_the_ledger(cluster, api, books):
     first, second, declined = unique(), unique(), unique()
 
@@ -175,8 +256,11 @@ def test_a_key_pays_once_at_an_edge_and_at_the_ledger(cluster, api, books):
 
 def test_support_finds_the_declines_of_an_edge(cluster, api, books):
     keys = unique(), unique()
-    with Edge(cluster) as edge, connect(cluster, edge) as client:
+    with Edge(cluster) as edge, connect(cluster, edge) as client, connect(cluster) as direct:
         edge.allow(books, "--cap=3/1h")
+        bill(direct, books, paid := unique(), estimate="4")
+        with pytest.raises(AlreadyMetered):
+            bill(client, books, paid, estimate="4")
         assert "over_cap" in edge.pay(books, keys[0], "4", status=1)
         with client.meter(unique(), books.wallet, books.shop, estimate="2") as call:
             with pytest.raises(Declined, match="over_cap"):

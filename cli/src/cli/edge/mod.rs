@@ -268,7 +268,7 @@ impl EdgeCommand {
                 count(settled.left_count)
             );
             return Err(Failure::new(Code::NotReachable, what)
-                .advise("the edge retries automatically; `farthing edge status` shows its last contact with the ledger"));
+                .advise("the edge retries automatically. `farthing edge list` shows what calls hold, which after a crash lasts until their timeout; `farthing edge status` shows its last contact with the ledger"));
         }
         Ok(ExitCode::SUCCESS)
     }

@@ -3,7 +3,9 @@
 use super::{apply, book};
 use crate::archive::ARCHIVED;
 use crate::billing::wallet::SERVICE_CODES_FROM;
-use crate::billing::{EdgeKind, EdgeTransaction, Intent, dated};
+use crate::billing::{
+    BillingStatus, EdgeKind, EdgeTransaction, Intent, Transaction, VOID_SUFFIX, dated,
+};
 use crate::edge::{KEY_IS_HOLD, SHARE_UNPAYABLE};
 use crate::state::policy::LegResult;
 use crate::state::wallet::holds::Carry;
@@ -114,7 +116,7 @@ fn earlier_use<V: View>(
             return Some(Status::Exists.code());
         }
     }
-    if dated::id_second(item.id.0) > Some(now / NS_PER_S + dated::AHEAD_MAX_S) {
+    if is_ahead(item.id.0, now) {
         return Some(Status::ImportedEventTimestampMustNotAdvance.code());
     }
     (sent.transaction.transfer_count() > 1 && pays_service(overlay, item))
@@ -126,7 +128,7 @@ fn pays_service<V: View>(overlay: &mut Overlay<'_, V>, item: &Transfer) -> bool 
         .is_some_and(|slot| overlay.account(slot).code >= SERVICE_CODES_FROM)
 }
 
-/// Stores a decline, or a hold that has ended, unless its key is used. `now` (ns) is the tick before its first item.
+/// Stores a decline, or a hold and any void of it, unless its key is used. `now` (ns) is the tick before its first item.
 pub(in crate::state) fn store_unpaid<V: View>(
     overlay: &mut Overlay<'_, V>,
     sent: EdgeTransaction<'_>,
@@ -136,12 +138,30 @@ pub(in crate::state) fn store_unpaid<V: View>(
     if overlay.has_chain() {
         return Ok(Status::ReservedFlag.into());
     }
-    if earlier_use(overlay, &sent, item, now).is_none() && !pays_service(overlay, item) {
-        let mut results = [ItemResult {
-            timestamp: now,
-            status: 0,
-        }; 2];
-        apply(overlay, sent.transaction, sent.principal, now, &mut results)?;
+    if earlier_use(overlay, &sent, item, now).is_some() || pays_service(overlay, item) {
+        return Ok(LegResult::default());
+    }
+    let mut first = sent.transaction;
+    let key = [first.key, VOID_SUFFIX].concat();
+    let void = Transaction {
+        id: sent.other_id.0,
+        fingerprint: sent.other_fingerprint.into(),
+        key: &key,
+        legs: first.legs.split_off(1),
+        ..Transaction::default()
+    };
+    let mut results = [ItemResult {
+        timestamp: now,
+        status: 0,
+    }];
+    let status = apply(overlay, first, sent.principal, now, &mut results)?;
+    if status == BillingStatus::Ok.code() && void.is_valid() && !is_ahead(void.id, now) {
+        apply(overlay, void, sent.principal, now + 1, &mut results)?;
     }
     Ok(LegResult::default())
+}
+
+/// Whether this id's key is dated too far after `now` (ns).
+fn is_ahead(id: u128, now: u64) -> bool {
+    dated::id_second(id) > Some(now / NS_PER_S + dated::AHEAD_MAX_S)
 }

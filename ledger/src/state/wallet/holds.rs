@@ -108,7 +108,14 @@ pub(in crate::state) fn release<V: View>(
         overlay.touch(credit_slot);
     }
     if !overlay.account(debit_slot).has_wallet() {
-        return None;
+        // An edge's payment must leave the rest of its reservation.
+        return policy.wallet.parks_ended.then(|| {
+            Box::new(Carry {
+                slot: debit_slot,
+                amount: hold.amount,
+                ..Carry::default()
+            })
+        });
     }
     release_wallet(overlay, hold, end, policy, [debit_slot, credit_slot], now)
 }

@@ -96,7 +96,11 @@ impl Allowance {
         let (since, spent) = std::mem::replace(&mut self.spent, (now.moment, 0));
         let elapsed = Duration::from_nanos(since.until(now.moment));
         self.saved.demand.note(spent, elapsed, &self.saved.terms);
-        let terms = &self.saved.terms;
+        let (excess, mut terms) = (self.excess(), self.saved.terms.clone());
+        if excess > 0 {
+            // The ledger would let the minimum keep what is reserved.
+            terms.amount_min = 0;
+        }
         let lacking = self.short.take().unwrap_or(0).max(self.top_up.waiting);
         let has_reservation = self.saved.reservation.is_some();
         self.saved.is_paused &= has_reservation || !self.unsettled.is_empty();
@@ -141,7 +145,7 @@ impl Allowance {
             Kind::Renew => self
                 .saved
                 .demand
-                .wanted(lacking, terms)
+                .wanted(lacking, &terms)
                 .max(
                     rest.saturating_add(lacking)
                         .max(for_holds)
@@ -162,7 +166,7 @@ impl Allowance {
         };
         let left = held.saturating_sub(sum);
         let kept = left
-            .saturating_sub(std::mem::take(&mut self.top_up.unused))
+            .saturating_sub(std::mem::take(&mut self.top_up.unused).max(excess))
             .max(rest)
             .max(terms.amount_min.min(left));
         if !has_work {
@@ -184,7 +188,7 @@ impl Allowance {
             wanted,
             floor,
             since: now.moment,
-            terms: terms.clone(),
+            terms,
             has_keyed,
             needed: rest.saturating_add(self.top_up.waiting).min(wanted),
             is_paused: self.saved.is_paused,

@@ -9,7 +9,7 @@ use farthing_risk::Context;
 use super::Engine;
 use crate::accepted::Accepted;
 use crate::answer::{Answer, Refusal};
-use crate::call::{Call, Cost};
+use crate::call::{Call, Cost, Void};
 use crate::clock::Now;
 use crate::funds::Spender;
 use crate::note::Note;
@@ -144,7 +144,7 @@ impl Engine {
             if self.call(call.transfer.id).is_none() {
                 self.calls.insert(call.clone());
             }
-            self.calls.add_ending(call.transfer.id, call.unpaid(false));
+            self.calls.add_ending(call.transfer.id, call.unpaid(None));
             return None;
         };
         let room = allowance.room_for(&payment(0), now);
@@ -158,7 +158,8 @@ impl Engine {
             transfer,
             decided_at: now.unix_ns,
             used_at: Some(call.held_at),
-            verdict: (self.risk.as_mut()).map(|risk| risk.ask_cost(&transfer, sequence, note, now)),
+            verdict: (self.risk.as_mut())
+                .map(|risk| risk.ask_cost(&transfer, call.transfer.amount, sequence, note, now)),
             paid_as: None,
         };
         self.accept(accepted, note, now);
@@ -171,13 +172,13 @@ impl Engine {
     }
 
     /// Voids a call that has not ended here. Returns the ending to write.
-    pub fn void_call(&mut self, call: &Call) -> Option<Vec<u8>> {
+    pub fn void_call(&mut self, call: &Call, void: Void) -> Option<Vec<u8>> {
         self.end_call(call);
         if let Some(allowance) = self.get_mut(call.allowance) {
             allowance.earn(-1);
         }
         self.calls.remove(call.transfer.id);
-        self.add_ending(call.unpaid(true))
+        self.add_ending(call.unpaid(Some(void)))
     }
 
     /// Queues an encoded transaction that moves no money, and returns it if there was room.
@@ -204,7 +205,7 @@ impl Engine {
                 allowance.end_hold(id);
                 allowance.earn(-1);
             }
-            self.calls.add_ending(id, call.unpaid(false));
+            self.calls.add_ending(id, call.unpaid(None));
         }
     }
 

@@ -25,6 +25,14 @@ pub enum Selected<'a> {
 }
 
 impl Engine {
+    /// The account has changed, so each of its reservations needs a turn.
+    pub(crate) fn review(&mut self, account: crate::allowances::Place) {
+        for allowance in self.allowances.of_mut(account).into_iter().flatten() {
+            allowance.is_asked |= allowance.saved.reservation.is_some();
+        }
+        self.allowances.hurry_of(account);
+    }
+
     /// Puts an allowance on terms, new ones or other ones. The next turn reserves for it. Returns its epoch as well, which the right to
     /// pay out of it has to name.
     ///

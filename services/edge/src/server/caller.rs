@@ -93,10 +93,6 @@ impl Caller<'_> {
         self.is_operator || self.is_trusted
     }
 
-    pub(super) fn is_trusted(&self) -> bool {
-        self.is_trusted
-    }
-
     pub(super) fn pays_any(&self) -> bool {
         self.is_trusted || !self.prefixes.is_empty()
     }

@@ -5,7 +5,7 @@ mod results;
 mod ticket;
 
 use farthing_client::format_id;
-use farthing_ledger::billing::{COST_SUFFIX, EdgeTransaction};
+use farthing_ledger::billing::{COST_SUFFIX, EdgeTransaction, VOID_SUFFIX};
 use farthing_ledger::{CreateTransferStatus as Declined, TransferId};
 use farthing_proto::edge::v1::meter_server::Meter;
 use farthing_proto::edge::v1::{MeterReply, MeterRequest};
@@ -14,13 +14,11 @@ use tonic::{Request, Response, Status};
 
 use super::caller::{Action, Caller, denied};
 use super::{EdgeService, invalid, status};
-use crate::call::Call;
+use crate::call::{Call, Void};
 use crate::funds::Spender;
 use crate::key::{End, EndedCall, KeySpace, UsedKey};
-use crate::service::{Ended, Held, Known};
+use crate::service::{Ended, Held, Known, Step};
 use crate::store::Account;
-
-const VOID_SUFFIX: &str = ":void";
 
 #[tonic::async_trait]
 impl Meter for EdgeService {
@@ -105,7 +103,11 @@ impl EdgeService {
             ticket: ticket::sign(&self.handle.shared.key, call),
             payment: None,
         };
-        Ok(match self.handle.hold(id, asked).await.map_err(status)? {
+        let held = self.handle.hold(id, asked).await.map_err(status)?;
+        if held.is_declined() && self.handle.has_booked_key(id).await {
+            return Ok(MeterReply::default());
+        }
+        Ok(match held {
             Held::Referred => MeterReply::default(),
             Held::Open(call) => placed(&call, false),
             Held::Declined(why) => results::reply(results::declined(why, false)),
@@ -187,13 +189,17 @@ impl EdgeService {
                 format!("expected that of the hold, and {suffix}"),
             ));
         }
-        let cost = match is_void {
-            true => None,
-            false => Some(self.cost(caller, sent, &payer, &payee).await?),
+        let step = match is_void {
+            true => Step::Void(Void {
+                id: space.id(&sent.key),
+                fingerprint: read::end_fingerprint(sent),
+            }),
+            false => Step::Settle(self.cost(caller, sent, &payer, &payee).await?),
         };
-        let paid = cost
-            .as_ref()
-            .map(|cost| (cost.fingerprint, results::amounts(cost)));
+        let paid = match &step {
+            Step::Settle(cost) => Some((cost.fingerprint, results::amounts(cost))),
+            Step::Void(_) => None,
+        };
         let Ended { used, replayed } = match known {
             Some(Known::Used(used)) => {
                 handle.synced().await.map_err(status)?;
@@ -203,7 +209,8 @@ impl EdgeService {
                 }
             }
             Some(Known::Open(call) | Known::Expired(call)) => {
-                handle.end_call(&call, cost).await.map_err(status)?
+                read::check_used_at(sent.used_at, &call, handle.shared.clock.now().unix_ns)?;
+                handle.end_call(&call, step).await.map_err(status)?
             }
             None => return Ok(MeterReply::default()),
         };

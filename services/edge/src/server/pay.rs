@@ -157,6 +157,7 @@ impl EdgeService {
                     principal: &caller.principal,
                     other_id,
                     sent_at: 0,
+                    other_fingerprint: 0,
                     transaction,
                 };
                 charge.to_bytes()

@@ -9,7 +9,7 @@ use farthing_ledger::TransferId;
 use super::prepare::{Preparation, Ready};
 use super::{Handle, Shared, endings};
 use crate::answer::{Answer, Refusal};
-use crate::call::{Call, Cost};
+use crate::call::{Call, Cost, Void};
 use crate::engine::Engine;
 use crate::error::Error;
 use crate::funds::Spender;
@@ -43,6 +43,21 @@ pub(crate) enum Held {
     Declined(Refusal),
     Referred,
     Earlier(Known),
+}
+
+impl Held {
+    pub(crate) fn is_declined(&self) -> bool {
+        match self {
+            Self::Earlier(Known::Used(UsedKey::Call(call))) => matches!(call.end, End::Declined(_)),
+            held => matches!(held, Self::Declined(_)),
+        }
+    }
+}
+
+/// How a client ends a call.
+pub(crate) enum Step<'a> {
+    Settle(Cost<'a>),
+    Void(Void),
 }
 
 /// The end of a call, and whether an earlier request decided it.
@@ -279,12 +294,8 @@ impl Handle {
         }
     }
 
-    /// Settles a call, or voids it if it has no cost. `call` is its hold, from memory or from its ticket.
-    pub(crate) async fn end_call(
-        &self,
-        call: &Call,
-        cost: Option<Cost<'_>>,
-    ) -> Result<Ended, Error> {
+    /// Settles or voids a call. `call` is its hold, from memory or from its ticket.
+    pub(crate) async fn end_call(&self, call: &Call, step: Step<'_>) -> Result<Ended, Error> {
         let (shared, id) = (&self.shared, call.transfer.id);
         let place = shared.writer.place().await?;
         let (ended, written) = {
@@ -304,13 +315,13 @@ impl Handle {
                 Some(Known::Open(own) | Known::Expired(own)) => own,
                 _ => call,
             };
-            let used = match (&known, cost) {
+            let used = match (&known, step) {
                 (Some(Known::Used(used)), _) => *used,
-                (_, None) => {
-                    writes.push(Write::Ending(id, engine.void_call(call)));
+                (_, Step::Void(void)) => {
+                    writes.push(Write::Ending(id, engine.void_call(call, void)));
                     ended(call, End::Voided, now.unix_ns)
                 }
-                (_, Some(cost)) => {
+                (_, Step::Settle(cost)) => {
                     let (amount, fingerprint) = (cost.amount, cost.fingerprint);
                     let Some(settled) = engine.settle_call(call, cost, &now) else {
                         return Err(Error::Busy(

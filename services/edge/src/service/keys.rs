@@ -132,6 +132,13 @@ impl Handle {
         self.shared.locks.run(transfer.id, work).await
     }
 
+    /// Whether the ledger has a transfer under the key with this id. False if it does not respond in time.
+    pub(crate) async fn has_booked_key(&self, id: TransferId) -> bool {
+        let client = self.shared.client.with_deadline(LOOKUP_TIMEOUT);
+        let found = client.lookup_stored(&[id, second_transaction_id(id)]).await;
+        found.is_ok_and(|found| found.iter().any(|it| *it != Stored::Missing))
+    }
+
     /// The payment, if the ledger has booked it: as a fallback, for another edge, or before this edge lost its disk.
     pub(crate) async fn booked(&self, payment: &Transfer) -> Option<Booked> {
         let client = self.shared.client.with_deadline(LOOKUP_TIMEOUT);

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod calls;
+mod changes;
 mod doubt;
 mod endings;
 mod fallback;
@@ -35,7 +36,7 @@ use crate::key::{PaidKey, UsedKey};
 use crate::risk::{PaymentTime, Risk};
 use crate::store::{Lookups, Store, Write, Writer};
 
-pub(crate) use self::calls::{Ended, Held, Known};
+pub(crate) use self::calls::{Ended, Held, Known, Step};
 pub(crate) use self::key_spaces::PROBED_CLIENT;
 pub(crate) use self::keys::{Booked, KeyedPayment};
 pub use self::lessons::Labelled;
@@ -222,6 +223,7 @@ impl Service {
             ended = unpaid::run(shared) => ended,
             ended = lessons::run(shared) => ended,
             ended = calls::run(shared) => ended,
+            ended = changes::run(shared) => ended,
             ended = endings::run(shared) => ended,
             ended = key_spaces::run(shared) => ended,
             () = stop => Ok(()),

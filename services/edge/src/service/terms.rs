@@ -47,7 +47,11 @@ impl Handle {
         let shared = &self.shared;
         let (account, ledger) = (terms.account, terms.ledger);
         let found = self.find(&terms).await?;
-        key_spaces::probe(shared).await?;
+        if !key_spaces::probe(shared).await? {
+            tracing::warn!(
+                "this edge decides no metered calls and keeps its keys apart; it needs feature level 5, and a role whose `transfer` has no limits"
+            );
+        }
         let place = shared.writer.place().await?;
         let now = shared.clock.now();
         let (id, epoch, written) = {

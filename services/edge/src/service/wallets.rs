@@ -53,9 +53,13 @@ pub(super) async fn read(
 fn wallet(view: Option<WalletView>, unix_ns: u64) -> Wallet {
     let is_partial = view.as_ref().is_none_or(|it| !it.next_spender.is_empty());
     let view = view.unwrap_or_default();
-    let is_zero = |amount: &str| amount.bytes().all(|digit| b"0.".contains(&digit));
+    // Every amount in it has all the decimals of its ledger.
+    let units = |amount: &str| amount.replace('.', "").parse().unwrap_or(0_u128);
+    let own = view.limits.iter().filter(|limit| limit.spender.is_empty());
+    let over = own.map(|limit| units(&limit.spent).saturating_sub(units(&limit.amount)));
+    let over_limit = over.max().unwrap_or(0);
     let usable = view.grants.into_iter().filter(|grant| {
-        let is_spent = is_zero(&grant.remaining) && is_zero(&grant.held);
+        let is_spent = units(&grant.remaining) == 0 && units(&grant.held) == 0;
         !is_spent && !grant.payees.is_empty() && grant.starts_at <= unix_ns
     });
     let grants = usable.filter_map(|grant| {
@@ -74,5 +78,7 @@ fn wallet(view: Option<WalletView>, unix_ns: u64) -> Wallet {
         grants: grants.collect(),
         limited,
         is_partial,
+        over_limit,
+        debt: view.cash.strip_prefix('-').map_or(0, units),
     }
 }

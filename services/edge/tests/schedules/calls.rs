@@ -293,7 +293,11 @@ impl World {
             return;
         }
         if self.random.random_bool(0.05) {
-            edge.engine.void_call(&call);
+            let void = farthing_edge::Void {
+                id: farthing_ledger::TransferId(id.0 ^ 1 << 100),
+                fingerprint: 1,
+            };
+            edge.engine.void_call(&call, void);
             return edge.ended(id);
         }
         let is_lost = edge.engine.call(id).is_none();

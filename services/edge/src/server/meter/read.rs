@@ -11,15 +11,31 @@ use farthing_proto::keys::{fingerprint, short};
 use farthing_proto::v1::{self, share::Size};
 use tonic::Status;
 
-use crate::call::Cost;
+use crate::call::{Call, Cost};
 use crate::clock::NS_PER_S;
 use crate::server::caller::{Action, Caller, denied};
 use crate::server::named::units;
 use crate::server::{EdgeService, invalid, status};
 use crate::store::Account;
 
-const USED_AGO_MAX_NS: u64 = 90 * 86_400 * NS_PER_S;
-const USED_AHEAD_MAX_NS: u64 = 300 * NS_PER_S;
+/// How much the clocks of a client and its edge may differ.
+const SKEW_MAX_NS: u64 = 60 * NS_PER_S;
+
+/// An edge does not know who has `backdate_usage`, and an earlier time would evade spending limits.
+pub(super) fn check_used_at(used_at: u64, call: &Call, now: u64) -> Result<(), Status> {
+    let running = call.held_at.saturating_sub(SKEW_MAX_NS)..=now + SKEW_MAX_NS;
+    match used_at == 0 || running.contains(&used_at) {
+        true => Ok(()),
+        false => Err(denied(
+            "at an edge, a time of use must lie between the hold and its settlement",
+        )),
+    }
+}
+
+/// Of a settlement or void.
+pub(super) fn end_fingerprint(sent: &v1::Transaction) -> u64 {
+    short(fingerprint(sent, &Notes::default())) as u64
+}
 
 /// As in the ledger, any account may be credited by its id.
 pub(super) fn may_name(caller: &Caller<'_>, reference: &str, account: &Account) -> bool {
@@ -126,23 +142,12 @@ impl EdgeService {
         if let Some(why) = usage.violation() {
             return Err(invalid("quantities", why));
         }
-        if sent.used_at != 0 {
-            let now = self.handle.shared.clock.now().unix_ns;
-            if !caller.is_trusted() {
-                return Err(denied("a time of use needs --trust without a prefix"));
-            }
-            if !(now.saturating_sub(USED_AGO_MAX_NS)..now + USED_AHEAD_MAX_NS)
-                .contains(&sent.used_at)
-            {
-                return Err(invalid("used_at", "must be within the last 90 days"));
-            }
-        }
         let amount = units(leg.amount.as_deref().unwrap_or_default(), payer.scale);
         Ok(Cost {
             amount: amount.map_err(|error| invalid("amount", error.to_string()))?,
             shares: self.shares(caller, &leg.shares, payer, payee).await?,
             usage,
-            fingerprint: short(fingerprint(sent, &Notes::default())) as u64,
+            fingerprint: end_fingerprint(sent),
         })
     }
 
@@ -188,7 +193,7 @@ impl EdgeService {
                     && it.ledger == payer.ledger
                     && ![payer.id, payee.id].contains(&it.id)
             });
-            let why = "expected an account on the same ledger, other than the payer and the payee";
+            let why = "expected an account that exists on the same ledger, other than the payer and the payee";
             let recipient = recipient.ok_or_else(|| wrong("account", why))?.id;
             shares.push(Share { recipient, size });
         }
