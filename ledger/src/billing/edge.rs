@@ -79,6 +79,17 @@ impl EdgeTransaction<'_> {
             .collect()
     }
 
+    /// Removes the void of an unpaid hold, and returns it without its key. That has no legs if there is no void.
+    pub(crate) fn take_void(&mut self) -> Transaction<'static> {
+        let legs = &mut self.transaction.legs;
+        Transaction {
+            id: self.other_id.0,
+            fingerprint: self.other_fingerprint.into(),
+            legs: legs.split_off(legs.len().min(1)),
+            ..Transaction::default()
+        }
+    }
+
     /// A node authorises only the items, so the legs must do nothing that those do not show.
     pub(crate) fn is_valid(&self) -> bool {
         let (sent, is_unpaid) = (&self.transaction, self.kind == EdgeKind::Unpaid);

@@ -58,7 +58,10 @@ impl History<'_> {
         };
         let sent = EdgeTransaction {
             kind,
-            other_id: self.transfer().id,
+            other_id: match self.transfer().id {
+                other if kind == EdgeKind::Unpaid => TransferId(dated::first_leg(other.0 << 6)),
+                other => other,
+            },
             transaction: Transaction {
                 id,
                 key: "key",

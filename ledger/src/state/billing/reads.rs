@@ -37,12 +37,15 @@ pub(in crate::state) fn name(decoded: &Decoded<'_>, keys: &mut Keys) {
 /// Adds the keys of an edge's transaction that its items do not name.
 pub(in crate::state) fn name_of_edge(item: &RecordItem<'_>, keys: &mut Keys) {
     if Directive::acts_for_client(item)
-        && let Some(sent) = EdgeTransaction::from_bytes(item.value)
+        && let Some(mut sent) = EdgeTransaction::from_bytes(item.value)
     {
         match sent.kind {
             EdgeKind::Charge => keys.transfers.push(sent.other_id),
             EdgeKind::Call => {}
-            EdgeKind::Unpaid => transaction(&sent.transaction, keys),
+            EdgeKind::Unpaid => {
+                transaction(&sent.take_void(), keys);
+                transaction(&sent.transaction, keys);
+            }
         }
     }
 }

@@ -131,7 +131,7 @@ fn pays_service<V: View>(overlay: &mut Overlay<'_, V>, item: &Transfer) -> bool 
 /// Stores a decline, or a hold and any void of it, unless its key is used. `now` (ns) is the tick before its first item.
 pub(in crate::state) fn store_unpaid<V: View>(
     overlay: &mut Overlay<'_, V>,
-    sent: EdgeTransaction<'_>,
+    mut sent: EdgeTransaction<'_>,
     item: &Transfer,
     now: u64,
 ) -> Result<LegResult, Broken> {
@@ -141,20 +141,16 @@ pub(in crate::state) fn store_unpaid<V: View>(
     if earlier_use(overlay, &sent, item, now).is_some() || pays_service(overlay, item) {
         return Ok(LegResult::default());
     }
-    let mut first = sent.transaction;
-    let key = [first.key, VOID_SUFFIX].concat();
+    let key = [sent.transaction.key, VOID_SUFFIX].concat();
     let void = Transaction {
-        id: sent.other_id.0,
-        fingerprint: sent.other_fingerprint.into(),
         key: &key,
-        legs: first.legs.split_off(1),
-        ..Transaction::default()
+        ..sent.take_void()
     };
     let mut results = [ItemResult {
         timestamp: now,
         status: 0,
     }];
-    let status = apply(overlay, first, sent.principal, now, &mut results)?;
+    let status = apply(overlay, sent.transaction, sent.principal, now, &mut results)?;
     if status == BillingStatus::Ok.code() && void.is_valid() && !is_ahead(void.id, now) {
         apply(overlay, void, sent.principal, now + 1, &mut results)?;
     }
