@@ -221,7 +221,7 @@ def test_usage_cannot_be_dated_before_its_hold(cluster, api, books):
 
 
 def test_a_scorer_learns_the_estimates_of_its_own_calls(cluster, api, books):
-    with Edge(cluster, *ACT) as edge, connect(cluster, edge) as client:
+    with Edge(cluster, "--risk=act") as edge, connect(cluster, edge) as client:
         edge.allow(books)
         for _ in range(30):
             bill(client, books, unique(), cost="0.01", estimate="0.02")
