@@ -22,7 +22,7 @@ def outcome(receipt: Json) -> tuple[str, str, bool]:
 @pytest.mark.wiring
 def test_the_context_decides_a_keyed_payment(sdk: Driver, shop: Shop, cluster: Cluster, scorer: str) -> None:
     def pay(key: str, amount: str, device: str) -> Any:
-        return sdk.ok("pay_keyed", edge=scorer, key=key, payment=shop.payment(amount, device_id=device))
+        return sdk.ok("pay_keyed", edge=scorer, key=shop.prefix + key, payment=shop.payment(amount, device_id=device))
 
     allow(cluster, scorer, shop, "20")
     first, again = pay(TEXT, "1", "phone"), pay(TEXT, "1", "phone")
@@ -33,18 +33,21 @@ def test_the_context_decides_a_keyed_payment(sdk: Driver, shop: Shop, cluster: C
     assert outcome(pay("genuine", "10", "phone")) == ("edge", "accepted", True)
     cluster.run("edge", "release", shop.wallet, "--edge", scorer)
     assert shop.funds() == (9, 9)
-    assert sdk.ok("report", edge=scorer, key=TEXT, debit_account=shop.wallet)["transfer_id"] == first["transfer_id"]
+    assert (
+        sdk.ok("report", edge=scorer, key=shop.prefix + TEXT, debit_account=shop.wallet)["transfer_id"]
+        == first["transfer_id"]
+    )
     assert sdk.ok("report", edge=scorer, transfer_id=first["transfer_id"])["replayed"]
 
 
 def test_a_keyed_payment_falls_back_only_when_told(sdk: Driver, shop: Shop, scorer: str, closed_port: str) -> None:
-    call = {"key": "small", "payment": shop.payment("3")}
+    call = {"key": shop.key(), "payment": shop.payment("3")}
     assert sdk.error("pay_keyed", edge=closed_port, **call, deadline_ms=300) == "unknown_outcome"
     assert shop.funds() == (20, 20)
     for _ in range(2):
         receipt = sdk.ok("pay_keyed", edge=scorer, **call)
         assert (receipt["via"], receipt["paid"]) == ("ledger", True)
-    declined = outcome(sdk.ok("pay_keyed", edge=scorer, key="large", payment=shop.payment("18")))
+    declined = outcome(sdk.ok("pay_keyed", edge=scorer, key=shop.key(), payment=shop.payment("18")))
     assert declined in [("ledger", "exceeds_credits", False), ("ledger", "id_already_failed", False)]
     assert shop.funds() == (17, 17)
 
@@ -67,7 +70,9 @@ def test_lost_responses_of_an_edge(sdk: Driver, shop: Shop, proxy: Proxy, cluste
     token = allow(cluster, scorer, shop, "10")
     with channel(scorer, cluster.identity(), "edge") as upstream, closing(Proxy(upstream)) as edge:
         edge.lose = 2
-        receipt = sdk.ok("pay_keyed", edge=edge.address, key="call", token=token, payment=shop.payment("3", **context))
+        receipt = sdk.ok(
+            "pay_keyed", edge=edge.address, key=shop.key(), token=token, payment=shop.payment("3", **context)
+        )
         assert receipt["paid"]
         [sent] = map(risk_pb2.PayRequest.FromString, set(edge.writes))
         assert (sent.payment.context, sent.right.hex()) == (risk_pb2.PaymentContext(**context), token)
@@ -87,7 +92,7 @@ def test_a_refusal_by_the_edge_does_not_end_doubt(
     with channel(scorer, cluster.identity(), "edge") as upstream, closing(Proxy(upstream)) as edge:
         with channel(scorer, limited, "edge") as edge.after_loss:
             edge.lose = 1
-            response = sdk.call("pay_keyed", edge=edge.address, key="call", payment=shop.payment("3"))
+            response = sdk.call("pay_keyed", edge=edge.address, key=shop.key(), payment=shop.payment("3"))
     cluster.run("edge", "release", shop.wallet, "--edge", scorer)
     assert shop.funds() == (17, 17)
     assert response.get("error") == "unknown_outcome" or (response.get("ok") or {}).get("paid"), response

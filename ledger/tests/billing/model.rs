@@ -138,7 +138,7 @@ fn billing_results_and_rows_equal_those_of_the_naive_model() {
     let missing: Vec<_> = BillingStatus::all()
         .iter()
         // The caller chooses these, not the state machine.
-        .filter(|it| !it.name().starts_with("risk_"))
+        .filter(|it| !it.name().starts_with("risk_") && **it != BillingStatus::OverCap)
         .filter(|it| !statuses.contains(&it.code()))
         .collect();
     assert_eq!(

@@ -43,6 +43,8 @@ pub(in crate::server) async fn check_key_spaces(
     let failed = |error| storage_failed(context.storage(), &error);
     for item in written(sections).filter(|item| item.namespace == NAMESPACE) {
         if Role::read(item.value).is_ok_and(|role| role.grants.iter().any(Grant::needs_level_5)) {
+            // A new cluster may still be raising its level.
+            level::wait(context, until).await?;
             let reader = context.reader(Consistency::Linearizable, until).await?;
             if !level::has_payments(context, &reader).map_err(failed)? {
                 let why = "`refund` and `backdate_usage` need feature level 5; run `farthing cluster raise-level`";
