@@ -56,6 +56,10 @@ pub(super) fn write(
     let options = run.shared.resources.family(family::ID_LISTS);
     let mut lists = RunFile::new(&options, usize::MAX, run.path(family::ID_LISTS));
     let mut older = IdLists::new(&run.database)?;
+    let database = &run.database;
+    let mut older_rows = database
+        .db()?
+        .raw_iterator_cf(database.family(family::IDS)?);
     let (mut rest, mut value) = (&used[..], vec![]);
     while let [first, others @ ..] = rest {
         let next = older.reaching(first.id)?;
@@ -65,7 +69,15 @@ pub(super) fn write(
                 && it.place.sequence.abs_diff(first.place.sequence) <= apart_max
         };
         let some = rest.iter().take(id_lists::ITEMS_MAX);
-        let count = some.take_while(is_neighbour).count();
+        let mut count = some.take_while(is_neighbour).count();
+        if count >= ITEMS_MIN {
+            // A shorter run can overwrite every transfer block of an unfinished one, and leave some of its rows of ids.
+            older_rows.seek(first.id.to_be_bytes());
+            older_rows.status().map_err(Error::database("search ids"))?;
+            if let Some(row) = older_rows.key() {
+                count = rest[..count].partition_point(|it| it.id.to_be_bytes()[..] < *row);
+            }
+        }
         if count >= ITEMS_MIN {
             let items = rest[..count].iter().map(|it| (it.id, it.place));
             id_lists::write_value(items, &mut value);
@@ -80,7 +92,7 @@ pub(super) fn write(
         rest = others;
     }
     let lists = lists.finish()?;
-    drop(older);
+    drop((older, older_rows));
 
     filter(run, &alone)?;
     // Two ascending stretches, which this sort merges.
