@@ -117,6 +117,8 @@ fn batch(
     Ok(Element::new("PmtInf")
         .with(put("PmtInfId", name.unwrap_or(&first.end_to_end_id), ID)?)
         .with(Element::with_text("PmtMtd", "TRF"))
+        // Asks for an entry for each order. Banks default to one total, which may carry no reference.
+        .with(Element::with_text("BtchBookg", "false"))
         .with(Element::with_text("NbOfTxs", transfers.len().to_string()))
         .with(Element::with_text("CtrlSum", sum_text))
         .with_each(profile.payment_type(first.currency)?)
