@@ -40,6 +40,42 @@ fn lost_order(line: &Line<'_>) -> Option<String> {
         .map(|id| identification_of(id))
 }
 
+/// The orders that add up to an entry, apart from a fee of at most `fee_max`.
+pub(super) fn members(orders: &Orders, amount: i128, fee_max: i128) -> Option<Vec<&String>> {
+    let value = |name: &String| i128::from(orders[name].value.amount);
+    let (rejected, accepted): (Vec<_>, Vec<_>) = orders
+        .keys()
+        .partition(|name| orders[*name].value.state.is_rejected());
+    let (net, gross) = (
+        accepted.iter().copied().map(value).sum::<i128>(),
+        orders.keys().map(value).sum::<i128>(),
+    );
+    let mut subsets = BTreeMap::from([(0, Vec::new())]);
+    for name in rejected.iter().take(20) {
+        for (sum, mut subset) in Vec::from_iter(subsets.clone().into_iter().take(SUMS_MAX)) {
+            subset.push(*name);
+            subsets.entry(sum + value(name)).or_insert(subset);
+        }
+    }
+    subsets.insert(gross - net, rejected);
+    let with_accepted = |sum: i128| {
+        subsets
+            .get(&(sum - net))
+            .map(|subset| [&accepted[..], subset].concat())
+    };
+    let exact = subsets
+        .get(&amount)
+        .cloned()
+        .or_else(|| with_accepted(amount.abs()));
+    let with_fee = || {
+        [gross, net]
+            .into_iter()
+            .find(|sum| (1..=fee_max).contains(&(amount.abs() - sum)))
+            .and_then(with_accepted)
+    };
+    exact.or_else(with_fee)
+}
+
 impl Cash<'_> {
     pub(crate) async fn orders(&self, names: &[String]) -> Result<Orders, Error> {
         crate::files::orders::find(self.store, &self.names, names).await
@@ -111,37 +147,7 @@ impl Cash<'_> {
         day: Day,
     ) -> Result<Option<i128>, Error> {
         let value = |name: &String| i128::from(orders[name].value.amount);
-        let (rejected, accepted): (Vec<_>, Vec<_>) = orders
-            .keys()
-            .partition(|name| orders[*name].value.state.is_rejected());
-        let (net, gross) = (
-            accepted.iter().copied().map(value).sum::<i128>(),
-            orders.keys().map(value).sum::<i128>(),
-        );
-        let mut subsets = BTreeMap::from([(0, Vec::new())]);
-        for name in rejected.iter().take(20) {
-            for (sum, mut subset) in Vec::from_iter(subsets.clone().into_iter().take(SUMS_MAX)) {
-                subset.push(*name);
-                subsets.entry(sum + value(name)).or_insert(subset);
-            }
-        }
-        subsets.insert(gross - net, rejected);
-        let with_accepted = |sum: i128| {
-            subsets
-                .get(&(sum - net))
-                .map(|subset| [&accepted[..], subset].concat())
-        };
-        let exact = subsets
-            .get(&amount)
-            .cloned()
-            .or_else(|| with_accepted(amount.abs()));
-        let with_fee = || {
-            [gross, net]
-                .into_iter()
-                .find(|sum| (1..=fee_max).contains(&(amount.abs() - sum)))
-                .and_then(with_accepted)
-        };
-        let Some(members) = exact.or_else(with_fee) else {
+        let Some(members) = members(orders, amount, fee_max) else {
             return Ok(None);
         };
         self.fetch(members.iter().map(|name| self.order_id(name)).collect())

@@ -9,6 +9,7 @@ pub(crate) mod accounts;
 mod arrivals;
 pub mod balances;
 pub mod bank_accounts;
+mod batches;
 mod confirmed;
 pub mod deposits;
 pub(crate) mod duplicates;

@@ -196,6 +196,7 @@ impl FileRail {
                 cash.commit().await?;
             }
         }
+        cash.match_batches().await?;
         let is_unsettled = |item: &Item| {
             item.is_booking
                 || !item.dispute.is_empty()

@@ -55,6 +55,16 @@ pub(super) fn vanished_key(rail: &str, file: &str) -> Key {
     Key::hashed(&["vanished", rail, file])
 }
 
+/// Whether a file of any rail is neither being delivered nor waiting in the outbox.
+pub(crate) async fn has_left_outbox(
+    store: &dyn FileStore,
+    rail: &str,
+    file: &str,
+) -> Result<bool, Error> {
+    let head = load_or_new::<Head>(store, Key::head(rail)).await?.value;
+    Ok(!head.is_staged(file) && !head.outbox.may_hold(file))
+}
+
 /// The names of the file rails in use.
 pub(crate) async fn rails(
     store: &dyn FileStore,

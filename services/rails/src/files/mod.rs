@@ -20,6 +20,7 @@ mod render;
 pub(crate) mod report;
 mod statuses;
 pub(crate) mod store;
+pub(crate) mod totals;
 mod transport;
 
 use std::io;

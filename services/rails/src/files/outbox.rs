@@ -16,10 +16,12 @@ use super::orders::{Record, State, Waiting};
 use super::records::{
     Chain, Key, LOOKUP_MAX, Stored, load, load_all, load_or_new, queue_namespace, slots,
 };
+use super::totals::{self, SentFile};
 use super::{Error, FileRail, Format};
 use crate::ach::outgoing::identification;
 use crate::adapter::Now;
 use crate::cash::accounts::position::Headroom;
+use crate::cash::{TRANSIT_DAYS, day_of};
 use crate::failure::{Class, Failure};
 use crate::http::bank::expired;
 use crate::order::Order;
@@ -257,6 +259,14 @@ impl FileRail {
             let names: Vec<_> = members.iter().map(|it| &it.slot.value.order).collect();
             chain.create(page_key(&self.name, &file, page), &names);
         }
+        let sent = SentFile {
+            rail: self.name.clone(),
+            id: file,
+            recorded: at,
+            last_day: day_of(settles) + TRANSIT_DAYS,
+        };
+        let total = orders.iter().map(|order| i128::from(order.amount)).sum();
+        totals::add(&*self.store, &mut chain, &sent, total).await?;
         let has_won = chain.commit(&*self.store).await?;
         if has_won {
             head.version += 1;

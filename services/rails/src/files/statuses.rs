@@ -11,7 +11,7 @@ use super::notify::News;
 use super::orders::{Record, State};
 use super::records::{Chain, Key, Stored, excerpt};
 use super::report::Report;
-use super::{CONCURRENCY, Error, FileRail, corrections};
+use super::{CONCURRENCY, Error, FileRail, corrections, totals};
 use crate::adapter::{Return, Standing};
 use crate::cash::{Cash, Flow, RETURNS, Returned, day_of};
 use crate::reasons;
@@ -81,6 +81,18 @@ impl FileRail {
         for statuses in statuses.chunks(CONCURRENCY) {
             self.add_statuses(cash, statuses, &mut problems, progress)
                 .await?;
+        }
+        if let Some((file, _)) = &report.file_status
+            && statuses.iter().any(|(_, state)| state.is_rejected())
+        {
+            let orders = cash.orders(&cash.contents(file).await?).await?;
+            let accepted = orders
+                .values()
+                .filter(|order| !order.value.state.is_rejected());
+            let total = accepted.map(|order| i128::from(order.value.amount)).sum();
+            if total > 0 {
+                totals::add_accepted(&*self.store, &cash.names, file, total).await?;
+            }
         }
         for returns in report.returns.chunks(CONCURRENCY) {
             self.add_returns(cash, returns, &mut problems).await?;

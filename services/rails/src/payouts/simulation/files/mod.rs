@@ -1,5 +1,6 @@
 //! File rails and deposits against the file bank.
 
+mod batches;
 mod custody;
 mod deposits;
 mod equal_amounts;
