@@ -16,8 +16,8 @@ const RETURNS: [u16; 20] = [
     123, 168, 250, 255, 256, 257, 258, 260, 261, 266, 423, 468, 550, 555, 556, 557, 558, 560, 561,
     566,
 ];
-/// Type codes with which a bank reverses or corrects its own entry.
-const REVERSALS: [u16; 9] = [251, 252, 254, 268, 395, 551, 552, 554, 568];
+/// Type codes with which a bank reverses or corrects its own entry. A correction in favour of a deposit (172) is new money.
+const REVERSALS: [u16; 11] = [251, 252, 254, 268, 395, 551, 552, 554, 568, 694, 695];
 /// Type codes of charges and their refunds.
 const FEES: [u16; 5] = [398, 564, 567, 661, 698];
 

@@ -190,3 +190,24 @@ async fn an_unreferenced_bai2_rejection_keeps_the_id_that_releases_gave_it() {
         "213e3b6e-8ae5-3c1c-6b20-f0e213f44500"
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_bai2_deposit_reversal_takes_its_credit_out_of_suspense() {
+    for code in [552, 694, 695] {
+        let mut site = Site::new(0, true, &deposits_from("bai2")).await;
+        site.bank.post(credit(700, "invoice 12"));
+        site.end_day().await;
+        assert_eq!(site.in_suspense(), 700);
+        site.bank.post(Entry {
+            mark: Mark::Reversal,
+            ..credit(-700, "invoice 12")
+        });
+        site.bank.close_day();
+        read_edited(&mut site, |report| {
+            report.replace("\n16,552,", &format!("\n16,{code},"))
+        })
+        .await;
+        assert_eq!(site.in_suspense(), 0, "{code}");
+        site.assert_ends_with(100_000, &[]).await;
+    }
+}
