@@ -8,7 +8,10 @@
 pub mod forecast;
 pub mod fx;
 pub mod gridlock;
+mod money;
 pub mod operate;
 pub mod plan;
 pub mod queue;
 pub mod trade;
+
+pub use self::money::Money;

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+use farthing_treasury::Money;
 use farthing_treasury::operate::{Entry, Held, Journal, Rules, Seen, Standing, decide};
 use farthing_treasury::plan::Way;
 
@@ -65,7 +66,11 @@ fn moved(rules: &Rules, standing: Standing, ago_s: u64) -> Journal {
 #[test]
 fn the_budget_binds_within_a_look_and_over_a_day() {
     let none = Journal::default();
-    let left = |left| Some(Held::Budget { left });
+    let left = |cents| {
+        Some(Held::Budget {
+            left: Money::new(cents, 2, "EUR"),
+        })
+    };
     let cost = |euros| rules(&format!("cost_per_day = {{ EUR = {euros} }}"));
     assert_eq!(held(&cost(10), &none, None), [None, None]);
     assert_eq!(held(&cost(9), &none, None), [None, left(4)]);

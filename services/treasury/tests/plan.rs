@@ -133,8 +133,8 @@ fn a_pool_under_its_band_is_brought_to_its_target_by_the_cheapest_way() {
     assert_eq!(moved(&plan), [("card", 180, 180), ("transfer", 300, 300)]);
     assert_eq!((plan.quality, plan.costs["EUR"]), (Quality::Exact, 2));
     assert_eq!(
-        plan.explain(&problem).lines().next().unwrap(),
-        "Move 180 EUR from bank to shop by card; it arrives in 10 s and costs 1. shop is 80 under its lowest balance; \
+        plan.explain(&problem, |_| 2).lines().next().unwrap(),
+        "Move 1.80 EUR from bank to shop by card; it arrives in 10 s and costs 0.01 EUR. shop is 0.80 EUR under its lowest balance; \
          bank is within its band."
     );
 }

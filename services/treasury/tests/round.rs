@@ -199,3 +199,47 @@ fn the_example_rules_are_valid() {
         "pay"
     );
 }
+
+#[test]
+fn explanations_give_amounts_with_their_decimals() {
+    let explain = |rules: &str, main, pay| round(rules, Journal::default(), main, pay).explain();
+    let without_budget = RULES
+        .replace("EUR = 1000", "EUR = 3")
+        .replace("fee = 1,", "fee = 5,");
+    let in_yen = RULES
+        .replace("'EUR'", "'JPY', digits = 0")
+        .replace("EUR", "JPY");
+    for (text, sentences) in [
+        (
+            explain(RULES, "90000", "3000 demand=400"),
+            &["Payouts are waiting for 4.00 EUR in pay."][..],
+        ),
+        (
+            explain(&in_yen, "90000", "3000 demand=400"),
+            &["Payouts are waiting for 400 JPY in pay."],
+        ),
+        (
+            explain(RULES, "90000 bank=5000", "1000"),
+            &[
+                "the bank confirms only 50.00 EUR as available in main",
+                "The bank has not confirmed 850.00 EUR in main.",
+                "pay stays 10.00 EUR under its lowest balance",
+            ],
+        ),
+        (
+            explain(RULES, "10000", "19000"),
+            &["pay is 70.00 EUR over its highest balance"],
+        ),
+        (
+            explain(&without_budget, "90000", "1000"),
+            &[
+                "Total cost: 0.05 EUR.",
+                "The move of 90.00 EUR from main to pay is held back: only 0.03 EUR of the daily cost budget is left.",
+            ],
+        ),
+    ] {
+        for sentence in sentences {
+            assert!(text.contains(sentence), "{sentence}\n{text}");
+        }
+    }
+}

@@ -169,7 +169,8 @@ impl TreasuryCommand {
                     return Err(Failure::new(Code::NotFound, what)
                         .advise("a forecast needs two days of transfers"));
                 }
-                printer.print(&Flows::new(flows, now))?;
+                let rules = treasurer.rules().await.map_err(refused)?;
+                printer.print(&Flows::new(flows, &rules, now))?;
             }
             Self::Plan => printer.print(&Decided::moves(preview().await?))?,
             Self::Explain => printer.print(&Decided::words(preview().await?))?,

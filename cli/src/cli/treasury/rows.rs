@@ -1,9 +1,10 @@
 //! The treasury as people and scripts read it.
 
 use farthing_client::Client;
+use farthing_treasury::Money;
 use farthing_treasury::forecast::Forecast;
 use farthing_treasury::gridlock::Settlement;
-use farthing_treasury::operate::Round;
+use farthing_treasury::operate::{Round, Rules};
 use farthing_treasury::plan::Move;
 use serde::Serialize;
 
@@ -13,11 +14,7 @@ use crate::failure::Failure;
 use crate::output::{Align, Report, Table, count, scaled};
 
 fn money(minor: i64, digits: u8) -> String {
-    let sign = if minor < 0 { "-" } else { "" };
-    format!(
-        "{sign}{}",
-        scaled(&minor.unsigned_abs().to_string(), digits)
-    )
+    Money::new(minor, digits, "").number()
 }
 
 #[derive(Debug, Serialize)]
@@ -54,6 +51,8 @@ pub(super) struct Status {
     moving: usize,
     /// What moves have cost in 24 hours, in minor units.
     spent: std::collections::BTreeMap<String, u64>,
+    #[serde(skip)]
+    costs: Vec<Money>,
     #[serde(skip_serializing_if = "Option::is_none")]
     stopped: Option<String>,
     held: Vec<HeldRow>,
@@ -89,11 +88,17 @@ impl Status {
             to: way.to,
             rail: way.rail,
         });
+        let spent = view.journal.spent(now);
+        let costs = spent
+            .iter()
+            .map(|(currency, spent)| view.rules.money(*spent, currency))
+            .collect();
         Status {
             pools: pools.collect(),
             held: held.collect(),
             moving: view.journal.moving().count(),
-            spent: view.journal.spent(now),
+            spent,
+            costs,
             stopped: view.stopped,
         }
     }
@@ -131,9 +136,11 @@ impl Report for Status {
 
     fn notes(&self) -> Vec<String> {
         let mut notes = vec![format!("{} moves are in flight.", self.moving)];
-        notes.extend(self.spent.iter().map(|(currency, spent)| {
-            format!("Moves have cost {spent} minor units of {currency} in 24 hours.")
-        }));
+        notes.extend(
+            self.costs
+                .iter()
+                .map(|cost| format!("Moves have cost {cost} in 24 hours.")),
+        );
         for row in &self.pools {
             let (pool, currency) = (&row.pool, &row.currency);
             if let Some(confirmed) = &row.confirmed
@@ -168,6 +175,8 @@ struct MoveRow {
     arriving: u64,
     currency: String,
     cost: u64,
+    #[serde(skip)]
+    digits: u8,
     #[serde(skip_serializing_if = "Option::is_none")]
     held: Option<String>,
 }
@@ -183,7 +192,9 @@ pub(super) struct Decided {
 impl Decided {
     pub(super) fn moves(round: Round) -> Self {
         let explanation = round.explain();
-        let row = |what: Move, currency, held| MoveRow {
+        let rules = round.view.rules;
+        let row = |what: Move, currency: String, held| MoveRow {
+            digits: rules.digits(&currency),
             from: what.from,
             to: what.to,
             rail: what.rail,
@@ -225,19 +236,20 @@ impl Report for Decided {
             ("from", Align::Left),
             ("to", Align::Left),
             ("rail", Align::Left),
-            ("minor units", Align::Right),
+            ("amount", Align::Right),
             ("", Align::Left),
             ("cost", Align::Right),
             ("held back", Align::Left),
         ]);
         for row in &self.moves {
+            let number = |minor: u64| Money::new(minor, row.digits, &row.currency).number();
             table.row(vec![
                 row.from.clone(),
                 row.to.clone(),
                 row.rail.clone(),
-                count(row.amount),
+                number(row.amount),
                 row.currency.clone(),
-                count(row.cost),
+                number(row.cost),
                 row.held.clone().unwrap_or_default(),
             ]);
         }
@@ -257,6 +269,8 @@ struct FlowRow {
     /// In minor units; negative when more comes than leaves.
     leaves: f64,
     likely_at_most: f64,
+    #[serde(skip)]
+    digits: u8,
 }
 
 #[derive(Debug, Serialize)]
@@ -266,8 +280,10 @@ pub(super) struct Flows(Vec<FlowRow>);
 const HOUR_NS: u64 = 3_600_000_000_000;
 
 impl Flows {
-    pub(super) fn new(forecasts: Vec<(String, Forecast)>, now: u64) -> Self {
+    pub(super) fn new(forecasts: Vec<(String, Forecast)>, rules: &Rules, now: u64) -> Self {
         let rows = forecasts.into_iter().flat_map(|(pool, forecast)| {
+            let rule = rules.pools.iter().find(|rule| rule.id == pool);
+            let digits = rule.map_or(2, |rule| rule.digits);
             let most = forecast
                 .quantile(0.95)
                 .unwrap_or_else(|_| forecast.point.clone());
@@ -278,6 +294,7 @@ impl Flows {
                     hour,
                     leaves: leaves.round(),
                     likely_at_most: most.round(),
+                    digits,
                 },
             );
             rows.collect::<Vec<_>>()
@@ -298,15 +315,15 @@ impl Report for Flows {
             table.row(vec![
                 row.pool.clone(),
                 row.hour.clone(),
-                format!("{:.0}", row.leaves),
-                format!("{:.0}", row.likely_at_most),
+                money(row.leaves as i64, row.digits),
+                money(row.likely_at_most as i64, row.digits),
             ]);
         }
         table
     }
 
     fn notes(&self) -> Vec<String> {
-        vec!["Amounts are in minor units; negative means inflow.".to_owned()]
+        vec!["A negative amount is an inflow.".to_owned()]
     }
 }
 

@@ -160,7 +160,7 @@ impl Planner<'_> {
                 let is_unconfirmed = funds.unconfirmed() > 0 && self.uncovered(&what) > 0;
                 is_unconfirmed.then(|| Obstacle::Unconfirmed {
                     pool: what.from.clone(),
-                    available,
+                    available: self.view.rules.money(available, &currency),
                 })
             })?;
             Some(Withheld {

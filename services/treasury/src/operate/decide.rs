@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::journal::{Entry, Journal, Standing};
 use super::rules::Rules;
+use crate::Money;
 use crate::plan::{Move, Plan, PlanError, Problem, Quality, Search, plan};
 
 /// What is known of a pool at a moment, in minor units.
@@ -40,8 +41,8 @@ pub enum Held {
     },
     /// The day's money for costs is spent.
     Budget {
-        /// What is left, in minor units.
-        left: u64,
+        /// What is left.
+        left: Money,
     },
     /// As many moves are on their way as may be.
     InFlight,
@@ -98,11 +99,13 @@ pub struct Decision {
 }
 
 impl Decision {
-    /// The decision in sentences.
+    /// The decision in sentences. `rules` are those that it was made under.
     #[must_use]
-    pub fn explain(&self) -> String {
+    pub fn explain(&self, rules: &Rules) -> String {
         use fmt::Write as _;
-        let mut text = self.plan.explain(&self.problem);
+        let mut text = self
+            .plan
+            .explain(&self.problem, |currency| rules.digits(currency));
         for proposed in &self.moves {
             let Move {
                 from, to, amount, ..
@@ -111,8 +114,8 @@ impl Decision {
                 // Writing to a string does not fail.
                 let _ = writeln!(
                     text,
-                    "The move of {amount} {} from {from} to {to} is held back: {held}.",
-                    proposed.currency
+                    "The move of {} from {from} to {to} is held back: {held}.",
+                    rules.money(*amount, &proposed.currency)
                 );
             }
         }
@@ -263,7 +266,9 @@ pub(super) fn decide_problem(
                 for_s: limits.cool_down_s - quiet_s,
             })
         } else if what.cost > left {
-            Some(Held::Budget { left })
+            Some(Held::Budget {
+                left: rules.money(left, &currency),
+            })
         } else if in_flight >= limits.in_flight_max {
             Some(Held::InFlight)
         } else {

@@ -33,7 +33,7 @@ pub(super) async fn follow(
                     ?standing,
                     from = entry.what.from,
                     to = entry.what.to,
-                    amount = entry.what.amount,
+                    amount = %rules.money(entry.what.amount, &entry.currency),
                     "moved"
                 );
                 entry.standing = standing;

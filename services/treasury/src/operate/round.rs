@@ -8,6 +8,7 @@ use super::demand;
 use super::inspection::{Funds, Inspection};
 use super::suspensions::Suspensions;
 use super::treasurer::View;
+use crate::Money;
 use crate::plan::{Move, PlanError};
 
 /// Why a way cannot carry a move. Unlike [`Held`](super::Held), it may need an operator.
@@ -19,8 +20,8 @@ pub enum Obstacle {
     Unconfirmed {
         /// The pool that would pay.
         pool: String,
-        /// What may be ordered from it, in minor units.
-        available: u64,
+        /// What may be ordered from it.
+        available: Money,
     },
     /// A bank refused an earlier move, for this reason.
     Suspended(String),
@@ -45,7 +46,7 @@ impl fmt::Display for Obstacle {
         match self {
             Self::Unconfirmed { pool, available } => write!(
                 formatter,
-                "the bank confirms only {available} minor units as available in {pool}; see `farthing bank proof`"
+                "the bank confirms only {available} as available in {pool}; see `farthing bank proof`"
             ),
             Self::Suspended(reason) => write!(
                 formatter,
@@ -190,22 +191,24 @@ impl Round {
             let _ = writeln!(text, "{way}");
         }
         for (pool, funds) in self.view.rules.pools.iter().zip(&self.funds) {
-            let (id, currency) = (&pool.id, &pool.currency);
+            let (id, money) = (&pool.id, |minor: i64| {
+                Money::new(minor, pool.digits, &pool.currency)
+            });
             if funds.unconfirmed() > 0 {
                 let _ = writeln!(
                     text,
-                    "The bank has not confirmed {} {currency} in {id}.",
-                    funds.unconfirmed()
+                    "The bank has not confirmed {} in {id}.",
+                    money(funds.unconfirmed())
                 );
             }
             if funds.demand > 0 {
                 let _ = writeln!(
                     text,
-                    "Payouts are waiting for {} {currency} in {id}.",
-                    funds.demand
+                    "Payouts are waiting for {} in {id}.",
+                    money(funds.demand)
                 );
             }
         }
-        text + &self.decision.explain()
+        text + &self.decision.explain(&self.view.rules)
     }
 }

@@ -6,6 +6,7 @@ use farthing_client::parse_id;
 use farthing_ledger::AccountId;
 use serde::{Deserialize, Serialize};
 
+use crate::Money;
 use crate::plan::{AMOUNT_MAX, Way, Worth};
 
 /// Which side of an account says what the pool holds.
@@ -137,6 +138,19 @@ pub struct RulesError {
 }
 
 impl Rules {
+    /// The decimals of a currency's minor units; 2 if no pool has the currency.
+    #[must_use]
+    pub fn digits(&self, currency: &str) -> u8 {
+        let pool = self.pools.iter().find(|pool| pool.currency == currency);
+        pool.map_or(2, |pool| pool.digits)
+    }
+
+    /// An amount in minor units of a currency, ready to print.
+    #[must_use]
+    pub fn money(&self, minor: impl Into<i128>, currency: &str) -> Money {
+        Money::new(minor, self.digits(currency), currency)
+    }
+
     /// Reads and checks TOML.
     ///
     /// # Errors

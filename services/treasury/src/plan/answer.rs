@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::fixed::Quality;
 use super::problem::Problem;
+use crate::Money;
 
 /// One movement of money.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,16 +107,22 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The plan in sentences, for a person who has to agree to it. `problem` is the one it was made for.
+    /// The plan in sentences, for a person who has to agree to it. `problem` is the one it was made for, and `digits` gives the
+    /// decimals of a currency's minor units.
     #[must_use]
-    pub fn explain(&self, problem: &Problem) -> String {
+    pub fn explain(&self, problem: &Problem, digits: impl Fn(&str) -> u8) -> String {
         let mut text = String::new();
         // Writing to a string does not fail.
-        let _ = self.write(problem, &mut text);
+        let _ = self.write(problem, digits, &mut text);
         text
     }
 
-    fn write(&self, problem: &Problem, text: &mut String) -> fmt::Result {
+    fn write(
+        &self,
+        problem: &Problem,
+        digits: impl Fn(&str) -> u8,
+        text: &mut String,
+    ) -> fmt::Result {
         if self.moves.is_empty() {
             writeln!(text, "Nothing is moved.")?;
         }
@@ -125,15 +132,17 @@ impl Plan {
             .map(|pool| (pool.id.as_str(), pool))
             .collect();
         let currency = |id: &str| pools.get(id).map_or("", |pool| pool.currency.as_str());
+        let money = |minor: u64, currency: &str| Money::new(minor, digits(currency), currency);
         let state = |id: &str| {
             let Some(pool) = pools.get(id) else {
                 return String::new();
             };
             let have = pool.balance + pool.in_flight;
+            let gap = |bound: i64| money(have.abs_diff(bound), &pool.currency);
             if have < pool.lowest {
-                format!("{id} is {} under its lowest balance", pool.lowest - have)
+                format!("{id} is {} under its lowest balance", gap(pool.lowest))
             } else if have > pool.highest {
-                format!("{id} is {} over its highest balance", have - pool.highest)
+                format!("{id} is {} over its highest balance", gap(pool.highest))
             } else {
                 format!("{id} is within its band")
             }
@@ -142,11 +151,14 @@ impl Plan {
             let (paid, got) = (currency(&step.from), currency(&step.to));
             write!(
                 text,
-                "Move {} {paid} from {} to {} by {}",
-                step.amount, step.from, step.to, step.rail
+                "Move {} from {} to {} by {}",
+                money(step.amount, paid),
+                step.from,
+                step.to,
+                step.rail
             )?;
             if paid != got {
-                write!(text, ", which yields {} {got}", step.arriving)?;
+                write!(text, ", which yields {}", money(step.arriving, got))?;
             }
             match (step.starts_s, step.arrives_s) {
                 (Some(0), Some(arrives)) => write!(text, "; it arrives in {arrives} s")?,
@@ -161,7 +173,7 @@ impl Plan {
             writeln!(
                 text,
                 " and costs {}. {}; {}.",
-                step.cost,
+                money(step.cost, paid),
                 state(&step.to),
                 state(&step.from)
             )?;
@@ -175,15 +187,17 @@ impl Plan {
             writeln!(
                 text,
                 "{} stays {} {side} balance: {}.",
-                unmet.pool, unmet.amount, unmet.reason
+                unmet.pool,
+                money(unmet.amount, currency(&unmet.pool)),
+                unmet.reason
             )?;
         }
         for (currency, cost) in self.costs.iter().filter(|(_, cost)| **cost > 0) {
-            writeln!(text, "Total cost: {cost} {currency}.")?;
+            writeln!(text, "Total cost: {}.", money(*cost, currency))?;
         }
         writeln!(
             text,
-            "Amounts are in minor units. {}",
+            "{}",
             match self.quality {
                 Quality::Exact => "The plan is optimal.",
                 Quality::Searched => "A complete search found no cheaper plan.",
