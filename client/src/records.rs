@@ -82,6 +82,35 @@ impl Client {
             .collect())
     }
 
+    /// One page of a namespace in key order: the records whose keys start with `prefix` and come after `after`. The second value
+    /// is the next page's `after`, or `None` on the last page. A page can be empty before the last.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn list_records(
+        &self,
+        namespace: u32,
+        prefix: &[u8],
+        after: &[u8],
+    ) -> Result<(Vec<(Bytes, StoredRecord)>, Option<Bytes>), Error> {
+        let request = v1::ListRecordsRequest {
+            namespace,
+            prefix: Bytes::copy_from_slice(prefix),
+            after: Bytes::copy_from_slice(after),
+        };
+        let list = |channel, request| async move {
+            RecordsClient::new(channel)
+                .max_decoding_message_size(MESSAGE_BYTES_MAX)
+                .list_records(request)
+                .await
+        };
+        let page = self.ask_leader(Repeat::Always, request, list).await?;
+        let keyed = |record: v1::Record| Ok((record.key.clone(), stored(record)?));
+        let records = page.records.into_iter().map(keyed);
+        let next = Some(page.next_after).filter(|after| !after.is_empty());
+        Ok((records.collect::<Result<_, Error>>()?, next))
+    }
+
     /// Everything a lookup says of record keys.
     pub(crate) async fn record_rows(
         &self,
@@ -128,15 +157,22 @@ pub(crate) enum Row {
     Deleted { version: u64, operation_id: u128 },
 }
 
+fn id(text: &str) -> Result<u128, Error> {
+    parse_id(text).map_err(|_| unreadable("invalid operation id"))
+}
+
+fn stored(record: v1::Record) -> Result<StoredRecord, Error> {
+    Ok(StoredRecord {
+        operation_id: id(&record.operation_id)?,
+        value: record.value,
+        version: record.version,
+        timestamp: record.timestamp,
+    })
+}
+
 fn read(found: v1::LookedUpRecord) -> Result<Row, Error> {
-    let id = |text: &str| parse_id(text).map_err(|_| unreadable("invalid operation id"));
     Ok(match found.record {
-        Some(record) => Row::Written(StoredRecord {
-            operation_id: id(&record.operation_id)?,
-            value: record.value,
-            version: record.version,
-            timestamp: record.timestamp,
-        }),
+        Some(record) => Row::Written(stored(record)?),
         None if found.deleted_version == 0 => Row::Never,
         None => Row::Deleted {
             version: found.deleted_version,

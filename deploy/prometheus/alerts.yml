@@ -215,6 +215,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} payouts need operator action ({{ $labels.phase }})"
+      - alert: FarthingDepositsInSuspense
+        expr: max by (job) (farthing_deposits_in_suspense) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} bank credits reached no wallet"
+      - alert: FarthingPayeesSuspended
+        expr: max by (job) (farthing_payees_suspended) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} payees are suspended: a bank reported their accounts as closed or unknown"
+      - alert: FarthingPayoutRunFailed
+        expr: max by (job) (farthing_payout_runs_failed) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} payout runs cannot create payouts, or have failed ones"
       - alert: FarthingRailDown
         expr: >
           sum by (job, rail) (increase(farthing_rail_calls_total{answer!="given"}[30m])) > 1

@@ -14,8 +14,8 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 pub use self::grant::{
-    BACKDATE_USAGE, Grant, MANAGE_WALLETS, OPEN_PREPAID, RECORD_DEBT, REFUND, REQUEST_PAYOUTS,
-    SUPPORT, has_prefix,
+    BACKDATE_USAGE, Grant, MANAGE_PAYEES, MANAGE_WALLETS, OPEN_PREPAID, RECORD_DEBT, REFUND,
+    REQUEST_PAYOUTS, SUPPORT, has_prefix,
 };
 pub use self::key_space::{COMPANY, KEY_SPACE_BYTES_MAX, id_source, key_space_of};
 pub use self::limits::UnenforceableLimit;

@@ -60,6 +60,14 @@ kinds! {
     WalletAlertSet = "wallet.alert_set",
     WalletLowBalance = "wallet.low_balance",
     LimitThresholdReached = "limit.threshold_reached",
+    PayeeSet = "payee.set",
+    PayeeErased = "payee.erased",
+    PayeeSuspended = "payee.suspended",
+    PayeeResumed = "payee.resumed",
+    PayoutRunStarted = "payout_run.started",
+    PayoutRunUpdated = "payout_run.updated",
+    PayoutRunFinished = "payout_run.finished",
+    PayoutRunFailed = "payout_run.failed",
 }
 
 impl Kind {

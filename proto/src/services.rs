@@ -6,6 +6,9 @@ pub mod payout;
 // Shared by the node and the gateway.
 #[doc(hidden)]
 pub mod payout_id;
+// Shared by the node and the payout workers. Applications use `farthing_rails::workflow::schedule`.
+#[doc(hidden)]
+pub mod schedule;
 
 use std::ops::RangeInclusive;
 

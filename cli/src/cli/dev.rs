@@ -26,7 +26,7 @@ use crate::output::{self, Format, Report, Table};
 use crate::roles::write;
 
 /// What the API key may do: everything that an application needs, but no administration.
-const PERMISSIONS: &str = "read,transfer,open_accounts,register_ledgers,use_records,follow,settle,manage_wallets,record_debt,backdate_usage,support";
+const PERMISSIONS: &str = "read,transfer,open_accounts,register_ledgers,use_records,follow,settle,manage_wallets,manage_payees,record_debt,backdate_usage,support";
 
 /// Run a temporary node with the gateway and console, for development and tests.
 ///

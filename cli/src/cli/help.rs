@@ -32,7 +32,7 @@ const SECTIONS: [(&str, &[&str]); 7] = [
         ],
     ),
     ("Service", &["gateway", "events", "sink", "edge", "risk"]),
-    ("Bank", &["bank", "rails", "treasury"]),
+    ("Bank", &["payee", "bank", "rails", "treasury"]),
     (
         "Operations",
         &[

@@ -48,6 +48,7 @@ mod new_id;
 mod notes;
 mod original;
 mod past_rows;
+mod payee;
 mod payment;
 mod payment_rows;
 mod prompt;
@@ -214,6 +215,9 @@ enum Everyday {
     /// Pay to bank accounts, and follow each payout.
     #[command(subcommand)]
     Payout(workflow::WorkflowCommand),
+    /// Store the bank accounts that payout schedules pay.
+    #[command(subcommand)]
+    Payee(payee::PayeeCommand),
     /// Show payment rails, fees and routing.
     #[command(subcommand)]
     Rails(rails::RailsCommand),
@@ -299,6 +303,7 @@ impl Everyday {
             Self::Events(command) => command.run(globals, printer).await,
             Self::Sink(command) => command.run(globals, printer).await,
             Self::Payout(command) => command.run(globals, printer).await,
+            Self::Payee(command) => command.run(globals, printer).await,
             Self::Rails(command) => command.run(globals, printer).await,
             Self::Bank(command) => command.run(globals, printer).await,
             Self::Treasury(command) => command.run(globals, printer).await,

@@ -11,6 +11,14 @@ pub(super) trait Row: Serialize + Sized + 'static {
     const COLUMNS: &[Column<Self>];
     /// Columns that only CSV has. People do not see empty columns either.
     const HIDDEN: &[&str] = &[];
+
+    /// This row alone, with a line for each cell that is not empty.
+    fn fields(&self) -> Table {
+        let cells = Self::COLUMNS
+            .iter()
+            .map(|(name, _, cell)| (*name, cell(self)));
+        Table::pairs(cells.filter(|(_, cell)| !cell.is_empty()))
+    }
 }
 
 #[derive(Serialize)]

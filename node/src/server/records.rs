@@ -2,6 +2,7 @@
 
 use farthing_ledger::SectionKind;
 use farthing_proto::convert;
+use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::limits::REQUEST_BYTES_MAX;
 use farthing_proto::v1;
@@ -9,10 +10,13 @@ use farthing_proto::v1::records_server::Records;
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
-use super::access::{Access, refusal_of_record};
+use super::access::{Access, may_read_payee_record, refusal_of_listing, refusal_of_record};
 use super::context::{Context, deadline, storage_failed};
 use super::only_section;
 use super::transfers::check_count;
+
+/// Rows that one page of a list examines. Their values take at most half of a response.
+const PAGE_ROWS: usize = 512;
 
 /// The service.
 #[derive(Clone)]
@@ -72,7 +76,9 @@ impl Records for Service {
                 // Billing rows include the cluster's secret, and have their own calls and permissions.
                 let found =
                     found.filter(|_| key.namespace() != farthing_ledger::billing::NAMESPACE);
-                let found = match rights.only_requests_payouts() {
+                let found = match rights.only_requests_payouts()
+                    && !may_read_payee_record(&rights, key)
+                {
                     true => found
                         .and_then(|record| super::payouts::requests::visible(&rights, key, record)),
                     false => found,
@@ -87,6 +93,44 @@ impl Records for Service {
         Ok(self.0.reply(v1::LookupRecordsReply {
             records,
             applied_index: reader.applied_index(),
+        }))
+    }
+
+    async fn list_records(
+        &self,
+        request: Request<v1::ListRecordsRequest>,
+    ) -> Result<Response<v1::RecordPage>, Status> {
+        let until = deadline(request.metadata());
+        let access = Access::of(&request)?;
+        let v1::ListRecordsRequest {
+            namespace,
+            prefix,
+            after,
+        } = request.into_inner();
+        // Billing rows include the cluster's secret, and have their own calls and permissions.
+        if namespace == farthing_ledger::billing::NAMESPACE {
+            return Err(Refused::new(Reason::InvalidField, "namespace must not be 0").into());
+        }
+        let rights = access
+            .require(|rights| refusal_of_listing(rights, namespace))
+            .await?;
+        let reader = self.0.reader(Consistency::Linearizable, until).await?;
+        let rows: Result<Vec<_>, _> = tokio::task::block_in_place(|| {
+            let rows = reader.records_after(namespace, &prefix, &after)?;
+            rows.take(PAGE_ROWS).collect()
+        });
+        let rows = rows.map_err(|error| storage_failed(self.0.storage(), &error))?;
+        access.pay(rows.len().max(1))?;
+        let last = rows.get(PAGE_ROWS - 1).map(|(key, _)| key.key().to_vec());
+        let records = rows
+            .iter()
+            .filter(|(key, _)| refusal_of_record(&rights, key).is_none())
+            .filter_map(|(key, record)| convert::record::to_wire(key, Some(record)).record)
+            .collect();
+        rights.check_complete()?;
+        Ok(self.0.reply(v1::RecordPage {
+            records,
+            next_after: last.unwrap_or_default().into(),
         }))
     }
 }

@@ -16,6 +16,8 @@ pub const SUPPORT: &str = "support";
 pub const REFUND: &str = "refund";
 /// The permission to state a charge's time of use, which can take it past the spending limits of the current window.
 pub const BACKDATE_USAGE: &str = "backdate_usage";
+/// The permission to set, read, erase and resume the payee that a wallet stores for scheduled payouts.
+pub const MANAGE_PAYEES: &str = "manage_payees";
 
 /// Things that may be done together with what they may be done to. What is left out is not limited.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -36,6 +38,8 @@ pub struct Grant {
     pub refund: bool,
     /// Whether it gives [`BACKDATE_USAGE`].
     pub backdate_usage: bool,
+    /// Whether it gives [`MANAGE_PAYEES`].
+    pub manage_payees: bool,
     /// On which ledgers.
     pub ledgers: Option<Vec<u32>>,
     /// With which accounts: those seen, opened, or debited.
@@ -67,7 +71,7 @@ impl Grant {
     }
 
     /// The permissions that are no [`Verb`], each with its name and whether the grant gives it.
-    pub fn flags_mut(&mut self) -> [(&'static str, &mut bool); 7] {
+    pub fn flags_mut(&mut self) -> [(&'static str, &mut bool); 8] {
         [
             (OPEN_PREPAID, &mut self.open_prepaid),
             (REQUEST_PAYOUTS, &mut self.request_payouts),
@@ -76,13 +80,14 @@ impl Grant {
             (SUPPORT, &mut self.support),
             (REFUND, &mut self.refund),
             (BACKDATE_USAGE, &mut self.backdate_usage),
+            (MANAGE_PAYEES, &mut self.manage_payees),
         ]
     }
 
     /// Whether it gives a permission that nodes from below feature level 5 cannot read.
     #[must_use]
     pub fn needs_level_5(&self) -> bool {
-        self.refund || self.backdate_usage
+        self.refund || self.backdate_usage || self.manage_payees
     }
 
     /// Whether `ledgers` allows this ledger.

@@ -116,6 +116,7 @@ impl Role {
                 || grant.open_prepaid
                 || grant.support
                 || grant.backdate_usage
+                || grant.manage_payees
         });
         removed
     }

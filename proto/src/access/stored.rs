@@ -57,6 +57,8 @@ struct Extended {
     refund: bool,
     #[serde(default, skip_serializing_if = "Not::not")]
     backdate_usage: bool,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    manage_payees: bool,
 }
 
 impl From<Plain> for Grant {
@@ -89,6 +91,7 @@ impl From<StoredRole> for Role {
             support: extended.support,
             refund: extended.refund,
             backdate_usage: extended.backdate_usage,
+            manage_payees: extended.manage_payees,
             ..extended.grant.into()
         });
         Self {
@@ -119,6 +122,7 @@ impl From<Role> for StoredRole {
                 support: grant.support,
                 refund: grant.refund,
                 backdate_usage: grant.backdate_usage,
+                manage_payees: grant.manage_payees,
             };
             if depends_on_names {
                 narrow.push(extended);
@@ -137,6 +141,7 @@ impl From<Role> for StoredRole {
                 || grant.support
                 || grant.refund
                 || grant.backdate_usage
+                || grant.manage_payees
             {
                 narrow.push(extended);
             }

@@ -55,6 +55,9 @@ pub struct Record<Phase = PhaseSummary, Note = NoteSummary> {
     /// Failures, oldest first.
     #[serde(default = "Vec::new")]
     pub history: Vec<Note>,
+    /// The id of the schedule's run that created it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub run: Option<String>,
 }
 
 /// The payer's instruction. An unknown field is an error, because it might change what is paid.
@@ -84,6 +87,9 @@ pub struct Payment {
     /// The only rail to use, if the payer chose one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rail: Option<String>,
+    /// Minor units that the payer's account pays towards the bank's fee, besides `amount`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub payee_fee: u64,
 }
 
 /// A bank account and its holder.
@@ -159,7 +165,9 @@ impl<Phase, Note> Record<Phase, Note> {
             id: TransferId(self.hold),
             debit_account_id: AccountId(self.payment.account),
             credit_account_id: super::account("transit", Some(""), self.payment.ledger),
-            amount: self.units(),
+            amount: self
+                .units()
+                .saturating_add(u128::from(self.payment.payee_fee) * u128::from(self.unit)),
             user_data_128: self.id,
             ledger: self.payment.ledger,
             code: self.payment.code,

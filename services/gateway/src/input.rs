@@ -273,6 +273,17 @@ pub(crate) enum Order {
 }
 
 impl Paging {
+    /// For a list that the gateway pages itself: the page's size, and its cursor as `parse` reads it.
+    pub(crate) fn after<T>(
+        self,
+        parse: impl FnOnce(&str) -> Option<T>,
+    ) -> Result<(usize, Option<T>), Problem> {
+        let request = self.request(None);
+        let invalid = || Problem::invalid("cursor: not a next_cursor of this list");
+        let cursor = (!request.token.is_empty()).then(|| parse(&request.token).ok_or_else(invalid));
+        Ok((request.size as usize, cursor.transpose()?))
+    }
+
     pub(crate) fn request(self, order: Option<Order>) -> PageRequest {
         PageRequest {
             size: self.limit.map_or(100, |it| it.0),

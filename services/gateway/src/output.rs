@@ -8,7 +8,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::api::Operation;
-use crate::input::Json;
+use crate::input::{Json, Paging};
+use crate::problem::Problem;
 
 pub(crate) trait Output: Send + 'static {
     fn respond(self) -> Response;
@@ -97,4 +98,16 @@ pub(crate) fn page<R, T: From<R>>(rows: Vec<R>, token: String) -> Json<Page<T>> 
         next_cursor: non_empty(token),
         warning: None,
     })
+}
+
+/// One page of a list that is read whole. Its cursor is an offset.
+pub(crate) fn page_of<R, T: From<R>>(
+    all: Vec<R>,
+    paging: Paging,
+) -> Result<Json<Page<T>>, Problem> {
+    let (size, offset) = paging.after(|cursor| cursor.parse::<u32>().ok())?;
+    let offset = offset.unwrap_or(0) as usize;
+    let next = (offset + size < all.len()).then(|| (offset + size).to_string());
+    let rows = all.into_iter().skip(offset).take(size).collect();
+    Ok(page(rows, next.unwrap_or_default()))
 }

@@ -5,6 +5,7 @@
 mod address;
 pub(crate) mod iban;
 pub(crate) mod reference;
+pub mod stored;
 
 use serde::{Deserialize, Serialize};
 
@@ -12,6 +13,7 @@ pub use self::address::Address;
 pub use self::reference::creditor_reference;
 use crate::ach::RoutingNumber;
 use crate::iso20022::parties::{is_bic, looks_like_iban};
+use crate::iso20022::text::fold;
 use crate::order::Party;
 use crate::workflow::{Payment, PaymentError};
 
@@ -51,13 +53,20 @@ impl Details {
     }
 }
 
-/// Checks the payee's IBAN, BIC or routing number, address and reference.
+/// Checks the payee's name, IBAN, BIC or routing number, address and reference, and the remittance text.
 ///
 /// # Errors
-/// [`PaymentError`] for the first invalid field: `creditor`, `address` or `reference`.
+/// [`PaymentError`] for the first invalid field: `creditor`, `remittance`, `address` or `reference`.
 pub fn check(payment: &Payment, details: &Details) -> Result<(), PaymentError> {
     let invalid = |field, problem| PaymentError { field, problem };
     check_party(&payment.creditor).map_err(|problem| invalid("creditor", problem))?;
+    let latin = |field, text: &str| fold(text).map_err(|error| invalid(field, error.to_string()));
+    if latin("creditor", &payment.creditor.name)?.is_empty() {
+        return Err(invalid("creditor", "the name has no letters".to_owned()));
+    }
+    if payment.creditor.ledger_account().is_none() {
+        latin("remittance", &payment.remittance)?;
+    }
     if let Some(address) = &details.address {
         address
             .check()

@@ -85,6 +85,14 @@ impl From<u64> for Timestamp {
     }
 }
 
+/// To the second, for tables.
+impl std::fmt::Display for Timestamp {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (seconds, _) = self.0.split_once('.').unwrap_or_default();
+        write!(formatter, "{seconds}Z")
+    }
+}
+
 /// `None` for empty text.
 #[must_use]
 pub fn non_empty(text: String) -> Option<String> {

@@ -13,9 +13,11 @@ mod account;
 mod decimal;
 mod format;
 mod ledger;
+mod payee;
 mod payment;
 mod payout;
 mod report;
+mod schedule;
 mod stream;
 mod transfer;
 mod wallet;
@@ -24,9 +26,14 @@ pub use account::{Account, AccountBalance, AccountDetails, Totals};
 pub use decimal::{Decimal, is_zero};
 pub use format::{Format, Http, Plain, Timestamp, all, non_empty};
 pub use ledger::Ledger;
+pub use payee::{Payee, PostalAddress, SuspendedPayee};
 pub use payment::{Decline, Payment, PaymentShare, PaymentStep};
 pub use payout::{PayoutProgress, PayoutSummary, payout_amount};
 pub use report::{ReportRow, StatementSummary, quantity_columns};
+pub use schedule::{
+    PayoutPreview, PayoutPreviewLine, PayoutRun, PayoutRunLine, PayoutRunReport, PayoutSchedule,
+    RailTotal, StatusTotal,
+};
 pub use stream::{Stream, StreamReceipt};
 pub use transfer::{Draw, GrantPart, Hold, Movement, Transfer};
 pub use wallet::{CreditGrant, LowBalanceAlert, SpendingLimit, Wallet};

@@ -13,6 +13,8 @@ pub enum Period {
     Hour,
     /// A local day.
     Day,
+    /// A local week, from Monday.
+    Week,
     /// A local month.
     Month,
 }
@@ -32,6 +34,10 @@ impl Zone {
                 };
             }
             Period::Day => (day, day + Days::new(1)),
+            Period::Week => {
+                let first = day - Days::new(day.weekday().num_days_from_monday().into());
+                (first, first + Days::new(7))
+            }
             Period::Month => {
                 let first = day - Days::new(day.day0().into());
                 (first, first + Months::new(1))
@@ -50,6 +56,7 @@ impl Zone {
         let format = match period {
             Period::Hour => "%FT%H:00%:z",
             Period::Day => "%F",
+            Period::Week => "%G-W%V",
             Period::Month => "%Y-%m",
         };
         self.local(time).format(format).to_string()

@@ -8,20 +8,20 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
+use farthing_client::services::schedule::Wallet;
 use farthing_ledger::amount::{self, AmountError};
-use farthing_rails::order::Currency;
+use farthing_rails::order::{Currency, Party};
 use farthing_rails::registry::Registry;
-use farthing_rails::route::{self, Preference, Priority, RailSet, Route, Router};
-use farthing_rails::workflow::{Clock, Worth, learned};
+use farthing_rails::route::{self, Preference, Route};
+use farthing_rails::workflow::{Chooser as _, Clock, Payment, Routing, learned};
 
 use self::rows::{Chosen, Explained, Listed, Quotes};
 use super::globals::Globals;
 use super::values::{duration, moment};
 use crate::failure::{Code, Failure};
 use crate::output::{Printer, tell};
+use crate::settle;
 
-/// How long a payment has, unless it is said otherwise; that of `farthing payout create`.
-const A_DAY: Duration = Duration::from_secs(86_400);
 /// The price lists are an answer too: nobody waits long for more.
 const KNOWN_WITHIN: Duration = Duration::from_secs(2);
 
@@ -41,11 +41,11 @@ pub(super) enum RailsCommand {
 
 #[derive(Debug, Clone, Copy, Default, ValueEnum)]
 pub(super) enum Prefer {
-    /// Weigh fees against delay and the risk of failure.
+    /// The lowest fee.
     #[default]
-    Balanced,
-    /// The lowest fee. A payout with the default deadline may arrive after it.
     Cheapest,
+    /// Weigh fees against delay and the risk of failure.
+    Balanced,
     /// The earliest arrival.
     Fastest,
 }
@@ -79,12 +79,12 @@ pub(super) struct Question {
     /// time to retry].
     #[arg(long, value_name = "AMOUNT")]
     value: Option<String>,
-    /// Delivery deadline [default: a day].
+    /// Delivery deadline [default: the next business day].
     #[arg(long, value_parser = duration, value_name = "TIME")]
     within: Option<Duration>,
-    /// The preference of the workers; see `farthing payout run`.
-    #[arg(long, value_enum, default_value_t, value_name = "GOAL")]
-    prefer: Prefer,
+    /// The routing goal [default: the workers', or cheapest].
+    #[arg(long, value_enum, value_name = "GOAL")]
+    prefer: Option<Prefer>,
     /// Send time [default: now].
     #[arg(long, value_parser = moment, value_name = "TIME")]
     at: Option<u64>,
@@ -127,11 +127,11 @@ impl RailsCommand {
                 Clock::of_cluster().now(),
             ))?,
             Self::Quote(question) => {
-                let (registry, route) = question.route(globals).await?;
-                printer.print(&Quotes::new(&registry, &route))?;
+                let decision = question.route(globals).await?;
+                printer.print(&Quotes::new(&decision.registry, &decision.route))?;
             }
             Self::Route(question) => {
-                let (_, route) = question.route(globals).await?;
+                let route = question.route(globals).await?.route;
                 let Some((rail, _)) = route.choice() else {
                     return Err(
                         Failure::new(Code::CheckFailed, "no rail accepts the payout now")
@@ -143,78 +143,61 @@ impl RailsCommand {
                 })?;
             }
             Self::Batch(collected) => printer.print(&collected.advice()?)?,
-            Self::Explain(question) => printer.print(&Explained(
-                question.route(globals).await?.1,
-                question.prefer.into(),
-            ))?,
+            Self::Explain(question) => {
+                let decision = question.route(globals).await?;
+                printer.print(&Explained(decision.route, decision.preference))?;
+            }
         }
         Ok(ExitCode::SUCCESS)
     }
 }
 
 impl Question {
-    /// Asks a router as a worker does, with what workers have learned if the cluster answers.
-    async fn route(&self, globals: &Globals) -> Result<(Registry, Route), Failure> {
+    /// Asks the workers' own chooser, with their settings and what they have learned if the cluster responds.
+    async fn route(&self, globals: &Globals) -> Result<Decision, Failure> {
         let registry = registry(&self.file.rails)?;
         let amount = minor(&self.amount, self.currency)?;
-        let now = self.at.unwrap_or_else(|| Clock::of_cluster().now());
-        let within = self.within.unwrap_or(A_DAY).as_nanos();
-        let within = u64::try_from(within).unwrap_or(u64::MAX);
-        let worth = Worth::default();
-        let value = match &self.value {
-            Some(value) => minor(value, self.currency)?,
-            None => worth.at_stake(amount, within),
-        };
-        // A question is not answered by chance: nothing is tried out.
-        let config = route::Config {
-            exploration_share_max: 0.0,
-            ..route::Config::default()
-        };
-        let router = Router::new(&registry, config, 0);
-        let mut router = router.map_err(|error| Failure::new(Code::Usage, error.to_string()))?;
-        if let Some(known) = known(globals).await {
-            router.take_over(known);
+        let value = self.value.as_ref().map(|value| minor(value, self.currency));
+        let (routing, learned) = known(globals).await.unwrap_or_default();
+        let preference = self.prefer.map(Preference::from);
+        let preference = preference.or(routing.as_ref().map(|routing| routing.preference));
+        let preference = preference.unwrap_or_default();
+        let worth = routing.map(|routing| routing.worth).unwrap_or_default();
+        let chooser = settle::chooser(registry.clone(), worth)?.preferring(preference);
+        if let Some(learned) = learned {
+            chooser.take_over(learned);
         }
-        router.prefer(self.prefer.into());
-        let reserved = registry
-            .rails
-            .iter()
-            .filter(|rail| rail.only_if_named)
-            .filter_map(|rail| router.rail(&rail.name));
-        let mut payment = route::Payment {
-            currency: self.currency,
-            amount,
-            value,
-            retry_cost: worth.retry_cost,
-            now,
-            deadline: Some(now.saturating_add(within)),
-            priority: Priority::High,
-            tried: reserved.fold(RailSet::default(), RailSet::with),
-        };
-        payment.deadline = router.settlement_deadline(&payment, within);
-        let chosen = router.replay(&payment, 0).chosen;
-        // A rail that must be named is quoted, but never chosen.
-        payment.tried = RailSet::default();
-        Ok((
+        let mut payment =
+            Payment::ordinary(Wallet::default(), self.currency, amount, Party::default());
+        if let Some(within) = self.within {
+            payment.deadline_s = u32::try_from(within.as_secs()).unwrap_or(u32::MAX);
+        }
+        let now = self.at.unwrap_or_else(|| Clock::of_cluster().now());
+        Ok(Decision {
+            route: chooser.preview(&payment, value.transpose()?, now),
             registry,
-            Route {
-                chosen,
-                ..router.replay(&payment, 0)
-            },
-        ))
+            preference,
+        })
     }
 }
 
-/// What workers have learned about rails, when there is a cluster to ask.
-async fn known(globals: &Globals) -> Option<route::State> {
+struct Decision {
+    registry: Registry,
+    route: Route,
+    preference: Preference,
+}
+
+/// How the workers route and what they have learned, when there is a cluster to ask.
+async fn known(globals: &Globals) -> Option<(Option<Routing>, Option<route::State>)> {
     globals.certificate_way().ok()?;
-    let asked = async { learned(&globals.connect().await.ok()?).await.ok() };
+    let asked = async {
+        let client = globals.connect().await.ok()?;
+        tokio::try_join!(Routing::load(&client), learned(&client)).ok()
+    };
     let known = tokio::time::timeout(KNOWN_WITHIN, asked).await;
-    match known.ok().flatten() {
-        Some(known) => known,
-        None => {
-            tell("The cluster is unreachable: using the price lists alone.");
-            None
-        }
+    let known = known.ok().flatten();
+    if known.is_none() {
+        tell("The cluster is unreachable: using the price lists alone.");
     }
+    known
 }

@@ -3,6 +3,8 @@
 mod list;
 mod rows;
 mod run;
+mod schedule;
+mod schedule_rows;
 mod start;
 
 use std::process::ExitCode;
@@ -54,6 +56,9 @@ pub(super) enum WorkflowCommand {
         #[arg(long, value_name = "AMOUNT")]
         amount: Option<String>,
     },
+    /// Pay every wallet under a prefix once a day, week or month.
+    #[command(subcommand)]
+    Schedule(schedule::ScheduleCommand),
     /// After a restore: confirm that the payouts it lost have been entered again, so that new ones are no longer held.
     Reconciled,
     /// Run a payout worker until SIGTERM or Ctrl-C. Workers can run concurrently and are safe to kill.
@@ -101,6 +106,7 @@ impl WorkflowCommand {
                 return Ok(ExitCode::SUCCESS);
             }
             Self::Run(args) => return args.run(&client, printer).await,
+            Self::Schedule(command) => return command.run(&client, now, printer).await,
             Self::Reconciled => {
                 desk.reconciled().await.map_err(refused)?;
                 printer.say("new payouts are sent again; see `farthing payout list --unresolved` for held ones")?;
@@ -157,7 +163,7 @@ impl WorkflowCommand {
                             .payment
                             .currency;
                         let amount = amount
-                            .map(|it| start::minor_units(&it, currency))
+                            .map(|it| start::minor_units("--amount", &it, currency))
                             .transpose()?;
                         desk.tell_returned(id, amount, now).await
                     }
@@ -189,7 +195,9 @@ pub(super) fn refused(error: DeskError) -> Failure {
         DeskError::NotFound => Failure::new(Code::NotFound, text).advise(
             "key:KEY finds only the payouts of this client's key space; `farthing payout list --account ACCOUNT` lists the others",
         ),
-        DeskError::NoLedger(_) => Failure::new(Code::NotFound, text),
+        DeskError::NoLedger(_) | DeskError::Missing(_) => Failure::new(Code::NotFound, text),
+        DeskError::Suspended { .. } => Failure::new(Code::ItemRefused, text)
+            .advise("`farthing payee resume WALLET --payout ID` ends the suspension"),
         DeskError::Refused(status) => Failure::new(Code::ItemRefused, format!("the payout was declined: {text}"))
             .advise(format!("see `farthing explain {}`", status.name())),
         DeskError::Phase { .. } | DeskError::Busy | DeskError::Full => {

@@ -167,6 +167,7 @@ impl Report for Shown {
                 self.details.reference.clone().unwrap_or_default(),
             ),
             ("about", payment.remittance.clone()),
+            ("run", workflow.run.clone().unwrap_or_default()),
             (
                 "started",
                 self.created_at.map(moment_text).unwrap_or_default(),
@@ -194,6 +195,10 @@ impl Report for Shown {
                     scaled(&attempt.fee.to_string(), currency.digits())
                 ),
             ));
+        }
+        if workflow.payee_fee > 0 {
+            let fee = scaled(&workflow.payee_fee.to_string(), currency.digits());
+            rows.push(("payee fee", format!("{fee} {currency}")));
         }
         if let Phase::Divided { parts } = &workflow.phase {
             rows.extend(parts.iter().map(|part| ("part", format_id(*part))));

@@ -4,14 +4,14 @@ use clap::Args;
 use farthing_client::{Client, CreateTransferStatus, format_id};
 use farthing_rails::adapter::Now;
 use farthing_rails::order::{Currency, Party};
-use farthing_rails::payee::{Address, Details};
-use farthing_rails::workflow::{Desk, DeskError, Payment};
+use farthing_rails::workflow::{Desk, DeskError, Payment, currency_of};
 
 use super::super::values::duration;
 use super::refused;
 use super::rows::Shown;
 use crate::cli::account_ref::AccountRef;
 use crate::cli::new_id::{KeyScope, NewId, chosen_id, id_of_key, key};
+use crate::cli::payee::PayeeArgs;
 use crate::cli::wallet::cause;
 use crate::failure::{Code, Failure};
 use crate::output::Printer;
@@ -30,36 +30,8 @@ pub(in crate::cli) struct StartArgs {
     /// The currency, such as EUR [default: the account's].
     #[arg(long, value_name = "CURRENCY")]
     currency: Option<Currency>,
-    /// Payee name.
-    #[arg(long, value_name = "NAME")]
-    to: String,
-    /// Payee's IBAN or account number.
-    #[arg(long, value_name = "NUMBER")]
-    to_account: String,
-    /// Payee's BIC or routing number; not needed with an IBAN.
-    #[arg(long, default_value = "", value_name = "BANK")]
-    to_bank: String,
-    /// Payee's street.
-    #[arg(long, requires = "to_town", value_name = "STREET")]
-    to_street: Option<String>,
-    /// Payee's building number.
-    #[arg(long, requires = "to_town", value_name = "NUMBER")]
-    to_building_number: Option<String>,
-    /// Payee's postal code.
-    #[arg(long, requires = "to_town", value_name = "CODE")]
-    to_postal_code: Option<String>,
-    /// Payee's town; required in an address.
-    #[arg(long, requires = "to_country", value_name = "TOWN")]
-    to_town: Option<String>,
-    /// Payee's state or province.
-    #[arg(long, requires = "to_town", value_name = "REGION")]
-    to_region: Option<String>,
-    /// Payee's country, such as CH; required in an address.
-    #[arg(long, requires = "to_town", value_name = "COUNTRY")]
-    to_country: Option<String>,
-    /// The payee's account is a savings account (ACH).
-    #[arg(long)]
-    savings: bool,
+    #[command(flatten)]
+    payee: PayeeArgs,
     /// Payer name, for a rail without a `debtor` setting.
     #[arg(long, default_value = "Farthing", value_name = "NAME")]
     payer: String,
@@ -69,13 +41,10 @@ pub(in crate::cli) struct StartArgs {
     /// Remittance information, at most 140 characters.
     #[arg(long = "remittance", default_value = "", value_name = "TEXT")]
     about: String,
-    /// ISO 11649 creditor reference, such as RF18539007547034. ISO 20022 rails send it instead of --remittance.
-    #[arg(long, value_name = "REFERENCE")]
-    reference: Option<String>,
     /// Code of the payout's transfers.
     #[arg(long, default_value_t = 1, value_name = "CODE")]
     code: u16,
-    /// How long to keep retrying.
+    /// The deadline. The default also allows a rail that settles on the next business day; a shorter one is strict.
     #[arg(long, default_value = "24h", value_parser = duration, value_name = "TIME")]
     within: std::time::Duration,
     /// Use only this rail.
@@ -101,9 +70,10 @@ impl StartArgs {
         let ledger = account.ok_or_else(missing)?.ledger;
         let currency = match self.currency {
             Some(currency) => currency,
-            None => currency_of(client, ledger).await?,
+            None => currency_of(client, ledger).await.map_err(refused)?.0,
         };
-        let amount = minor_units(&self.amount, currency)?;
+        let amount = minor_units("--amount", &self.amount, currency)?;
+        let (creditor, details) = self.payee.into_parts();
         let payment = Payment {
             account: from,
             ledger,
@@ -115,28 +85,11 @@ impl StartArgs {
                 account: self.payer_account,
                 bank: String::new(),
             },
-            creditor: Party {
-                name: self.to,
-                account: if self.savings {
-                    format!("{}{}", Party::SAVINGS, self.to_account)
-                } else {
-                    self.to_account
-                },
-                bank: self.to_bank,
-            },
+            creditor,
             remittance: self.about,
             deadline_s: u32::try_from(self.within.as_secs()).unwrap_or(u32::MAX),
             rail: self.rail,
         };
-        let address = self.to_town.zip(self.to_country).map(|(town, country)| {
-            let mut address = Address::new(town, country);
-            address.street = self.to_street.unwrap_or_default();
-            address.building_number = self.to_building_number.unwrap_or_default();
-            address.postal_code = self.to_postal_code.unwrap_or_default();
-            address.region = self.to_region.unwrap_or_default();
-            address
-        });
-        let details = Details::new(address, self.reference);
         let id = match &self.key {
             Some(key) => id_of_key(client, KeyScope::Payout, key).await?,
             None => chosen_id(client, "payment", self.id).await?,
@@ -163,20 +116,7 @@ impl StartArgs {
     }
 }
 
-async fn currency_of(client: &Client, ledger: u32) -> Result<Currency, Failure> {
-    let found = client.lookup_ledgers(&[ledger]).await;
-    let found = found.map_err(crate::connect::failure)?.pop().flatten();
-    found
-        .and_then(|ledger| ledger.currency()?.parse().ok())
-        .ok_or_else(|| {
-            Failure::new(
-                Code::Usage,
-                format!("ledger {ledger} has no ISO 4217 currency, so it cannot pay out"),
-            )
-        })
-}
-
-pub(super) fn minor_units(amount: &str, currency: Currency) -> Result<u64, Failure> {
+pub(super) fn minor_units(flag: &str, amount: &str, currency: Currency) -> Result<u64, Failure> {
     Payment::parse_amount(amount, currency)
-        .map_err(|error| Failure::new(Code::Usage, format!("--amount {amount}: {}", error.problem)))
+        .map_err(|error| Failure::new(Code::Usage, format!("{flag} {amount}: {}", error.problem)))
 }

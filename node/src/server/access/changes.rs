@@ -1,4 +1,4 @@
-//! Checks new roles, and records in the audit trail who changed which role, assignment or API key.
+//! Checks new roles, and records in the audit trail who changed which role, assignment, API key, payee or payout schedule.
 
 use std::time::Instant;
 
@@ -47,7 +47,7 @@ pub(in crate::server) async fn check_key_spaces(
             level::wait(context, until).await?;
             let reader = context.reader(Consistency::Linearizable, until).await?;
             if !level::has_payments(context, &reader).map_err(failed)? {
-                let why = "`refund` and `backdate_usage` need feature level 5; run `farthing cluster raise-level`";
+                let why = "`refund`, `backdate_usage` and `manage_payees` need feature level 5; run `farthing cluster raise-level`";
                 return Err(Refused::new(Reason::InvalidField, why));
             }
         }
@@ -95,15 +95,19 @@ impl Access {
             return;
         };
         for (number, section) in sections.iter().enumerate() {
-            for (position, item) in written(&[*section])
-                .enumerate()
-                .filter(|(_, item)| item.namespace == NAMESPACE)
-            {
+            for (position, item) in written(&[*section]).enumerate() {
+                let change = match item.namespace {
+                    NAMESPACE => Some(describe(&item)),
+                    _ => super::payees::describe(&item),
+                };
+                let Some(change) = change.map(|text| text.replace(char::is_control, " ")) else {
+                    continue;
+                };
                 let about =
                     match results.and_then(|results| results.sections.get(number)?.get(position)) {
-                        Some(result) if result.status == 0 => describe(&item),
+                        Some(result) if result.status == 0 => change,
                         Some(_) => continue,
-                        None => format!("possibly {}", describe(&item)),
+                        None => format!("possibly {change}"),
                     };
                 tracing::info!(target: "audit", who = %principal, about, "permissions changed");
                 self.context
@@ -117,7 +121,7 @@ impl Access {
 /// Never includes a key's hash.
 fn describe(item: &RecordItem<'_>) -> String {
     let name = String::from_utf8_lossy(item.key);
-    let text = match (
+    match (
         name.strip_prefix(RECORD_PREFIX),
         item.flags.contains(RecordFlags::DELETE),
     ) {
@@ -133,6 +137,5 @@ fn describe(item: &RecordItem<'_>) -> String {
             "set {name} to {}",
             String::from_utf8_lossy(item.value).replacen(r#""version":1,"#, "", 1)
         ),
-    };
-    text.replace(char::is_control, " ")
+    }
 }

@@ -7,8 +7,9 @@ use farthing_ledger::{
 };
 use farthing_proto::access::{NAMESPACE, Verb};
 use farthing_proto::services::CAPS_PREFIX;
+use farthing_proto::services::schedule::{PAYEES, SUSPENSIONS};
 
-use super::Rights;
+use super::{Rights, payees};
 
 /// Records of these namespaces and above are whoever's; below they are Farthing's own.
 const FREE_NAMESPACE_MIN: u32 = 1_000;
@@ -136,7 +137,11 @@ fn ledgers(rights: &Rights, bytes: &[u8]) -> Option<String> {
 
 fn records(rights: &Rights, mut bytes: &[u8]) -> Option<String> {
     while let Some((item, rest)) = RecordItem::split_from(bytes) {
-        let why = record(rights, item.namespace).or_else(|| queued(rights, &item));
+        let why = match item.namespace {
+            PAYEES => payees::refusal(rights, &item),
+            _ if payees::resumes(rights, &item) => None,
+            namespace => record(rights, namespace).or_else(|| queued(rights, &item)),
+        };
         if why.is_some() {
             return why;
         }
@@ -205,12 +210,21 @@ pub(in crate::server) fn lookup(rights: &Rights, key: &RecordKey) -> Option<Stri
     if rights.only_requests_payouts() && crate::server::payouts::requests::may_look_up(key) {
         return None;
     }
+    if payees::may_read(rights, key) {
+        return None;
+    }
     let is_caps = key.namespace() == ALLOWANCES
         && key
             .key()
             .strip_prefix(CAPS_PREFIX)
             .is_some_and(|id| id.len() == 16);
     record(rights, key.namespace()).filter(|_| !(is_caps && rights.may(Verb::Transfer)))
+}
+
+/// Why a namespace may not be listed. The list then has only the records that [`lookup`] allows.
+pub(in crate::server) fn listing(rights: &Rights, namespace: u32) -> Option<String> {
+    let is_manager = matches!(namespace, PAYEES | SUSPENSIONS) && rights.manages_payees();
+    record(rights, namespace).filter(|_| !is_manager)
 }
 
 /// Why records of a namespace may be neither written nor seen.
@@ -227,6 +241,9 @@ fn record(rights: &Rights, namespace: u32) -> Option<String> {
         FREE_NAMESPACE_MIN.. => (Verb::UseRecords, None),
     };
     let may = rights.may(verb) || instead.is_some_and(|verb| rights.may(verb));
+    if matches!(namespace, PAYEES | SUSPENSIONS) && !may {
+        return Some("a payee needs `manage_payees` for its wallet".to_owned());
+    }
     if verb == Verb::Settle && rights.only_requests_payouts() {
         return Some("`request_payouts` only starts payouts, within its ledgers, accounts and amount; anything else needs `settle`".to_owned());
     }

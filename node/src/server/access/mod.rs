@@ -12,6 +12,7 @@ mod cursors;
 mod gate;
 mod holds;
 mod known;
+mod payees;
 mod refunds;
 mod reservations;
 mod rights;
@@ -29,11 +30,12 @@ use tonic::Request;
 
 pub(super) use self::changes::{check_key_spaces, check_roles};
 pub(super) use self::contents::{
-    CURSORS, lookup as refusal_of_record, namespaces, refusal as refusal_of, visible_account,
-    visible_transfer,
+    CURSORS, listing as refusal_of_listing, lookup as refusal_of_record, namespaces,
+    refusal as refusal_of, visible_account, visible_transfer,
 };
 pub(super) use self::gate::Gate;
 pub(super) use self::known::Known;
+pub(super) use self::payees::may_read as may_read_payee_record;
 pub(super) use self::reservations::ServiceAccounts;
 pub(super) use self::rights::{AccountEdit, Rights};
 #[cfg(test)]

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use farthing_ledger::{Account, AccountFlags, AccountId, Transfer, TransferId};
 use farthing_proto::access::{Grant, Verb};
 use farthing_proto::error::{Reason, Refused};
+use farthing_proto::services::schedule::Wallet;
 
 use super::super::names::Names;
 use crate::storage::query::Scope;
@@ -208,6 +209,15 @@ impl Rights {
         self.everything || self.allows(|grant| grant.manage_wallets, ledger, account.0, amount)
     }
 
+    pub(in crate::server) fn manages_payees(&self) -> bool {
+        self.everything || self.grants.iter().any(|grant| grant.manage_payees)
+    }
+
+    pub(in crate::server) fn may_manage_payee(&self, wallet: Wallet) -> bool {
+        let Wallet { ledger, account } = wallet;
+        self.everything || self.allows(|grant| grant.manage_payees, ledger, account.0, 0)
+    }
+
     pub(in crate::server) fn may_record_debt(&self, debit: &Transfer) -> bool {
         self.everything
             || self.allows(
@@ -260,6 +270,7 @@ impl Rights {
             Grant::ACCOUNT_VERBS.iter().any(|verb| grant.gives(*verb))
                 || grant.request_payouts
                 || grant.manage_wallets
+                || grant.manage_payees
                 || grant.record_debt
                 || grant.refund
         };

@@ -112,6 +112,7 @@ const RULES: &[(&str, Needs)] = &[
     // Which records: by their namespaces.
     ("/farthing.v1.Records/WriteRecords", Needs::WhatItHolds),
     ("/farthing.v1.Records/LookupRecords", Needs::WhatItHolds),
+    ("/farthing.v1.Records/ListRecords", Needs::WhatItHolds),
     (
         "/farthing.v1.DecodedEvents/PollDecodedEvents",
         Needs::One(Verb::Follow),

@@ -378,6 +378,7 @@ impl Context {
                 .await?;
         }
         access.check_cursors(sections, deadline).await?;
+        access.check_payees(sections, deadline).await?;
         access.check_closures(sections, deadline)?;
         super::access::check_key_spaces(self, sections, deadline).await?;
         // Last: nobody pays for what is refused anyway.
@@ -393,9 +394,9 @@ impl Context {
         self.service_accounts().note_applied(sections);
         if governs {
             self.known().note_change();
-            if !answer.as_ref().is_err_and(Refused::nothing_happened) {
-                access.note_changes(sections, answer.as_ref().ok().map(|answer| &answer.results));
-            }
+        }
+        if !answer.as_ref().is_err_and(Refused::nothing_happened) {
+            access.note_changes(sections, answer.as_ref().ok().map(|answer| &answer.results));
         }
         let mut answer = answer?;
         super::archives::check_results(sections, &mut answer.results)?;

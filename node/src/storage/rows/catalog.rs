@@ -6,6 +6,7 @@ use farthing_ledger::billing::BillingEvent;
 use farthing_ledger::billing::wallet::Notice;
 use farthing_ledger::{AccountId, Event, EventBody};
 use farthing_proto::services::payout::payer;
+use farthing_proto::services::schedule::Wallet;
 
 use super::current::TAG_CATALOG;
 
@@ -23,7 +24,7 @@ pub(crate) enum Topic {
     Namespace(u32),
     /// Writes of an account's name, metadata and limit.
     Details(AccountId),
-    /// Changes of the streams and payouts that an account takes part in, and its wallet events.
+    /// Changes of the streams and payouts that an account takes part in, and its wallet and payee events.
     Party(AccountId),
     /// Openings of the streams with this payer or payee; of all streams for [`AccountId::ZERO`].
     Streams(AccountId),
@@ -77,6 +78,11 @@ pub(crate) fn topics(event: &Event) -> Vec<Topic> {
             if farthing_ledger::custody::payout_id(key).is_some() =>
         {
             payer(&record.value).map(Topic::Party).into_iter().collect()
+        }
+        (EventBody::RecordWritten { key, .. }, _)
+            if let Some(wallet) = Wallet::of_record(key.namespace(), key.key()) =>
+        {
+            vec![Topic::Party(wallet.account)]
         }
         _ => Notice::of(event)
             .map(|(wallet, _)| Topic::Party(wallet))

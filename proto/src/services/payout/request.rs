@@ -64,6 +64,8 @@ fn is_untouched(payout: &NewPayout) -> bool {
         && (payout.attempts, payout.patience, payout.shares) == (0, 0, 0)
         && payout.avoid.is_empty()
         && payout.history.is_empty()
+        && payout.run.is_none()
+        && payment.payee_fee == 0
         && payment.amount > 0
         // Events and forecasts would take it for a deposit or a treasury move.
         && payment.code < SERVICE_CODES_FROM

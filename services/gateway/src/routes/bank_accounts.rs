@@ -1,18 +1,19 @@
-//! Shows bank accounts and their proofs of cash.
+//! Shows bank accounts, their proofs of cash and their credits in suspense.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::http::StatusCode;
 use farthing_rails::cash::proof;
-use farthing_rails::cash::{balances, bank_accounts};
+use farthing_rails::cash::{balances, bank_accounts, suspense};
 use farthing_rails::files::Error;
 use farthing_rails::workflow::Clock;
+use farthing_views::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::input::{Json, Paging, Path};
-use crate::output::{Page, page};
+use crate::output::{Page, page, page_of};
 use crate::problem::Problem;
 use crate::scalars::Text;
 use crate::sessions::Session;
@@ -77,6 +78,35 @@ struct CashDifference {
     remittance: String,
     payout_id: Option<String>,
     account_id: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct SuspenseCredit {
+    id: String,
+    bank_account: String,
+    amount: String,
+    currency: String,
+    bank_reference: String,
+    /// What the payer wrote.
+    remittance: String,
+    /// Why no wallet was credited.
+    reason: String,
+    booked_at: Option<Timestamp>,
+}
+
+impl From<suspense::Credit> for SuspenseCredit {
+    fn from(credit: suspense::Credit) -> Self {
+        Self {
+            id: credit.id,
+            bank_account: credit.rail,
+            amount: credit.amount,
+            currency: credit.currency.to_string(),
+            bank_reference: credit.bank_reference,
+            remittance: credit.remittance,
+            reason: credit.reason,
+            booked_at: (credit.booked_at != 0).then(|| credit.booked_at.into()),
+        }
+    }
 }
 
 fn position(cash: balances::Balance) -> BankPosition {
@@ -166,4 +196,14 @@ pub(super) async fn get_proof_of_cash(
         alert: proof.alert,
         moves: differences(proof.moves),
     }))
+}
+
+pub(super) async fn list_suspense(
+    session: Arc<Session>,
+    paging: Paging,
+) -> Result<Json<Page<SuspenseCredit>>, Problem> {
+    page_of(
+        suspense::list(&session.client).await.map_err(problem)?,
+        paging,
+    )
 }

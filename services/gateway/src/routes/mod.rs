@@ -9,7 +9,9 @@ mod ledgers;
 mod legs;
 mod lifecycle;
 mod lookups;
+mod payees;
 mod payments;
+mod payout_schedules;
 mod payouts;
 mod range;
 mod reports;
@@ -97,6 +99,24 @@ pub(crate) fn api() -> Api {
     api.add(Get, "/v1/payouts/{id}", payouts::get_payout, "Get a payout of the caller's key space");
     api.add(Post, "/v1/payouts/{id}/cancel", payouts::cancel_payout, "Cancel a payout that has not been sent");
 
+    api.add(Post, "/v1/accounts/{account}/payee", payees::set_payee, "Store the bank account that schedules pay; needs `manage_payees`");
+    api.add(Get, "/v1/accounts/{account}/payee", payees::get_payee, "Get a wallet's payee");
+    api.add(Post, "/v1/accounts/{account}/payee/erase", payees::erase_payee, "Remove a wallet's payee");
+    api.add(Post, "/v1/accounts/{account}/payee/resume", payees::resume_payee, "Pay a suspended bank account again");
+    api.add(Get, "/v1/payees", payees::list_payees, "List stored payees");
+    api.add(Get, "/v1/payees/suspended", payees::list_suspended_payees, "List suspended bank accounts, oldest first");
+
+    api.add(Get, "/v1/payout-schedules", payout_schedules::list_payout_schedules, "List payout schedules");
+    api.add(Post, "/v1/payout-schedules/{name}", payout_schedules::set_payout_schedule, "Create a schedule, or replace all its terms; needs `settle`");
+    api.add(Get, "/v1/payout-schedules/{name}", payout_schedules::get_payout_schedule, "Get a payout schedule");
+    api.add(Post, "/v1/payout-schedules/{name}/delete", payout_schedules::delete_payout_schedule, "Delete a schedule; its runs stay");
+    api.add(Get, "/v1/payout-schedules/{name}/preview", payout_schedules::preview_payout_schedule, "Show what a run would pay and cost now");
+    api.add(Post, "/v1/payout-schedules/{name}/trigger", payout_schedules::trigger_payout_schedule, "Run the period that ended last, or retry that run's failed payouts");
+    api.add(Get, "/v1/payout-runs", payout_schedules::list_payout_runs, "List runs, newest first");
+    api.add(Get, "/v1/payout-runs/{run}", payout_schedules::get_payout_run, "Get a run with its totals; a schedule's name gives its newest run");
+    api.add(Get, "/v1/payout-runs/{run}/wallets", payout_schedules::list_payout_run_wallets, "List who a run paid, skipped or got back, and why");
+
+    api.add(Get, "/v1/suspense", bank_accounts::list_suspense, "List bank credits that reached no wallet, oldest first");
     api.add(Get, "/v1/bank-accounts", bank_accounts::list_bank_accounts, "List bank accounts and their cash");
     api.add(Get, "/v1/bank-accounts/{name}/proof", bank_accounts::get_proof_of_cash, "Explain a bank account's closing balance");
     api.add(Get, "/v1/events", events::list_events, "List events, or follow them with Accept: text/event-stream");

@@ -10,7 +10,7 @@ use farthing_client::{AccountId, CreateTransferStatus, format_id, parse_id};
 use farthing_rails::order;
 use farthing_rails::payee::{Address, Details};
 use farthing_rails::workflow::{Clock, DeskError, Payment, Phase};
-use farthing_views::{PayoutProgress, PayoutSummary, Timestamp};
+use farthing_views::{PayoutProgress, PayoutSummary, PostalAddress, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -30,7 +30,7 @@ const PARTS_MAX: usize = 256;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Party {
+pub(super) struct Party {
     name: Text<1, 70>,
     /// IBAN or account number.
     account: Text<1, 42>,
@@ -41,7 +41,7 @@ struct Party {
 /// A postal address in Latin script.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct NewPostalAddress {
+pub(super) struct NewPostalAddress {
     street: Option<Text<0, 70>>,
     building_number: Option<Text<0, 16>>,
     postal_code: Option<Text<0, 16>>,
@@ -50,17 +50,6 @@ struct NewPostalAddress {
     region: Option<Text<0, 35>>,
     /// An upper-case ISO 3166-1 code, such as CH.
     country: Text<2, 2>,
-}
-
-/// Fields that were not given are empty.
-#[derive(Serialize, JsonSchema)]
-struct PostalAddress {
-    street: String,
-    building_number: String,
-    postal_code: String,
-    town: String,
-    region: String,
-    country: String,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -81,7 +70,7 @@ pub(super) struct NewPayout {
     remittance: Option<Text<0, 140>>,
     /// Code of its transfers; 1 by default.
     code: Option<Code>,
-    /// How long to keep trying; a day by default.
+    /// How long to keep trying. The default, a day, also allows a rail that settles on the next business day.
     deadline_s: Option<Number<1, 2_592_000>>,
     /// Use only this rail.
     rail: Option<Text<1, 40>>,
@@ -131,14 +120,7 @@ async fn show(session: &Session, id: u128) -> Result<Payout, Problem> {
         debit_account_id: format_id(workflow.payment.account.0),
         payee_name: workflow.payment.creditor.name,
         payee_account: workflow.payment.creditor.account,
-        payee_address: details.address.map(|address| PostalAddress {
-            street: address.street,
-            building_number: address.building_number,
-            postal_code: address.postal_code,
-            town: address.town,
-            region: address.region,
-            country: address.country,
-        }),
+        payee_address: details.address.map(PostalAddress::from),
         reference: details.reference,
         remittance: workflow.payment.remittance,
         parts: shown,
@@ -152,7 +134,7 @@ async fn cluster_time(session: &Session) -> Result<u64, Problem> {
     Ok(clock.now())
 }
 
-fn party(Object(party): Object<Party>) -> order::Party {
+pub(super) fn party(Object(party): Object<Party>) -> order::Party {
     order::Party {
         name: party.name.0,
         account: party.account.0,
@@ -160,7 +142,7 @@ fn party(Object(party): Object<Party>) -> order::Party {
     }
 }
 
-fn postal_address(Object(new): Object<NewPostalAddress>) -> Address {
+pub(super) fn postal_address(Object(new): Object<NewPostalAddress>) -> Address {
     let mut address = Address::new(new.town.0, new.country.0);
     address.street = new.street.unwrap_or_default().0;
     address.building_number = new.building_number.unwrap_or_default().0;
@@ -316,6 +298,10 @@ impl From<DeskError> for Problem {
         match error {
             DeskError::Client(error) => error.into(),
             DeskError::NotFound => Self::not_found("payout"),
+            DeskError::Missing(what) => Self::not_found(what),
+            DeskError::Suspended { .. } => {
+                Self::new(StatusCode::CONFLICT, "payee_suspended", detail)
+            }
             DeskError::IdTaken => Self::declined("key_conflict"),
             DeskError::Refused(status) => Self::declined(&status.to_string()),
             DeskError::Phase { .. } => Self::new(StatusCode::CONFLICT, "not_cancellable", detail),

@@ -74,7 +74,7 @@ impl AsOf {
     }
 }
 
-fn zone(name: Option<TimeZone>) -> Result<Zone, Problem> {
+pub(super) fn zone(name: Option<TimeZone>) -> Result<Zone, Problem> {
     name.map_or(Ok(Zone::UTC), |name| name.0.parse())
         .map_err(|error| Problem::invalid(format!("time_zone: {error}")))
 }

@@ -132,7 +132,7 @@ pub(crate) fn stamp(file: &mut File, first_trace: u64, is_reinitiated: bool) {
     }
 }
 
-fn entry(order: &Order, bank: u32, sequence: u64) -> Result<Entry, Failure> {
+pub(crate) fn entry(order: &Order, bank: u32, sequence: u64) -> Result<Entry, Failure> {
     let refused = |class, message: String| Failure::new(class, "", message);
     if order.currency.as_str() != "USD" {
         let message = format!("ACH pays in USD, not in {}", order.currency);

@@ -1,10 +1,13 @@
-//! JSON records of file rails. They use namespaces that need the `settle` permission and that no payout id reaches.
+//! JSON records of file rails, payees and schedules. They use namespaces that need the `settle` permission and that no payout id reaches.
 
+use bytes::Bytes;
 use farthing_client::places::Places;
+use farthing_client::services::schedule::Wallet;
 use farthing_client::{
-    CreateTransferStatus, Error, RecordFlags, RecordItem, RecordKey, Transfer, VERSION_ABSENT,
-    VERSION_ANY,
+    Client, CreateTransferStatus, Error, RecordFlags, RecordItem, RecordKey, StoredRecord,
+    Transfer, VERSION_ABSENT, VERSION_ANY,
 };
+use futures::{Stream, TryStreamExt as _, stream};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sha2::{Digest as _, Sha256};
@@ -28,13 +31,23 @@ pub(super) fn queue_namespace(rail: &str) -> u32 {
     QUEUES + u32::from_be_bytes([0, hash[0], hash[1], hash[2]])
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Key {
     namespace: u32,
-    bytes: Vec<u8>,
+    pub(crate) bytes: Vec<u8>,
 }
 
 impl Key {
+    /// `bytes` must be 1 to 64.
+    pub(crate) fn new(namespace: u32, bytes: Vec<u8>) -> Self {
+        Self { namespace, bytes }
+    }
+
+    /// The wallet of a payee or suspension.
+    pub(crate) fn wallet(&self) -> Option<Wallet> {
+        Wallet::of_record(self.namespace, &self.bytes)
+    }
+
     pub(crate) fn hashed(parts: &[&str]) -> Self {
         let hash = Sha256::digest(parts.join("\0"));
         Self {
@@ -61,8 +74,10 @@ impl Key {
 
 #[derive(Debug, Clone)]
 pub(crate) struct Stored<T> {
-    key: Key,
+    pub(crate) key: Key,
     pub(crate) version: u64,
+    /// When it was written, in ns. It is 0 for a slot and for a new record.
+    pub(crate) timestamp: u64,
     pub(crate) value: T,
 }
 
@@ -72,6 +87,7 @@ impl<T> Stored<T> {
         Self {
             key,
             version: VERSION_ABSENT,
+            timestamp: 0,
             value,
         }
     }
@@ -80,13 +96,46 @@ impl<T> Stored<T> {
 fn decode<T: DeserializeOwned>(key: Key, version: u64, bytes: &[u8]) -> Result<Stored<T>, Error> {
     let value = serde_json::from_slice(bytes).map_err(|error| Error::Unreadable {
         address: "the ledger".to_owned(),
-        message: format!("a bank file record was written by a newer version: {error}"),
+        message: format!("a record was written by a newer version: {error}"),
     })?;
     Ok(Stored {
-        key,
         version,
-        value,
+        ..Stored::new(key, value)
     })
+}
+
+fn decode_record<T: DeserializeOwned>(key: Key, record: &StoredRecord) -> Result<Stored<T>, Error> {
+    Ok(Stored {
+        timestamp: record.timestamp,
+        ..decode(key, record.version, &record.value)?
+    })
+}
+
+/// The records of a namespace whose keys start with `prefix` and come after `after`, in key order. It leaves out those that it
+/// cannot read, so that one client's record cannot hide the others.
+pub(crate) fn list<T: DeserializeOwned + Send>(
+    client: &Client,
+    namespace: u32,
+    prefix: &[u8],
+    after: &[u8],
+) -> impl Stream<Item = Result<Stored<T>, Error>> + Send + use<T> {
+    let (client, prefix) = (client.clone(), prefix.to_vec());
+    let pages = stream::try_unfold(Some(Bytes::copy_from_slice(after)), move |after| {
+        let (client, prefix) = (client.clone(), prefix.clone());
+        async move {
+            let Some(after) = after else {
+                return Ok(None);
+            };
+            let (records, next) = client.list_records(namespace, &prefix, &after).await?;
+            let records: Vec<Result<Stored<T>, Error>> = records
+                .iter()
+                .map(|(key, record)| decode_record(Key::new(namespace, key.to_vec()), record))
+                .filter(Result::is_ok)
+                .collect();
+            Ok::<_, Error>(Some((stream::iter(records), next)))
+        }
+    });
+    pages.try_flatten()
 }
 
 pub(crate) async fn load<T: DeserializeOwned>(
@@ -110,7 +159,7 @@ pub(crate) async fn load_all<T: DeserializeOwned>(
         for (key, record) in keys.iter().zip(found) {
             all.push(
                 record
-                    .map(|it| decode(key.clone(), it.version, &it.value))
+                    .map(|it| decode_record(key.clone(), &it))
                     .transpose()?,
             );
         }
@@ -192,18 +241,16 @@ impl Chain {
         // The records hold only numbers, text and lists, which always serialise.
         let value = Some(serde_json::to_vec(&record.value).unwrap_or_default());
         self.writes.push(Stored {
-            key: record.key.clone(),
             version: record.version,
-            value,
+            ..Stored::new(record.key.clone(), value)
         });
     }
 
     /// Writes whatever the record's version is. Another record of the chain must guard against races.
     pub(crate) fn set(&mut self, key: Key, value: &impl Serialize) {
         self.put(&Stored {
-            key,
             version: VERSION_ANY,
-            value,
+            ..Stored::new(key, value)
         });
     }
 
@@ -219,10 +266,33 @@ impl Chain {
 
     pub(crate) fn delete<T>(&mut self, record: &Stored<T>) {
         self.writes.push(Stored {
-            key: record.key.clone(),
             version: record.version,
-            value: None,
+            ..Stored::new(record.key.clone(), None)
         });
+    }
+
+    /// Its records, linked to each other. The last is linked too if something follows it.
+    pub(crate) fn items(&self, store: &dyn Store, is_followed: bool) -> Vec<RecordItem<'_>> {
+        let mut items = Vec::with_capacity(self.writes.len());
+        for (at, write) in self.writes.iter().enumerate() {
+            let mut flags = RecordFlags::default();
+            if write.value.is_none() {
+                flags = flags.with(RecordFlags::DELETE);
+            }
+            if is_followed || at + 1 < self.writes.len() {
+                flags = flags.with(RecordFlags::LINKED);
+            }
+            items.push(RecordItem {
+                operation_id: store.new_id(),
+                expected_version: write.version,
+                namespace: write.key.namespace,
+                flags,
+                reserved: 0,
+                key: &write.key.bytes,
+                value: write.value.as_deref().unwrap_or_default(),
+            });
+        }
+        items
     }
 
     /// For a chain without transfers. Returns false if another writer was first.
@@ -239,25 +309,7 @@ impl Chain {
             return Ok(Ok(true));
         }
         link(&mut self.transfers);
-        let mut items = Vec::with_capacity(self.writes.len());
-        for (at, write) in self.writes.iter().enumerate() {
-            let mut flags = RecordFlags::default();
-            if write.value.is_none() {
-                flags = flags.with(RecordFlags::DELETE);
-            }
-            if at + 1 < self.writes.len() + self.transfers.len() {
-                flags = flags.with(RecordFlags::LINKED);
-            }
-            items.push(RecordItem {
-                operation_id: store.new_id(),
-                expected_version: write.version,
-                namespace: write.key.namespace,
-                flags,
-                reserved: 0,
-                key: &write.key.bytes,
-                value: write.value.as_deref().unwrap_or_default(),
-            });
-        }
+        let items = self.items(store, !self.transfers.is_empty());
         Ok(match submit(store, &items, &self.transfers).await? {
             Step::Applied(_) => Ok(true),
             Step::Superseded => Ok(false),

@@ -134,6 +134,11 @@ fn batch(
         .with_each(transfers_written))
 }
 
+/// Whether a message can carry this transfer.
+pub(crate) fn check(transfer: &Transfer, address: Option<&Address>) -> Result<(), MessageError> {
+    write_one(transfer, address).map(drop)
+}
+
 fn write_one(transfer: &Transfer, address: Option<&Address>) -> Result<Element, MessageError> {
     let id = Element::new("PmtId")
         .with_each(put_any("InstrId", &transfer.transaction_id, ID)?)

@@ -25,7 +25,7 @@ pub(crate) fn looks_like_iban(account: &str) -> bool {
 }
 
 /// Whether it is an IBAN whose check digits are right (ISO 13616: the number that it stands for is 1 modulo 97).
-pub(super) fn is_iban(account: &str) -> bool {
+pub(crate) fn is_iban(account: &str) -> bool {
     looks_like_iban(account) && remainder(account) == 1
 }
 

@@ -4,7 +4,7 @@
 //! |---|---|---|---|
 //! | start | payer | transit | pending: the payer's money is kept |
 //! | before an order is sent | transit | rail | pending: the rail's money is kept, fee included |
-//! | settled | | | both are posted; fees are debited for what the rail took |
+//! | settled | | | both are posted; fees are debited for what the rail took, and credited with what the payer bears |
 //! | refused | | | the rail's part is voided |
 //! | given up | | | both are voided |
 //! | given back later | rail | payer | the refund |
@@ -13,9 +13,7 @@
 //! than it has, and the ledger itself refuses an order before it is sent.
 
 use farthing_client::services;
-use farthing_ledger::{
-    AMOUNT_MAX, Account, AccountFlags, AccountId, Transfer, TransferFlags, TransferId,
-};
+use farthing_ledger::{Account, AccountFlags, AccountId, Transfer, TransferFlags, TransferId};
 
 use super::record::Record;
 use super::returns::order_key;
@@ -132,21 +130,24 @@ pub fn transfers(
         Money::Settle { attempt, fee } => {
             let taken = workflow.in_units((*fee).min(attempt.fee));
             let more = workflow.in_units(fee.saturating_sub(attempt.fee));
+            let borne = workflow.in_units(workflow.payee_fee);
             let mut transfers = vec![
-                resolve(payer, workflow.hold, post, AMOUNT_MAX),
+                resolve(payer, workflow.hold, post, workflow.units() + borne),
                 // A reserve of release 4567548 has no key of its own.
                 Transfer {
                     user_data_64: order_key(attempt.order),
                     ..resolve(transit, attempt.reserve, post, workflow.units() + taken)
                 },
             ];
-            for (amount, credit) in [
-                (taken, transit),
-                (more, owed_account(&attempt.rail, ledger)),
+            let fees = fees_account(ledger);
+            for (amount, debit, credit) in [
+                (taken, fees, transit),
+                (more, fees, owed_account(&attempt.rail, ledger)),
+                (borne, transit, fees),
             ] {
                 if amount > 0 {
                     transfers.push(Transfer {
-                        debit_account_id: fees_account(ledger),
+                        debit_account_id: debit,
                         credit_account_id: credit,
                         ..transfer(new_id(), workflow, amount)
                     });

@@ -10,7 +10,9 @@ use super::books::{link, transit_account};
 use super::directory::Written;
 use super::payout::Payout;
 use super::store::Store;
+use super::suspension::caused_by;
 use crate::cash::accounts::Sharing;
+use crate::files::records::Chain;
 
 /// What became of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,14 +27,22 @@ pub(crate) enum Step {
 
 /// Writes payouts, whose versions must still be current, together with transfers. An administrator may have voided one of their
 /// holds: then there is nothing to release, and what the bank has paid is charged directly.
+///
+/// A payout that ends because its destination is closed also suspends that destination.
 pub(crate) async fn write(
     store: &dyn Store,
     payouts: &[&Payout],
     mut transfers: Vec<Transfer>,
 ) -> Result<Step, Error> {
     redirect(store, &mut transfers).await?;
+    let mut suspensions = Chain::default();
+    for record in payouts.iter().filter_map(|payout| caused_by(payout)) {
+        if store.keeps_payees().await? {
+            suspensions.set(record.key, &record.value);
+        }
+    }
     loop {
-        let step = write_once(store, payouts, transfers.clone()).await?;
+        let step = write_once(store, payouts, &suspensions, transfers.clone()).await?;
         let Step::Refused(at, CreateTransferStatus::PendingTransferAlreadyVoided) = step else {
             return Ok(step);
         };
@@ -75,7 +85,9 @@ pub(super) async fn write_unless_frozen(
         Some((1, WriteRecordStatus::AccountFrozen)) => Ok(None),
         // Below feature level 5 the ledger has no guard.
         Some((1, WriteRecordStatus::ReservedField)) => {
-            write_once(store, &[payout], transfers).await.map(Some)
+            write_once(store, &[payout], &Chain::default(), transfers)
+                .await
+                .map(Some)
         }
         _ => step(&of_records, &of_transfers).map(Some),
     }
@@ -100,9 +112,11 @@ async fn redirect(store: &dyn Store, transfers: &mut [Transfer]) -> Result<(), E
     Ok(())
 }
 
-async fn write_once(
+/// `also` has further records for the same chain.
+pub(super) async fn write_once(
     store: &dyn Store,
     payouts: &[&Payout],
+    also: &Chain,
     mut transfers: Vec<Transfer>,
 ) -> Result<Step, Error> {
     let written: Option<Vec<Written>> = payouts.iter().copied().map(Written::new).collect();
@@ -112,10 +126,13 @@ async fn write_once(
     link(&mut transfers);
     let last = written.len().saturating_sub(1);
     let has_money = !transfers.is_empty();
+    let also = also.items(store, has_money);
+    let is_followed = has_money || !also.is_empty();
     let records: Vec<_> = written
         .iter()
         .enumerate()
-        .flat_map(|(at, written)| written.items(at != last || has_money))
+        .flat_map(|(at, written)| written.items(at != last || is_followed))
+        .chain(also)
         .collect();
     submit(store, &records, &transfers).await
 }

@@ -2,6 +2,7 @@
 
 use super::circumstances::{Choice, Circumstances};
 use super::payment::Payment;
+use super::routing::Routing;
 use crate::adapter::{Now, Standing};
 use crate::failure::Failure;
 use crate::route::State;
@@ -57,6 +58,11 @@ pub trait Chooser: Send + Sync {
 
     /// A payment that a rail had made came back.
     fn returned(&self, payment: &Payment, rail: &str, now: Now);
+
+    /// How it routes, for clients that check or preview payouts. Without it they check nothing, and schedules cannot run.
+    fn routing(&self) -> Option<Routing> {
+        None
+    }
 
     /// What it has learned, for the next worker.
     fn learned(&self) -> Option<State> {

@@ -1,10 +1,10 @@
 //! Where payments are handed in, looked at and called back. It needs no worker: whoever can write to the ledger can do all of it.
 
-use farthing_client::{Client, CreateTransferStatus, Error, Ledger};
+use farthing_client::{Client, CreateTransferStatus, Error, Ledger, format_id};
 use tokio::sync::Mutex;
 
 use super::books::{self, hold};
-use super::chain::{Step, write};
+use super::chain::{Step, write_once};
 use super::directory;
 use super::operator::{self, Action};
 use super::payment::{Payment, PaymentError, units_per_minor};
@@ -12,8 +12,11 @@ use super::payout::Payout;
 use super::restore::mark_reconciled;
 use super::state::Workflow;
 use super::store::{Cluster, shared_record};
+use super::{routing, suspension};
 use crate::adapter::Now;
+use crate::files::records::Chain;
 use crate::files::store::FileStore;
+use crate::order::Currency;
 use crate::payee::{self, Details};
 
 /// Why a payment was not started, or not changed.
@@ -33,7 +36,7 @@ pub enum DeskError {
         /// Its decimals.
         scale: u8,
         /// The currency.
-        currency: crate::order::Currency,
+        currency: Currency,
         /// Its decimals outside.
         digits: u8,
     },
@@ -50,7 +53,7 @@ pub enum DeskError {
         /// What it is named after.
         holds: String,
         /// What was to be paid.
-        currency: crate::order::Currency,
+        currency: Currency,
     },
     /// The ledger refuses to keep the money.
     #[error("cannot reserve funds: {0}")]
@@ -83,6 +86,20 @@ pub enum DeskError {
         "account {0} is reserved for payouts but exists with another code or ledger: rename the rail"
     )]
     AccountTaken(String),
+    /// A bank has reported the destination as closed or unknown.
+    #[error(
+        "the payee's bank account is suspended, because the bank reported {code} for payout {}: use another account, or resume this one",
+        format_id(*payout)
+    )]
+    Suspended {
+        /// The payout that the bank rejected or returned.
+        payout: u128,
+        /// The bank's reason code.
+        code: String,
+    },
+    /// An account, payee, schedule or run does not exist.
+    #[error("{0} not found")]
+    Missing(&'static str),
 }
 
 /// Attempts against others who want the same place or payment.
@@ -129,21 +146,10 @@ impl Desk {
             }
         };
         let unit = unit_of(&ledger, currency)?;
-        if !ledgers.contains_key(&number) && self.open_shared_accounts(number).await? {
+        if !ledgers.contains_key(&number) && open_shared_accounts(&self.client, number).await? {
             ledgers.insert(number, ledger);
         }
         Ok(unit)
-    }
-
-    /// A ledger's first payout may precede every worker. Returns false if the node refuses: the client may not start payouts yet,
-    /// or the node is older and leaves these accounts to a worker.
-    async fn open_shared_accounts(&self, ledger: u32) -> Result<bool, DeskError> {
-        let shared = books::accounts("", ledger, false).into_iter().take(2);
-        match self.client.create_accounts(shared.collect()).await {
-            Ok(_) => Ok(true),
-            Err(Error::Refused(_)) => Ok(false),
-            Err(error) => Err(error.into()),
-        }
     }
 
     /// Creates the accounts that a rail needs on a ledger; what is there stays as it is.
@@ -165,9 +171,7 @@ impl Desk {
             .zip(self.client.lookup_accounts(&ids).await?)
         {
             if found.is_some_and(|it| (it.code, it.ledger) != (wanted.code, ledger)) {
-                return Err(DeskError::AccountTaken(farthing_client::format_id(
-                    wanted.id.0,
-                )));
+                return Err(DeskError::AccountTaken(format_id(wanted.id.0)));
             }
         }
         Ok(())
@@ -218,12 +222,15 @@ impl Desk {
         payment.check()?;
         let is_same =
             |found: &Payout| found.workflow.payment == *payment && found.details == *details;
-        if let Err(error) = payee::check(payment, details) {
-            // An earlier release may have accepted it. Refusing its retry would say that nothing was started.
-            let found = Payout::load(&self.store, id).await?;
-            return found.filter(is_same).map(|_| false).ok_or(error.into());
-        }
-        let unit = self.unit(payment).await?;
+        let unit = match self.admit(payment, details).await {
+            Ok(unit) => unit,
+            Err(error @ (DeskError::Payment(_) | DeskError::Suspended { .. })) => {
+                // It may have been accepted earlier. Refusing its retry would say that nothing was started.
+                let found = Payout::load(&self.store, id).await?;
+                return found.filter(is_same).map(|_| false).ok_or(error);
+            }
+            Err(error) => return Err(error),
+        };
         let workflow = Workflow::new(id, payment.clone(), unit, 0, now);
         insert(
             &self.store,
@@ -233,6 +240,20 @@ impl Desk {
             },
         )
         .await
+    }
+
+    /// Refuses a payout that could only fail. Returns the ledger's units in a minor unit.
+    async fn admit(&self, payment: &Payment, details: &Details) -> Result<u64, DeskError> {
+        payee::check(payment, details)?;
+        let unit = self.unit(payment).await?;
+        let (chooser, suspension) = tokio::try_join!(
+            routing::published(&self.client),
+            suspension::find(&self.store, payment)
+        )?;
+        if let Some(chooser) = chooser {
+            chooser.check(payment, details)?;
+        }
+        suspension.map_or(Ok(unit), |record| Err(record.value.into()))
     }
 
     /// A payment as it stands.
@@ -392,8 +413,34 @@ impl Desk {
     }
 }
 
+/// A ledger's first payout may precede every worker. Returns false if the node refuses: the client may not start payouts yet,
+/// or the node is older and leaves these accounts to a worker.
+pub(super) async fn open_shared_accounts(client: &Client, ledger: u32) -> Result<bool, Error> {
+    let shared = books::accounts("", ledger, false).into_iter().take(2);
+    match client.create_accounts(shared.collect()).await {
+        Ok(_) => Ok(true),
+        Err(Error::Refused(_)) => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
+/// The currency in which a ledger pays out, and the ledger's units in one minor unit of it.
+///
+/// # Errors
+/// [`DeskError`] if the ledger does not exist, or cannot pay out.
+pub async fn currency_of(client: &Client, number: u32) -> Result<(Currency, u64), DeskError> {
+    let found = client.lookup_ledgers(&[number]).await?.pop().flatten();
+    let ledger = found.ok_or(DeskError::NoLedger(number))?;
+    let currency = ledger.currency().and_then(|code| code.parse().ok());
+    let currency = currency.ok_or_else(|| PaymentError {
+        field: "currency",
+        problem: format!("ledger {number} has no ISO 4217 currency, so it cannot pay out"),
+    })?;
+    Ok((currency, unit_of(&ledger, currency)?))
+}
+
 /// Units of a ledger in a minor unit of the currency.
-pub(super) fn unit_of(ledger: &Ledger, currency: crate::order::Currency) -> Result<u64, DeskError> {
+pub(super) fn unit_of(ledger: &Ledger, currency: Currency) -> Result<u64, DeskError> {
     // The payer would lose as many dollars as the payee gets euros.
     if ledger.currency() != Some(currency.as_str()) {
         return Err(DeskError::Currency {
@@ -414,11 +461,7 @@ pub(super) fn unit_of(ledger: &Ledger, currency: crate::order::Currency) -> Resu
 pub(crate) async fn insert(store: &dyn FileStore, mut payout: Payout) -> Result<bool, DeskError> {
     for tries in 0..TRIES {
         // If a slot was taken, others that seemed free may be.
-        let slot = store
-            .vacancy(directory::DIRECTORY_NAMESPACE, tries > 0)
-            .await?;
-        payout.workflow.slot = slot.ok_or(DeskError::Full)?;
-        match write(store, &[&payout], vec![hold(&payout.workflow)]).await? {
+        match try_insert(store, &mut payout, &Chain::default(), tries > 0).await? {
             Step::Applied(_) => return Ok(true),
             Step::Superseded => {
                 if let Some(found) = Payout::load(store, payout.workflow.id).await? {
@@ -432,6 +475,19 @@ pub(crate) async fn insert(store: &dyn FileStore, mut payout: Payout) -> Result<
         }
     }
     Err(DeskError::Busy)
+}
+
+/// One attempt of [`insert`], with further records in its chain. `refresh` reads the free slots again.
+pub(super) async fn try_insert(
+    store: &dyn FileStore,
+    payout: &mut Payout,
+    also: &Chain,
+    refresh: bool,
+) -> Result<Step, DeskError> {
+    let slot = store.vacancy(directory::DIRECTORY_NAMESPACE, refresh);
+    payout.workflow.slot = slot.await?.ok_or(DeskError::Full)?;
+    let money = vec![hold(&payout.workflow)];
+    Ok(write_once(store, &[payout], also, money).await?)
 }
 
 fn found(payout: Payout) -> Found {

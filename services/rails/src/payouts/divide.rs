@@ -25,6 +25,7 @@ fn part(whole: &Workflow, id: u128, amount: u64, parts: u64, slot: u32, now: Now
     // They have as long as the one that they replace, and know what it knew.
     part.since = whole.since;
     part.avoid.clone_from(&whole.avoid);
+    part.run.clone_from(&whole.run);
     // What comes of them says whether it was right to divide.
     part.history.extend(whole.history.last().cloned());
     part.shares = whole.shares.max(1).saturating_mul(parts);
@@ -41,11 +42,15 @@ pub(super) async fn divide(
 
     let new_id = || carrier.store.new_id();
     let mut smaller = Vec::new();
-    for amount in amounts(held.workflow.payment.amount, parts) {
+    let payee_fees = amounts(held.workflow.payee_fee, parts);
+    for (amount, payee_fee) in amounts(held.workflow.payment.amount, parts).zip(payee_fees) {
         let Some(slot) = carrier.store.free_slot().await? else {
             return Ok(false);
         };
-        smaller.push(part(&held.workflow, new_id(), amount, parts, slot, now));
+        smaller.push(Workflow {
+            payee_fee,
+            ..part(&held.workflow, new_id(), amount, parts, slot, now)
+        });
     }
     let mut moved = transfers(&held.workflow, money, new_id);
     moved.extend(transfers(&held.workflow, &Money::GiveBack(None), new_id));

@@ -48,6 +48,9 @@ pub(crate) async fn apply(
         } else {
             payout.act(action, store, now).map_err(refused)?
         };
+        if action == Action::Retry {
+            super::suspension::resume_for_retry(store, &payout.workflow).await?;
+        }
         if payout.versions.slot == VERSION_ABSENT && payout.due().is_some() {
             payout.workflow.slot = store.free_slot().await?.ok_or(DeskError::Full)?;
         }

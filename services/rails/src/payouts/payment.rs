@@ -1,5 +1,6 @@
 //! What a workflow is to pay.
 
+use farthing_client::services::schedule::Wallet;
 use farthing_ledger::AccountId;
 use farthing_ledger::amount::{self, AmountError};
 use serde::{Deserialize, Serialize};
@@ -43,7 +44,8 @@ pub struct Payment {
     #[serde(default)]
     pub remittance: String,
     /// No attempt begins later than so many seconds after the start, 1 to 2,592,000 (30 days). From 86,400 up, the payment may
-    /// settle later if no rail's calendar meets the deadline.
+    /// settle later if no rail's calendar meets the deadline. Exactly 86,400 is an ordinary payout, which may settle on the next
+    /// business day.
     pub deadline_s: u32,
     /// The one rail that it may take; any, when there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -61,6 +63,27 @@ pub struct PaymentError {
 }
 
 impl Payment {
+    /// A payout with the default deadline, from the rail's own bank account, over any rail.
+    #[must_use]
+    pub fn ordinary(wallet: Wallet, currency: Currency, amount: u64, payee: Party) -> Self {
+        Self {
+            account: wallet.account,
+            ledger: wallet.ledger,
+            code: 1,
+            currency,
+            amount,
+            debtor: Party {
+                name: "Farthing".to_owned(),
+                account: "0".to_owned(),
+                bank: String::new(),
+            },
+            creditor: payee,
+            remittance: String::new(),
+            deadline_s: 86_400,
+            rail: None,
+        }
+    }
+
     /// Converts a decimal amount to the currency's minor units. Trailing zeros are allowed, because a ledger may have more decimals.
     ///
     /// # Errors

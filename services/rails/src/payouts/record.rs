@@ -34,6 +34,7 @@ impl From<Workflow> for Record {
                 remittance: payment.remittance,
                 deadline_s: payment.deadline_s,
                 rail: payment.rail,
+                payee_fee: workflow.payee_fee,
             },
             unit: workflow.unit,
             hold: workflow.hold,
@@ -45,6 +46,7 @@ impl From<Workflow> for Record {
             shares: workflow.shares,
             avoid: workflow.avoid,
             history: workflow.history,
+            run: workflow.run,
         }
     }
 }
@@ -87,6 +89,8 @@ impl TryFrom<Record> for Workflow {
             shares: record.shares,
             avoid: record.avoid,
             history: record.history,
+            payee_fee: payment.payee_fee,
+            run: record.run,
         })
     }
 }

@@ -53,6 +53,16 @@ impl Restore {
         }
     }
 
+    pub(super) async fn load(store: &dyn Store) -> Result<Self, Error> {
+        let records = store.records(Self::keys().collect()).await?;
+        Ok(Self::read(&mut records.into_iter()))
+    }
+
+    /// Whether there was a restore before this time that no operator has reconciled.
+    pub(super) fn is_open_before(&self, time: Now) -> bool {
+        (1..time).contains(&self.at) && self.reconciled_at.is_none()
+    }
+
     /// Raises the doubt for a payout that was in the backup, or that may be a lost one which a client has started again.
     pub(crate) fn check(&self, payout: &mut Payout, written_at: u64) {
         if std::mem::replace(&mut payout.safety.restore, self.at) == self.at {

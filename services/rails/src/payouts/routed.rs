@@ -1,14 +1,19 @@
 //! The router as a chooser: what a worker asks, in the router's words.
 
 mod eligible;
+mod preview;
 mod waits;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::preview::Quote;
 use super::chooser::{Chooser, INDEFINITELY, Limits};
 use super::circumstances::{Choice, Circumstances};
 use super::payment::Payment;
+use super::routing::Routing;
 use crate::adapter::{Now, Standing};
 use crate::failure::{Class, Failure};
 use crate::iso20022::Profile;
@@ -23,7 +28,7 @@ const UNDER_WAY_NS: u64 = 600_000 * MS_NS;
 const ENDING_NS: u64 = 600_000 * MS_NS;
 
 /// What a payment is worth to us, and how long a rail may take.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Worth {
     /// What is earned with a payment that arrives, in hundredths of a percent of its amount...
     pub margin_bps: u32,
@@ -63,7 +68,7 @@ impl Worth {
     }
 }
 
-/// Chooses by expected value, or by another [`Preference`].
+/// Chooses the cheapest rail, or by another [`Preference`].
 #[derive(Debug)]
 pub struct Routed {
     registry: Registry,
@@ -143,7 +148,10 @@ impl Routed {
     pub fn question(&self, payment: &Payment, limits: Limits<'_>, now: Now) -> route::Payment {
         let router = self.router();
         let reaches = |rail: &Rail| {
-            rail.adapter.reaches(&payment.creditor) && self.refusal(rail, payment).is_none()
+            // A preview has no payee.
+            payment.creditor.account.is_empty()
+                || (rail.adapter.reaches(&payment.creditor)
+                    && self.refusal(rail, payment).is_none())
         };
         let takes = |rail: &Rail| rail.currencies.contains_key(&payment.currency);
         // Where none reaches the payee, or one rail was asked for, that rail says so itself.
@@ -337,6 +345,10 @@ impl Chooser for Routed {
         if let Some(index) = router.rail(rail) {
             router.returned(index, payment.currency, payment.amount, now);
         }
+    }
+
+    fn routing(&self) -> Option<Routing> {
+        Routing::new(&self.registry, self.preference, self.worth)
     }
 
     fn learned(&self) -> Option<route::State> {

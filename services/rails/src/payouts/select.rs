@@ -37,7 +37,11 @@ impl Carrier {
     }
 
     pub(crate) async fn choose(&self, held: &mut Held) -> Result<bool, Error> {
+        let suspension = self.suspension(held).await?;
         let now = self.config.clock.now();
+        if let Some(failure) = suspension {
+            return self.blocked(held, "", &failure, now).await;
+        }
         let mut unfunded: Vec<Unfunded> = Vec::new();
         let failure = loop {
             let choice = match self.best_rail(held, &unfunded, now) {

@@ -45,6 +45,10 @@ pub struct Workflow {
     pub avoid: Vec<(String, Now)>,
     /// What went wrong, the oldest first; the oldest give way when there is no room. Every version of the record is in the events.
     pub history: Vec<Note>,
+    /// What the payer's account pays towards the bank's fee, in minor units. It is held with the amount, and never exceeds the fee.
+    pub payee_fee: u64,
+    /// The id of the schedule's run that created it.
+    pub run: Option<String>,
 }
 
 /// Where a payment stands.
@@ -207,6 +211,8 @@ impl Workflow {
             shares: 0,
             avoid: Vec::new(),
             history: Vec::new(),
+            payee_fee: 0,
+            run: None,
         }
     }
 

@@ -216,6 +216,7 @@ impl Workflow {
             Ok(Standing::Settled { fee }) => {
                 self.learn(lessons, true, now);
                 let fee = fee.unwrap_or(attempt.fee);
+                self.payee_fee = self.payee_fee.min(fee);
                 let watch_until = match around.returns_ns {
                     0 => 0,
                     returns => now.saturating_add(returns),

@@ -133,7 +133,7 @@ impl Worker {
                 let mut set = carrier.config.clock.set(&client).await;
                 if set.is_ok() && !knows_time {
                     // Before anything is sent.
-                    set = learned::take_over(&client, carrier.config.chooser.as_ref()).await;
+                    set = introduce(&client, carrier.config.chooser.as_ref()).await;
                 }
                 knows_time |= set.is_ok();
                 let exchanged = match set {
@@ -160,6 +160,8 @@ impl Worker {
                 for rail in carrier.config.adapters.keys() {
                     watchers.spawn(Arc::clone(&carrier).watch_returns(rail.clone()));
                 }
+                let clock = Arc::clone(&carrier.config.clock);
+                watchers.spawn(super::schedule::runner::run(client.clone(), clock));
             }
             let looked_at = Instant::now();
             match due(&places, &carrier.config.clock).await {
@@ -190,6 +192,15 @@ impl Worker {
                 }
             }
         }
+    }
+}
+
+/// Takes over what other workers have learned, and publishes this worker's rails.
+async fn introduce(client: &Client, chooser: &dyn Chooser) -> Result<(), Error> {
+    learned::take_over(client, chooser).await?;
+    match chooser.routing() {
+        Some(routing) => routing.publish(client).await,
+        None => Ok(()),
     }
 }
 

@@ -1,4 +1,5 @@
-//! Chooses the rail of a payment by what each is expected to bring: `probability x value - fee - retry - delay - liquidity`.
+//! Chooses the rail of a payment: by default the cheapest that meets its deadline. [`Preference::Balanced`] instead ranks rails by
+//! `probability x value - fee - retry - delay - liquidity`.
 //!
 //! The probability is learned from outcomes that fade with time. Each decision draws one from what is believed of each rail
 //! (Thompson 1933; discounted as by Raj and Kalyani, 2017), so that rails of which little is known are tried now and then, within
@@ -163,6 +164,16 @@ impl Router {
     /// The decision that this state makes of a seed. It changes nothing.
     #[must_use]
     pub fn replay(&self, payment: &Payment, seed: u64) -> Route {
+        self.decide(payment, seed, self.preference == Preference::Balanced)
+    }
+
+    /// The decision without exploration. It changes nothing.
+    #[must_use]
+    pub fn best(&self, payment: &Payment) -> Route {
+        self.decide(payment, 0, false)
+    }
+
+    fn decide(&self, payment: &Payment, seed: u64, may_explore: bool) -> Route {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
         let mut candidates = Vec::with_capacity(self.rails.len());
         let mut best: Option<(u8, f64, [f64; 3])> = None;
@@ -191,7 +202,7 @@ impl Router {
         if let (Some((best, most, _)), Some((other, _, expected))) = (best, drawn) {
             let loss_max = self.config.exploration_loss_max * payment.value as f64;
             explores = best != other
-                && self.preference == Preference::Balanced
+                && may_explore
                 && payment.priority != Priority::Urgent
                 && self.explored < self.config.exploration_share_max
                 && most - expected <= loss_max;

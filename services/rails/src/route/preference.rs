@@ -1,5 +1,7 @@
 //! What an operator wants from routing, and which deadline a rail must meet.
 
+use serde::{Deserialize, Serialize};
+
 use super::{Numbers, Payment, Reason, Route, Router};
 
 const MINUTE_NS: u64 = 60_000_000_000;
@@ -7,13 +9,14 @@ const MINUTE_NS: u64 = 60_000_000_000;
 const DAY_NS: u64 = 1_440 * MINUTE_NS;
 
 /// How a router ranks the rails that can take a payment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Preference {
     /// The highest expected value, with some exploration.
-    #[default]
     Balanced,
     /// The lowest fee and liquidity cost, and then the earliest arrival.
+    #[default]
     Cheapest,
     /// The earliest arrival, in whole minutes, and then the lowest cost.
     Fastest,
@@ -44,19 +47,27 @@ impl Router {
 
     /// The time by which a rail must settle a payment that had `allowed_ns` from its start to its deadline.
     ///
-    /// With a day or more, there is none if no rail can take the payment and settle it in time. With [`Preference::Cheapest`],
-    /// there is none for the default of exactly one day either, because it would rule out every next-day rail.
+    /// The default of exactly one day allows the next business day. With a day or more, there is none if no rail can take the
+    /// payment and settle it in time.
     #[must_use]
     pub fn settlement_deadline(&self, payment: &Payment, allowed_ns: u64) -> Option<u64> {
-        let deadline = payment.deadline?;
+        let mut deadline = payment.deadline?;
         if allowed_ns < DAY_NS {
             return Some(deadline);
         }
-        if allowed_ns == DAY_NS && self.preference == Preference::Cheapest {
-            return None;
-        }
-        let route = self.replay(payment, 0);
         let can_queue = deadline.saturating_sub(payment.now) > allowed_ns / 2;
+        if allowed_ns == DAY_NS {
+            let rails = self.rails.iter().map(|(_, rail, _)| rail);
+            let ends = rails
+                .filter(|rail| rail.currencies.contains_key(&payment.currency))
+                .filter_map(|rail| rail.calendar.end_of_next_business_day(payment.now));
+            deadline = ends.fold(deadline, u64::max);
+        }
+        let payment = Payment {
+            deadline: Some(deadline),
+            ..*payment
+        };
+        let route = self.replay(&payment, 0);
         (route.chosen.is_some() || (can_queue && self.has_busy_rail(&route, deadline)))
             .then_some(deadline)
     }

@@ -19,6 +19,13 @@ impl Records for Node {
         unsupported()
     }
 
+    async fn list_records(
+        &self,
+        _: Request<ListRecordsRequest>,
+    ) -> Result<Response<RecordPage>, Status> {
+        unsupported()
+    }
+
     async fn lookup_records(
         &self,
         request: Request<LookupRecordsRequest>,

@@ -192,6 +192,18 @@ impl Reader {
         )
     }
 
+    /// The same, from the first key after `after`.
+    pub(crate) fn records_after(
+        &self,
+        namespace: u32,
+        prefix: &[u8],
+        after: &[u8],
+    ) -> Result<CurrentRows<'_, (RecordKey, Record)>, Error> {
+        let start = current::number_key(current::TAG_RECORD, namespace);
+        let from = [&start, after, &[0]].concat();
+        self.current_rows_from(&[&start, prefix].concat(), &from, read_record)
+    }
+
     /// The totals of every namespace, by number.
     ///
     /// # Errors

@@ -36,10 +36,12 @@ impl Decoder<'_, '_> {
     ) -> Described<'static> {
         let units = stored.units();
         let payment = stored.payment;
+        let scale = self.views.scale(payment.ledger)?;
+        let payee_fee = u128::from(payment.payee_fee) * u128::from(stored.unit);
         let payout = Payout {
             id: Id(id),
             status: stored.phase.is,
-            amount: Decimal::new(units, self.views.scale(payment.ledger)?),
+            amount: Decimal::new(units, scale),
             currency: non_empty(self.views.currency(payment.ledger)?),
             ledger: payment.ledger,
             debit_account_id: Id(payment.account),
@@ -49,6 +51,8 @@ impl Decoder<'_, '_> {
             rail: stored.phase.attempt.map(|attempt| attempt.rail),
             last_failure: stored.history.pop().map(|note| note.class),
             parts: stored.phase.parts,
+            run_id: stored.run,
+            payee_fee: (payee_fee > 0).then(|| Decimal::new(payee_fee, scale)),
         };
         let kind = if version == 1 {
             Kind::PayoutCreated

@@ -184,11 +184,12 @@ impl<'a, 'v> Decoder<'a, 'v> {
                 Some(BillingEvent::Stream(escrow, stream)) => {
                     self.stream(group, escrow, &stream, record.version)
                 }
-                _ => self.payout(
-                    payout_id(key)?,
-                    payout::Record::parse(&record.value)?,
-                    record.version,
-                ),
+                _ => match payout_id(key) {
+                    Some(id) => {
+                        self.payout(id, payout::Record::parse(&record.value)?, record.version)
+                    }
+                    None => self.payee_or_run(key, record)?,
+                },
             },
             EventBody::SettingChanged(_) => return None,
         })
@@ -220,9 +221,14 @@ impl<'a, 'v> Decoder<'a, 'v> {
         })
     }
 
+    /// Notes that the event is about a ledger, and mentions no account.
+    pub(super) fn select_ledger(&mut self, ledger: u32, is_visible: bool) {
+        self.draft.is_selected = is_visible && self.filter.has(ledger, None, "");
+    }
+
     fn ledger(&mut self, ledger: &Ledger) -> (Kind, Object<'static>) {
-        self.draft.is_selected = self.call.rights.may_on(Verb::Follow, ledger.ledger)
-            && self.filter.has(ledger.ledger, None, "");
+        let is_visible = self.call.rights.may_on(Verb::Follow, ledger.ledger);
+        self.select_ledger(ledger.ledger, is_visible);
         let ledger = model::Ledger {
             number: ledger.ledger,
             currency: ledger.currency().map(str::to_owned),

@@ -14,6 +14,7 @@ mod group;
 mod legs;
 mod model;
 mod scalars;
+mod schedule;
 mod wallet;
 
 use std::time::{Duration, Instant};

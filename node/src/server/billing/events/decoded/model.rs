@@ -7,6 +7,7 @@ use farthing_proto::decoded::Kind;
 use serde::Serialize;
 
 use super::scalars::{Decimal, Id, Metadata, Time};
+use super::schedule::{Payee, PayoutRun};
 use super::wallet::Wallet;
 
 /// The protocol promises that `kind` comes first.
@@ -32,6 +33,8 @@ pub(super) enum Object<'a> {
     Payout(Payout),
     Deposit(Deposit),
     Wallet(Box<Wallet>),
+    Payee(Payee),
+    PayoutRun(PayoutRun),
 }
 
 impl Object<'_> {
@@ -44,6 +47,8 @@ impl Object<'_> {
             Self::Payout(payout) => ("payout/", payout.id),
             Self::Deposit(deposit) => ("deposit/", deposit.id),
             Self::Wallet(wallet) => ("account/", wallet.account_id),
+            Self::Payee(payee) => ("account/", payee.account_id),
+            Self::PayoutRun(run) => return format!("payout_run/{}", run.id),
         };
         [prefix, &format_id(id.0)].concat()
     }
@@ -224,6 +229,10 @@ pub(super) struct Payout {
     pub(super) rail: Option<String>,
     pub(super) last_failure: Option<String>,
     pub(super) parts: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) run_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) payee_fee: Option<Decimal>,
 }
 
 #[derive(Serialize)]

@@ -5,6 +5,7 @@
 mod calls;
 mod payments;
 mod treasury;
+mod waiting;
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;

@@ -7,9 +7,11 @@ use std::time::Duration;
 
 use farthing_client::Client;
 use farthing_rails::workflow::{Clock, Open, Progress};
+use futures::FutureExt as _;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 
+use super::waiting::Waiting;
 use super::{Calls, Encoder, Last, one, registry};
 
 /// How often open payments are looked at.
@@ -29,6 +31,8 @@ pub fn of_payments(
         progress,
         open: open.clone(),
     }));
+    let waiting = Waiting::new();
+    registry.register_collector(Box::new(waiting.clone()));
     calls.register(&mut registry);
     let looking = async move {
         loop {
@@ -39,7 +43,8 @@ pub fn of_payments(
             tokio::time::sleep(PAUSE).await;
         }
     };
-    (registry, looking)
+    let watching = futures::future::join(looking, waiting.watch(client));
+    (registry, watching.map(drop))
 }
 
 /// What is open, in numbers.

@@ -91,6 +91,7 @@ fn of_payments(calls: &Calls) -> Registry {
         progress: Arc::new(progress.into()),
         open: Last::new(OpenSeen::new(&open, NOW)),
     }));
+    registry.register_collector(Box::new(super::waiting::Waiting::new()));
     calls.register(&mut registry);
     registry
 }
