@@ -14,14 +14,14 @@ from decimal import Decimal
 from pathlib import Path
 
 import pytest
-from farthing import Client, Leg, NewAccount, Refused
+from farthing import Client, Leg, Refused
 from metered.calls import Calls
-from metered.settings import LEDGER, PROMOTIONS, PROVIDER, REVENUE, STRIPE
+from metered.settings import PROMOTIONS, PROVIDER, REVENUE, STRIPE
 from simulation import audit
-from simulation.__main__ import VICTIMS, now
+from simulation.__main__ import VICTIMS
 from simulation.bank import Bank
 from simulation.customers import Customers
-from simulation.stack import ENVIRONMENT, EXAMPLE, Stack, endpoints, farthing
+from simulation.stack import ENVIRONMENT, EXAMPLE, PROVIDER_IBAN, SCHEDULE, Stack, endpoints, farthing
 from tests.reports import check_reports
 
 ENVIRONMENT["PATH"] = f"{Path(os.environ['FARTHING_BIN']).parent}:{os.environ['PATH']}"
@@ -102,10 +102,21 @@ def test_the_roles_are_narrow(month: Path) -> None:
         ("cards", REVENUE, STRIPE, "0.01"),
         ("cards", STRIPE, PROVIDER, "0.01"),
         ("finance", PROVIDER, "customers:team-1", "0.01"),
+        ("onboarding", PROVIDER, REVENUE, "0.01"),
     ]:
         with Client(endpoints(month), identity=month / f"cluster/certs/client-{role}", deadline_s=60) as client:
             with pytest.raises(Refused, match="PERMISSION_DENIED"):
                 client.transact("forbidden", Leg.transfer(debit, credit, amount))
+
+
+def test_only_onboarding_sets_the_payee(month: Path) -> None:
+    redirect = ["payee", "set", PROVIDER, "--to=Other", "--to-account=NL91ABNA0417164300"]
+    reschedule = ["payout", "schedule", "delete", SCHEDULE]
+    for role, command in [("finance", redirect), ("worker", redirect), ("onboarding", reschedule)]:
+        with pytest.raises(RuntimeError, match="PERMISSION_DENIED"):
+            farthing(month, f"--identity={month}/cluster/certs/client-{role}", *command)
+    payee = json.loads(farthing(month, "-o", "json", "payee", "get", PROVIDER))
+    assert (payee["payee_account"], payee["changed_by"]) == (PROVIDER_IBAN, "client/onboarding")
 
 
 # The last test of `month`, because a transfer cannot be undone.
@@ -191,19 +202,3 @@ def test_repeats_and_bad_requests_charge_nothing(tmp_path: Path, monkeypatch: py
         stack.farthing("account", "close", "customers:team-2")
         closed = customers.request("/keywords", customers.tokens["team-2"], call, "closed")
         assert closed == {"error": "debit_account_already_closed"}
-
-
-def test_late_month_ends_pay_each_period_once(tmp_path: Path) -> None:
-    Bank(tmp_path / "bank")
-    with closing(Stack(tmp_path)) as stack:
-        stack.up("gateway")
-        with Client(endpoints(tmp_path), identity=tmp_path / "cluster/certs/client-admin", deadline_s=60) as client:
-            assert all(client.open_accounts([NewAccount("source", LEDGER)]))
-            times = []
-            for earned in ["1.043133", "0.517900", "5"]:
-                time.sleep(1.2)
-                times.append(now())
-                client.transact(earned, Leg.transfer("source", PROVIDER, earned))
-            for period in [1, 0, 1]:
-                stack.month_end(times[period], times[period + 1])
-            assert [payout.amount for payout in client.list_payouts()] == [Decimal("0.52"), Decimal("1.04")]

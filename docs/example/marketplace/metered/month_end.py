@@ -1,53 +1,15 @@
-"""Pays the provider and writes the statements and reports of a period that has ended. It is safe to run again."""
+"""Writes the statements and reports of a period that has ended. It is safe to run again."""
 
 import argparse
 import csv
 import time
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timezone
-from decimal import ROUND_DOWN, Decimal
-from os import environ
 from pathlib import Path
 
-from farthing import Client, Payouts, ReportAccounts, ReportRange
+from farthing import Client, ReportAccounts, ReportRange
 
-from .settings import (
-    CENT,
-    CURRENCY,
-    CUSTOMERS,
-    OUR_BANK_ACCOUNT,
-    PROVIDER,
-    PROVIDER_BANK_ACCOUNT,
-    REVENUE,
-    connect,
-    sign,
-)
-
-PAYOUT_CODE = 20
-
-
-def earned_before(client: Client, time_ns: int) -> Decimal:
-    """In whole cents, as banks move them. The fraction counts towards the next period."""
-    rows = client.list_periods(ReportAccounts(PROVIDER), ReportRange(until=time_ns))
-    return sum((row.credits for row in rows), Decimal(0)).quantize(CENT, ROUND_DOWN)
-
-
-def pay_provider(client: Client, start_ns: int, end_ns: int) -> None:
-    # Past earnings never change, so the amount does not depend on when, how often or in which order the jobs run.
-    amount = earned_before(client, end_ns) - earned_before(client, start_ns)
-    if amount > 0:
-        payouts = Payouts(environ["METERED_GATEWAY"], environ["METERED_FINANCE_KEY"], deadline_s=60)
-        payout = payouts.create(
-            sign(f"payout/{start_ns}"),
-            PROVIDER,
-            amount,
-            CURRENCY,
-            payer=OUR_BANK_ACCOUNT,
-            payee=PROVIDER_BANK_ACCOUNT,
-            remittance="Revenue share",
-            code=PAYOUT_CODE,
-        )
-        print(f"Payout of {payout.amount} EUR to {payout.payee_name}: {payout.status}")
+from .settings import CURRENCY, CUSTOMERS, PROVIDER, REVENUE, connect
 
 
 def write_csv(path: Path, header: str, rows: Iterable[Iterable[object]]) -> None:
@@ -98,7 +60,6 @@ def main() -> None:
     options.directory.mkdir(parents=True, exist_ok=True)
     with connect("finance") as client:
         write_books(client, options.start, options.end, options.directory)
-        pay_provider(client, options.start, options.end)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import hmac
 from decimal import Decimal
 from os import environ
 
-from farthing import Client, Party
+from farthing import Client
 
 LEDGER, CURRENCY = 978, "EUR"  # Only the setup needs the number.
 WALLET_CODE = 10  # Accounts with this code receive bank deposits; see rails.toml.
@@ -19,9 +19,6 @@ NANO, CENT = Decimal("0.000000001"), Decimal("0.01")
 KEYWORD_PRICE = Decimal("0.000737")
 PROVIDER_PERCENT = 70
 DEPOSIT_BONUS = Decimal("0.10")
-
-OUR_BANK_ACCOUNT = Party("Example BV", "NL91ABNA0417164300")
-PROVIDER_BANK_ACCOUNT = Party("Lexicon GmbH", "DE89370400440532013000")
 
 
 def connect(role: str) -> Client:

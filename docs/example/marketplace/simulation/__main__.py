@@ -12,12 +12,12 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 from farthing import Client, TransferFilter, ids
-from metered.settings import CUSTOMERS, PROMOTIONS, PROVIDER
+from metered.settings import CUSTOMERS, PROMOTIONS
 
 from . import audit, processor
 from .bank import Bank
 from .customers import DORMANT, REGULAR, Customers
-from .stack import Stack
+from .stack import SCHEDULE, Stack
 
 VICTIMS = ["leader", "gateway", "worker", "application", "sink", "webhook", "edge"]
 CALLS_MIN = 20
@@ -63,7 +63,7 @@ def make_calls(stack: Stack, customers: Customers, calls: int, kill: bool) -> No
         pool.shutdown(wait=False, cancel_futures=True)
 
 
-def end_month(stack: Stack, client: Client, bank: Bank, start: str, kill: bool) -> None:
+def end_month(stack: Stack, bank: Bank, start: str, kill: bool) -> None:
     # The period ends on a whole second after the last transfer.
     time.sleep(1)
     end = now()
@@ -75,9 +75,10 @@ def end_month(stack: Stack, client: Client, bank: Bank, start: str, kill: bool) 
         # The bank has paid, and the ledger may not know it yet.
         stack.crash("worker")
         stack.crash("leader")
-    stack.wait_for("the payout", lambda: client.totals(name_prefix=PROVIDER)[0].debits_posted)
+    stack.wait_for("the payout", lambda: audit.read_run(stack.directory)["status"] == "finished")
     if kill:
         stack.month_end(start, end)
+    print(stack.farthing("payout", "schedule", "report", SCHEDULE))
     bank.collect()
     bank.send_statement()
     stack.wait_for("the proof of cash", lambda: not list(audit.check_proof(stack.directory)))
@@ -113,7 +114,7 @@ def run(stack: Stack, calls: int, kill: bool) -> list[str]:
         print(f"{customers.deposits} deposits, {notices} of them after a low-balance notice", flush=True)
         wait_for_bonuses(stack, client, customers)
 
-        end_month(stack, client, bank, start, kill)
+        end_month(stack, bank, start, kill)
         wait_for_sink(stack, client)
     stack.farthing("verify")
     logged = audit.read_log(stack.directory)

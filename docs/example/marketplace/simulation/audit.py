@@ -9,7 +9,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from decimal import Decimal
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
 from farthing import Client, ids
@@ -20,7 +20,6 @@ from metered.settings import (
     DEPOSIT_BONUS,
     NANO,
     PROVIDER,
-    PROVIDER_BANK_ACCOUNT,
     PROVIDER_PERCENT,
     REVENUE,
     STRIPE,
@@ -28,7 +27,7 @@ from metered.settings import (
 )
 
 from .bank import text
-from .stack import endpoints, farthing
+from .stack import PROVIDER_IBAN, SCHEDULE, endpoints, farthing
 
 DEPOSIT_CODE, GRANT_CODE, EXPIRY_CODE = 60011, 60031, 60032
 POSTED = {"transfer", "capture", "refund", "share"}
@@ -80,6 +79,11 @@ def read_sink(directory: Path) -> Iterator[Posting]:
                 if leg["kind"] in POSTED:
                     debit, credit = leg.get("debit_account_name") or "", leg.get("credit_account_name") or ""
                     yield Posting(leg["id"], debit, credit, Decimal(leg["amount"]), leg["code"], call)
+
+
+def read_run(directory: Path) -> Any:
+    """The report of the schedule's newest run."""
+    return json.loads(farthing(directory, "-o", "json", "payout", "schedule", "report", SCHEDULE))
 
 
 def compare(left_name: str, left: Iterable[object], right_name: str, right: Iterable[object]) -> Iterator[str]:
@@ -140,9 +144,10 @@ def check_bank(directory: Path, ledger: list[Posting], balances: dict[str, Decim
         for order in ElementTree.parse(file).iterfind(".//{*}CdtTrfTxInf")
     ]
     earned = sum(row.amount for row in ledger if row.credit == PROVIDER)
-    yield from compare(
-        "SEPA files", orders, "provider's share", [(PROVIDER_BANK_ACCOUNT.account, earned // CENT * CENT)]
-    )
+    share = earned // CENT * CENT
+    yield from compare("SEPA files", orders, "provider's share", [(PROVIDER_IBAN, share)])
+    lines = [(line["account_name"], line["status"], Decimal(line["amount"])) for line in read_run(directory)["wallets"]]
+    yield from compare("payout run", lines, "provider's share", [(PROVIDER, "paid", share)])
 
     due = [(row.credit, row.amount * DEPOSIT_BONUS) for row in deposits if row.credit.startswith(CUSTOMERS)]
     yield from compare(

@@ -6,7 +6,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 from xml.sax.saxutils import escape
 
-from metered.settings import OUR_BANK_ACCOUNT
+OUR_IBAN = "NL91ABNA0417164300"  # As in rails.toml.
 
 
 def text(element: ElementTree.Element, path: str) -> str:
@@ -61,7 +61,7 @@ class Bank:
         lines = [
             f'<?xml version="1.0"?><Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.{number}.001.08">',
             f"<{root}><GrpHdr><MsgId>{name}</MsgId></GrpHdr><{section}><Id>{name}</Id>",
-            f"<Acct><Id><IBAN>{OUR_BANK_ACCOUNT.account}</IBAN></Id></Acct>",
+            f"<Acct><Id><IBAN>{OUR_IBAN}</IBAN></Id></Acct>",
             *parts,
             f"</{section}></{root}></Document>",
         ]

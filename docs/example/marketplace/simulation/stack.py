@@ -18,6 +18,8 @@ from metered.settings import CARD_FEES, CURRENCY, LEDGER, PROMOTIONS, PROVIDER, 
 T = TypeVar("T")
 EXAMPLE = Path(__file__).resolve().parents[1]
 TIMEOUT_S = 300
+SCHEDULE = "providers"
+PROVIDER_NAME, PROVIDER_IBAN = "Lexicon GmbH", "DE89370400440532013000"
 ROLES = {
     "client/meter": [
         "read prefix=customers:",
@@ -29,7 +31,8 @@ ROLES = {
     ],
     # A role can take an account below zero only if it names that account in full.
     "client/cards": [f"read,transfer,record_debt prefix={STRIPE},{SUSPENSE},{CARD_FEES},customers:"],
-    "client/finance": ["read", "request_payouts prefix=providers:"],
+    "client/onboarding": ["read,manage_payees prefix=providers:"],
+    "client/finance": ["read"],
     "client/auditor": ["read"],
     "client/worker": ["read,transfer,open_accounts,settle"],
     "client/webhook": ["follow prefix=customers:"],
@@ -93,9 +96,18 @@ class Stack:
                 self.farthing("role", "set", name, *grants)
                 self.farthing("role", "assign", principal, name)
 
+    def schedule_payouts(self) -> None:
+        onboarding = f"--identity={self.directory}/cluster/certs/client-onboarding"
+        self.farthing(onboarding, "payee", "set", PROVIDER, f"--to={PROVIDER_NAME}", f"--to-account={PROVIDER_IBAN}")
+        wallets = ["--prefix=providers:", f"--ledger={CURRENCY}"]
+        # The shortest simulation earns the provider about ten cents.
+        terms = ["--period=month", "--minimum=0.05", "--remittance=Revenue share", "--code=20"]
+        self.farthing("payout", "schedule", "set", SCHEDULE, *wallets, *terms)
+
     def up(self, *only: str) -> None:
         """Starts the cluster and the named processes, by default all."""
         self.create_ledger()
+        self.schedule_payouts()
         nodes, (edge, gateway, port) = endpoints(self.directory), free_ports(3)
         self.url = f"http://127.0.0.1:{port}"
         self.settings = {
@@ -105,7 +117,7 @@ class Stack:
         }
         for name in ["SECRET", "OPERATOR_TOKEN", "WEBHOOK_SECRET", "STRIPE_SECRET"]:
             self.settings[f"METERED_{name}"] = secrets.token_hex(32)
-        for name in ["meter", "wallets", "finance"]:
+        for name in ["meter", "wallets"]:
             self.settings[f"METERED_{name.upper()}_KEY"] = self.farthing("api-key", "create", f"client/{name}")
         (self.directory / "webhook-secret").write_text(self.settings["METERED_WEBHOOK_SECRET"])
         for name in ["rails.toml", "new_device.onnx"]:
@@ -161,6 +173,8 @@ class Stack:
     def month_end(self, start: str, end: str) -> None:
         command = [sys.executable, "-m", "metered.month_end", start, end, f"{self.directory}/statements"]
         subprocess.run(command, cwd=EXAMPLE, env=ENVIRONMENT | self.settings, check=True)
+        # When a real month ends, the worker starts the run itself. A repeated trigger pays nothing more.
+        self.farthing("payout", "schedule", "trigger", SCHEDULE)
 
     def wait_for(self, what: str, attempt: Callable[[], T | None]) -> T:
         """Repeats the attempt until its result is true."""
