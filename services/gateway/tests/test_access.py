@@ -13,7 +13,7 @@ from farthing import Client, FarthingError, RecordWrite
 from gateway_support import Api, Books, Cluster, connect, new_cluster, unique
 
 SCOPED = ["ledgers=978", "accounts=1", "prefix=a"]
-ON_ACCOUNTS = ["read", "follow", "support", "open_accounts", "open_prepaid"]
+ON_ACCOUNTS = ["read", "follow", "support", "open_accounts", "open_prepaid", "manage_payees"]
 MOVING = ["request_payouts", "manage_wallets", "record_debt"]
 LIMITS = [*SCOPED, "amount-max=5", "prefix=a payees=b"]
 ENFORCED = {

@@ -15,7 +15,7 @@ from typing import Any
 import duckdb
 import pytest
 from decoded_support import KINDS, ROOT, balances, events, kinds, lines, newest, sink, wait_for
-from gateway_support import TIMEOUT_S, Api, Books, Cluster, new_cluster, open_books
+from gateway_support import EVERYTHING, TIMEOUT_S, Api, Books, Cluster, new_cluster, open_books, wait_until
 
 IBAN = "NL91ABNA0417164300"
 RAILS = """
@@ -24,6 +24,12 @@ name = "fast"
 adapter = "simulated"
 currencies.EUR.amount_max = 100000
 settings = { seed = 1, conditions = [{ success_rate = 1.0 }] }
+[[rail]]
+name = "rejecting"
+adapter = "simulated"
+only_if_named = true
+currencies.EUR.amount_max = 100000
+settings.conditions = [{ success_rate = 0.0, failures = { invalid_destination = 1.0 } }]
 [[rail]]
 name = "sepa"
 adapter = "sepa"
@@ -67,6 +73,27 @@ def notification(*texts: str) -> str:
     )
 
 
+def use_a_payee_and_schedules(api: Api, books: Books) -> None:
+    wallet, party = "sellers:ada", {"name": "Payee", "account": IBAN}
+    api.post("accounts", {"name": wallet, "ledger": 978})
+    api.post("transfers", {"debit_account": books.bank, "credit_account": wallet, "amount": "2"})
+    api.post(f"accounts/{wallet}/payee", {"payee": party}, 200)
+    payout = {"debit_account": wallet, "amount": "1", "currency": "EUR", "payer": party, "payee": party}
+    api.post("payouts", payout | {"rail": "rejecting"})
+    wait_for(api, kind="payee.suspended")
+    for action, body in [("resume", {}), ("erase", None)]:
+        api.post(f"accounts/{wallet}/payee/{action}", body, 200)
+    # One run waits for a payee, and the other finds no wallet. Each finishes once its schedule is deleted.
+    for name in ["sellers", "nobody"]:
+        api.post(f"payout-schedules/{name}", {"prefix": f"{name}:", "ledger": 978}, 200)
+        api.post(f"payout-schedules/{name}/trigger", None, 200)
+    for kind in ["updated", "failed"]:
+        wait_for(api, kind=f"payout_run.{kind}")
+    for name in ["sellers", "nobody"]:
+        api.post(f"payout-schedules/{name}/delete", None, 200)
+    wait_until(lambda: len(events(api, kind="payout_run.finished")) == 2)
+
+
 def use_the_bank(cluster: Cluster, api: Api, books: Books, folder: pathlib.Path) -> None:
     for name in ("outbox", "staging", "inbox"):
         (folder / name).mkdir()
@@ -89,6 +116,7 @@ def use_the_bank(cluster: Cluster, api: Api, books: Books, folder: pathlib.Path)
             },
         )
         wait_for(api, after=after, kind="hold.captured")
+        use_a_payee_and_schedules(api, books)
     rent, unknown = (it["deposit"]["id"] for it in events(api, kind="deposit.suspended"))
     cluster.run("bank", "clear", rent, "--to", books.wallet)
     cluster.run("bank", "clear", unknown, "--already-booked")
@@ -148,7 +176,7 @@ def use_a_wallet(api: Api, books: Books) -> None:
 def history(tmp_path_factory: pytest.TempPathFactory) -> Iterator[History]:
     folder = tmp_path_factory.mktemp("history")
     with new_cluster(folder) as cluster, cluster.gateway() as url:
-        api = Api(url, cluster.key())
+        api = Api(url, cluster.key(f"{EVERYTHING},manage_payees"))
         books = open_books(api)
         trade(cluster, api, books)
         use_a_wallet(api, books)
@@ -180,12 +208,22 @@ def test_streams(history: History) -> None:
 
 
 def test_payouts(history: History) -> None:
-    found = [it["payout"] for it in history.of("payout")]
+    found = [it["payout"] for it in history.of("payout") if it["payout"]["amount"] == "10.00"]
     assert list(dict.fromkeys(it["status"] for it in found)) == ["ready", "sent", "paid"]
     paid = found[-1]
     assert (paid["amount"], paid["rail"], paid["debit_account_name"]) == ("10.00", "fast", history.books.wallet)
     legs = [leg for event in history.events for leg in event["legs"] if leg.get("payout_id") == paid["id"]]
     assert [leg["kind"] for leg in legs if leg["debit_account_name"]] == ["hold", "capture"]
+
+
+def test_payout_runs(history: History) -> None:
+    found = [(it["payout_run"], it["kind"].removeprefix("payout_run.")) for it in history.of("payout_run")]
+    for schedule, expected in [
+        ("sellers", [("started", "running", 0), ("updated", "waiting", 1), ("finished", "finished", 0)]),
+        ("nobody", [("started", "running", 0), ("failed", "failed", 0), ("finished", "finished", 0)]),
+    ]:
+        assert [(kind, run["status"], run["waiting"]) for run, kind in found if run["schedule"] == schedule] == expected
+    assert [run["problem"] for run, _ in found if run["problem"]] == ["prefix: no account on ledger 978 has 'nobody:'"]
 
 
 def test_deposits(history: History) -> None:
@@ -298,4 +336,4 @@ def test_duckdb_reproduces_the_trial_balance(history: History, tmp_path, monkeyp
     assert rows == sorted(
         (it["ledger"], it["account"], Decimal(it["debit"]), Decimal(it["credit"])) for it in report["rows"]
     )
-    assert (392, "yen:late", 0, 1600) in rows and (978, history.books.bank, 1, 0) in rows
+    assert (392, "yen:late", 0, 1600) in rows and (978, history.books.bank, 0, 47) in rows

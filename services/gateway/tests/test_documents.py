@@ -6,7 +6,7 @@ import re
 import subprocess
 import sys
 
-from gateway_support import ENVIRONMENT, Cluster, new_cluster
+from gateway_support import ENVIRONMENT, EVERYTHING, Cluster, new_cluster
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -33,7 +33,8 @@ def test_the_tutorial_and_schemathesis(tmp_path: pathlib.Path) -> None:
     with new_cluster(tmp_path) as cluster, cluster.gateway() as url:
         run_tutorial(cluster, url)
         command = [sys.executable, "-m", "schemathesis.cli", "--config-file", HERE / "schemathesis.toml", "run"]
-        command += [f"{url}/openapi.json", "--url", url, "--header", f"Authorization: Bearer {cluster.key()}"]
+        key = cluster.key(f"{EVERYTHING},manage_payees")
+        command += [f"{url}/openapi.json", "--url", url, "--header", f"Authorization: Bearer {key}"]
         command += ["--checks", "all", "--suppress-health-check", "all", "--request-timeout", "60", *size.split()]
         subprocess.run(command, cwd=tmp_path, env=ENVIRONMENT, check=True)
         cluster.run("verify")
