@@ -235,9 +235,7 @@ pub async fn run(
             rebuild_to,
         },
         peer_listener,
-        Arc::new(Tcp {
-            tls: security.map(|security| security.dialer),
-        }),
+        Arc::new(Tcp::new(security.map(|security| security.dialer))),
     )
     .await
     .map_err(|error| or_fatal(error.into()))?;

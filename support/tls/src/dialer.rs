@@ -14,7 +14,7 @@ use rustls::client::{Resumption, WebPkiServerVerifier};
 use rustls::pki_types::ServerName;
 use rustls::version::TLS13;
 use tokio::io::AsyncBufReadExt as _;
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, ToSocketAddrs};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tower::util::BoxCloneSyncService;
@@ -126,11 +126,11 @@ impl Dialer {
         self.current().identity.clone()
     }
 
-    /// Connects to a node, `host:port`, with the certificates as they are now.
+    /// Connects to a node, by `host:port` or by its addresses, with the certificates as they are now.
     ///
     /// # Errors
     /// When nobody is there, or either end does not accept the other.
-    pub async fn connect(&self, address: &str) -> io::Result<TlsStream<TcpStream>> {
+    pub async fn connect(&self, address: impl ToSocketAddrs) -> io::Result<TlsStream<TcpStream>> {
         let stream = self.step(TcpStream::connect(address)).await?;
         stream.set_nodelay(true)?;
         let current = self.read_again().await;

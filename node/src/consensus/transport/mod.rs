@@ -8,6 +8,7 @@ pub(super) mod convert;
 pub(super) mod exchange;
 pub(crate) mod forwarding;
 pub(super) mod identity;
+mod names;
 pub(super) mod network;
 pub(super) mod peer;
 pub(crate) mod resume;

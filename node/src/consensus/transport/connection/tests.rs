@@ -34,7 +34,7 @@ async fn connection(voter: &TcpListener, dir: &Path, backing: Backing) -> Connec
         Arc::default(),
         Claims::open(dir).unwrap(),
         backing,
-        Arc::new(Tcp { tls: None }),
+        Arc::new(Tcp::new(None)),
     );
     network.new_client(2, &member).await
 }
