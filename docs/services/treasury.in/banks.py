@@ -94,7 +94,7 @@ def play(step: list[str]) -> None:
 def main() -> None:
     for name in [*IBANS, *RAILS, "staging"]:
         (SPOOL / name).mkdir(parents=True, exist_ok=True)
-    command = ["farthing", "payout", "run", "--rails", "rails.toml", "--prefer", "cheapest"]
+    command = ["farthing", "payout", "run", "--rails", "rails.toml"]
     with open("worker.log", "w") as log, subprocess.Popen(command, stdout=log, stderr=log) as worker:
         try:
             play(sys.argv[1:])
