@@ -86,9 +86,10 @@ const WIRE: (&str, &[&str]) = (
 );
 
 /// Text of ids is no message: configuration and logs show the same UUIDs as the wire.
-/// A payout's record is a disk format, which storage indexes by payer.
+/// The records of payouts and payees are disk formats, which storage indexes by account.
 /// So are the derived ids of edges.
-const NOT_WIRE: [&str; 4] = [
+const NOT_WIRE: [&str; 5] = [
+    "farthing_proto::services::schedule::Wallet",
     "farthing_proto::services::account",
     "farthing_proto::services::second_id",
     "farthing_proto::convert::id::",

@@ -256,7 +256,8 @@ def test_a_run_pays_the_whole_cents_of_free_cash_that_its_preview_showed(cluster
     paid = group.lines()["minimum"]["payout_id"]
     shown = cluster.run("payout", "get", paid)
     assert ADA["account"] in shown and f"Sales {report['period']}" in shown
-    assert api.get(f"lookup/payouts/{paid}")["status"] == "paid"
+    assert api.get(f"payouts/{paid}")["status"] == api.get(f"lookup/payouts/{paid}")["status"] == "paid"
+    Api(api.url, cluster.key("read,request_payouts prefix=another:")).get(f"payouts/{paid}", 404)
     assert api.get(f"transfers/{paid}")["code"] == 7
 
 

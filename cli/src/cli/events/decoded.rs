@@ -100,9 +100,10 @@ fn text(event: &DecodedEvent) -> Result<String, Failure> {
             first_of(after, &["balance"])
         )
     }));
-    // The subject of a wallet's event is its account.
+    // The subject of a wallet's or payee's event is its account.
     let object = json
         .get("wallet")
+        .or(json.get("payee"))
         .unwrap_or(&json[event.subject.split('/').next().unwrap_or_default()]);
     for (name, value) in object.as_object().into_iter().flatten() {
         let value = value.to_string();

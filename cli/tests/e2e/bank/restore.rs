@@ -131,24 +131,120 @@ impl Office {
     }
 }
 
+impl Office {
+    fn open(rails: &str) -> Self {
+        let today = (Clock::of_cluster().now() / 86_400_000_000_000) as i64;
+        let office = Office {
+            root: tempfile::tempdir().unwrap(),
+            cluster: "first",
+            bank: FileBank::new(1, false, today, 500_000),
+        };
+        for name in ["out", "staging", "in"] {
+            fs::create_dir(office.root.path().join(name)).unwrap();
+        }
+        fs::write(office.root.path().join("rails.toml"), rails).unwrap();
+        office.ok("cluster up --nodes 1");
+        office.ok("ledger create 978 --currency EUR --scale 2");
+        for name in ["users:7", "users:8"] {
+            office.ok(&format!("account create --ledger 978 --code 10 {name}"));
+        }
+        office
+    }
+
+    /// Funds the rail, and schedules two providers who have earned 25.00 each.
+    fn schedule(&self, terms: &str) {
+        let _worker = self.worker();
+        self.ok("account create equity --ledger 978");
+        self.ok(&format!(
+            "payout schedule set providers --prefix providers: --ledger EUR {terms}"
+        ));
+        wait("the rails", || {
+            self.run("payout schedule preview providers")["wallets"].is_array()
+        });
+        self.ok("bank fund sepa --amount 5000 --from equity --key funds");
+        for name in ["providers:1", "providers:2"] {
+            self.ok(&format!("wallet create {name} --ledger 978"));
+            self.ok(&format!(
+                "transaction create --key {name} --debit equity --credit {name} --amount 25"
+            ));
+            self.ok(&format!(
+                "payee set {name} --to {name} --to-account DE89370400440532013000"
+            ));
+        }
+    }
+
+    fn until_run(&self, status: &str) -> Value {
+        let report = || self.run("payout schedule report providers");
+        wait(status, || report()["status"] == status);
+        report()
+    }
+}
+
+#[test]
+fn a_run_that_a_restore_has_lost_pays_nobody_twice() {
+    let mut office = Office::open(RAILS);
+    (office.bank.rejections, office.bank.itemises) = (0.0, true);
+    office.schedule("--code 7");
+    office.ok("backup create backup");
+    let worker = office.worker();
+    office.ok("payout schedule trigger providers");
+    wait("the file", || office.filed() == 2);
+    office.business_day();
+    let paid = office.until_run("finished");
+    drop(worker);
+    office.ok("cluster kill all");
+
+    office.cluster = "second";
+    office.ok("backup restore backup --nodes 1");
+    office.ok("cluster up");
+    assert_eq!(office.debit_balance("providers:1"), -2_500);
+    let _worker = office.worker();
+    office.ok("payout schedule trigger providers");
+    assert_eq!(office.until_run("finished")["wallets"], paid["wallets"]);
+    assert_eq!(
+        (office.filed(), office.debit_balance("providers:1")),
+        (0, 0)
+    );
+    office.ok("verify");
+}
+
+#[test]
+fn a_failed_run_costs_its_payees_nothing_and_a_trigger_pays_them() {
+    let rails = |conditions: &str| {
+        format!(
+            "[[rail]]\nname = 'sepa'\nadapter = 'simulated'\nsettings.conditions = [{{ {conditions} }}]\n\
+             currencies.EUR = {{ amount_max = 1000, fee = [{{ fixed = 20 }}] }}"
+        )
+    };
+    let office = Office::open(&rails("success_rate = 0.0, failures = { permanent = 1.0 }"));
+    office.schedule("--fees payee");
+    let worker = office.worker();
+    office.ok("payout schedule trigger providers");
+    wait("the failures", || office.until_run("failed")["failed"] == 2);
+    wait("the parts", || {
+        office.run("payout schedule report providers")["totals"][0]["status"] == "failed"
+    });
+    assert_eq!(office.run("wallet get providers:1")["cash"], "25.00");
+    drop(worker);
+
+    let working = rails("success_rate = 1.0, fee = [{ fixed = 20 }]");
+    fs::write(office.root.path().join("rails.toml"), working).unwrap();
+    let _worker = office.worker();
+    office.ok("payout schedule trigger providers");
+    // Each payout exceeds the rail's limit, and goes in three parts with a fee each.
+    let report = office.until_run("finished");
+    let sums = ["amount", "fees", "payee_fees"].map(|field| cents(&report[field]));
+    assert_eq!(sums, [4_880, 120, 120], "{report:#}");
+    assert_eq!(office.debit_balance("providers:1"), 0);
+    let fees = format_id(farthing_rails::workflow::books::fees_account(978).0);
+    assert_eq!(office.debit_balance(&fees), 0);
+    office.ok("verify");
+}
+
 #[test]
 fn a_restore_pays_nobody_twice_and_hides_no_cent() {
-    let today = (Clock::of_cluster().now() / 86_400_000_000_000) as i64;
-    let mut office = Office {
-        root: tempfile::tempdir().unwrap(),
-        cluster: "first",
-        bank: FileBank::new(1, false, today, 500_000),
-    };
+    let mut office = Office::open(RAILS);
     (office.bank.mistakes, office.bank.itemises) = (0.5, true);
-    for name in ["out", "staging", "in"] {
-        fs::create_dir(office.root.path().join(name)).unwrap();
-    }
-    fs::write(office.root.path().join("rails.toml"), RAILS).unwrap();
-    office.ok("cluster up --nodes 1");
-    office.ok("ledger create 978 --currency EUR --scale 2");
-    for name in ["users:7", "users:8"] {
-        office.ok(&format!("account create --ledger 978 --code 10 {name}"));
-    }
     let accounts = [rail_account("sepa", 978), owed_account("sepa", 978)].map(|id| format_id(id.0));
     let worker = office.worker();
     wait("the rail's account", || {

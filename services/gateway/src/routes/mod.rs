@@ -96,7 +96,7 @@ pub(crate) fn api() -> Api {
 
     api.add(Post, "/v1/payouts", payouts::create_payout, "Reserve funds and start a payout");
     api.add(Get, "/v1/payouts", payouts::list_payouts, "List the payouts of the caller's key space");
-    api.add(Get, "/v1/payouts/{id}", payouts::get_payout, "Get a payout of the caller's key space");
+    api.add(Get, "/v1/payouts/{id}", payouts::get_payout, "Get a payout of the caller's key space or of a schedule");
     api.add(Post, "/v1/payouts/{id}/cancel", payouts::cancel_payout, "Cancel a payout that has not been sent");
 
     api.add(Post, "/v1/accounts/{account}/payee", payees::set_payee, "Store the bank account that schedules pay; needs `manage_payees`");

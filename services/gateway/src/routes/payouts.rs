@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use farthing_client::billing::ListPayoutsRequest;
 use farthing_client::services::payout_id;
-use farthing_client::{AccountId, CreateTransferStatus, format_id, parse_id};
+use farthing_client::{AccountId, CreateTransferStatus, Reason, format_id, parse_id};
 use farthing_rails::order;
 use farthing_rails::payee::{Address, Details};
 use farthing_rails::workflow::{Clock, DeskError, Payment, Phase};
@@ -218,10 +218,18 @@ pub(super) async fn create_payout(
 async fn owned(session: &Session, id: &Id) -> Result<u128, Problem> {
     // A revoked key must get 401 even if the id is wrong.
     let key_space = session.billing.key_space().await?;
-    let id = parse_id(&id.0)
-        .ok()
-        .filter(|id| payout_id::belongs_to(*id, &key_space));
-    id.ok_or_else(|| Problem::not_found("payout"))
+    let id = parse_id(&id.0).map_err(|_| Problem::not_found("payout"))?;
+    if payout_id::belongs_to(id, &key_space) {
+        return Ok(id);
+    }
+    // A schedule's payout is in no key space, so only the caller's permissions decide.
+    match session.desk.show(id).await {
+        Ok(found) if found.workflow.run.is_some() => Ok(id),
+        Err(DeskError::Client(error)) if error.reason() != Some(Reason::PermissionDenied) => {
+            Err(error.into())
+        }
+        _ => Err(Problem::not_found("payout")),
+    }
 }
 
 pub(super) async fn get_payout(

@@ -31,7 +31,9 @@ fn registry() -> Registry {
 }
 
 fn router() -> Router {
-    Router::new(&registry(), Config::default(), 7).unwrap()
+    let mut router = Router::new(&registry(), Config::default(), 7).unwrap();
+    router.prefer(Preference::Balanced);
+    router
 }
 
 fn payment(amount: u64) -> Payment {
@@ -224,6 +226,7 @@ fn the_same_seed_and_state_give_the_same_answer_also_after_a_restart() {
         serde_json::from_str(&text).unwrap(),
     )
     .unwrap();
+    second.prefer(Preference::Balanced);
     for _ in 0..200 {
         let route = first.route(&ask);
         assert_eq!(first.replay(&ask, route.seed).candidates, route.candidates);

@@ -1,10 +1,11 @@
 //! April 2026 with real processes and no operator. `pay` has an instant and a next-day rail, and `main` at another bank funds it.
 //!
 //! The clock skips from event to event, once the processes have nothing left to do. `MONTH_SEED` chooses other payouts, and
-//! `MONTH_WORKER_FLAGS` replaces `--prefer cheapest`, to compare fees. The short form has only the week around Easter.
+//! `MONTH_WORKER_FLAGS` adds flags such as `--prefer fastest`, to compare fees. The short form has only the week around Easter.
 
 mod outside;
 mod processes;
+mod providers;
 mod terms;
 
 use std::time::Duration;
@@ -332,7 +333,7 @@ impl Month {
 async fn a_month_needs_no_operator_and_costs_little_more_than_the_cheapest_routing() {
     let seed = std::env::var("MONTH_SEED").map_or(0, |seed| seed.parse().unwrap());
     let flags = std::env::var("MONTH_WORKER_FLAGS").ok();
-    let mut month = Month::start(seed, flags.as_deref().unwrap_or("--prefer cheapest")).await;
+    let mut month = Month::start(seed, flags.as_deref().unwrap_or_default()).await;
     // Without customers, it runs on until the last returns are on a statement.
     let (busy_days, days) = sized((7, 12), (30, 37));
     for number in 0..days {

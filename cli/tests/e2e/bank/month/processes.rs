@@ -88,6 +88,55 @@ pub(super) struct Host {
 }
 
 impl Host {
+    /// Starts a node at this time.
+    pub(super) async fn start(now: i64) -> (Self, Client) {
+        let library = Command::new("faketime")
+            .args(["-m", "now", "printenv", "LD_PRELOAD"])
+            .output();
+        let mut host = Host {
+            dir: tempfile::tempdir().unwrap(),
+            library: succeeded(library.expect("faketime, which .ci/deps installs"))
+                .trim()
+                .to_owned(),
+            endpoint: free_address(),
+            running: Vec::new(),
+        };
+        host.set_system_clock(now);
+        let addresses = format!(
+            "client_address = '{}'\npeer_address = '{}'",
+            host.endpoint,
+            free_address()
+        );
+        // Without TLS, because this process would check certificates against the real date.
+        host.write("node.toml", &format!(
+            "dir = 'node'\nnode_id = 1\ncluster_id = '01890a5d-ac96-774b-bcce-b302099a8057'\ninsecure = true\n{addresses}\n\
+             admin_address = '{}'\nlog.segment_bytes = 8388608\ndisk.ballast_bytes = 0\n[[members]]\nid = 1\n{addresses}",
+            free_address()
+        ));
+        host.ok("farthing-node init node");
+        host.spawn("node", "farthing-node --config node.toml");
+        until(async || {
+            TcpStream::connect(&host.endpoint)
+                .map(drop)
+                .map_err(|error| format!("the node: {error}"))
+        })
+        .await;
+        let client = Client::builder()
+            .endpoints([host.endpoint.clone()])
+            .deadline(TIMEOUT)
+            .connect()
+            .await
+            .unwrap();
+        (host, client)
+    }
+
+    /// Moves the system clock and the cluster's time forward.
+    pub(super) async fn skip_to(&self, client: &Client, time: i64) {
+        self.set_system_clock(time);
+        let step_max = Duration::from_secs(31 * DAY.unsigned_abs());
+        client.accept_time(step_max).await.unwrap();
+    }
+
     pub(super) fn path(&self) -> &Path {
         self.dir.path()
     }
@@ -131,7 +180,7 @@ impl Host {
         succeeded(self.run(line))
     }
 
-    fn spawn(&mut self, name: &'static str, line: &str) {
+    pub(super) fn spawn(&mut self, name: &'static str, line: &str) {
         let mut command = self.command(line);
         let log = File::create(self.path().join(format!("{name}.log"))).unwrap();
         let child = command.stdout(Stdio::null()).stderr(log).spawn().unwrap();
@@ -187,37 +236,7 @@ pub(super) struct Processes {
 impl Processes {
     /// Starts the node and the worker.
     pub(super) async fn start(now: i64, worker_flags: &str) -> Self {
-        let library = Command::new("faketime")
-            .args(["-m", "now", "printenv", "LD_PRELOAD"])
-            .output();
-        let mut host = Host {
-            dir: tempfile::tempdir().unwrap(),
-            library: succeeded(library.expect("faketime, which .ci/deps installs"))
-                .trim()
-                .to_owned(),
-            endpoint: free_address(),
-            running: Vec::new(),
-        };
-        host.set_system_clock(now);
-        let addresses = format!(
-            "client_address = '{}'\npeer_address = '{}'",
-            host.endpoint,
-            free_address()
-        );
-        // Without TLS, because this process would check certificates against the real date.
-        host.write("node.toml", &format!(
-            "dir = 'node'\nnode_id = 1\ncluster_id = '01890a5d-ac96-774b-bcce-b302099a8057'\ninsecure = true\n{addresses}\n\
-             admin_address = '{}'\nlog.segment_bytes = 8388608\ndisk.ballast_bytes = 0\n[[members]]\nid = 1\n{addresses}",
-            free_address()
-        ));
-        host.ok("farthing-node init node");
-        host.spawn("node", "farthing-node --config node.toml");
-        until(async || {
-            TcpStream::connect(&host.endpoint)
-                .map(drop)
-                .map_err(|error| format!("the node: {error}"))
-        })
-        .await;
+        let (mut host, client) = Host::start(now).await;
         for (ledger, currency) in [(978, "EUR"), (840, "USD")] {
             host.ok(&format!(
                 "farthing ledger create {ledger} --currency {currency} --scale 6"
@@ -243,12 +262,6 @@ impl Processes {
                 .ok_or(format!("{output:?}"))
         })
         .await;
-        let client = Client::builder()
-            .endpoints([host.endpoint.clone()])
-            .deadline(TIMEOUT)
-            .connect()
-            .await
-            .unwrap();
         Self {
             host,
             desk: Desk::new(&client),
@@ -285,11 +298,7 @@ impl Processes {
     /// Skips to a later time, and waits until the worker knows it.
     pub(super) async fn set_time(&mut self, time: i64) {
         assert!(time > self.now);
-        self.host.set_system_clock(time);
-        self.client
-            .accept_time(Duration::from_secs(2 * DAY.unsigned_abs()))
-            .await
-            .unwrap();
+        self.host.skip_to(&self.client, time).await;
         // An idle worker asks for the time only every 30 s, but learns it from each step of a payout.
         let id = self
             .start_payout(&payment(840, "USD", "Clock", 1, 7 * DAY))

@@ -165,7 +165,7 @@ fn a_payment_is_divided_for_the_rails_that_it_may_take() {
 #[test]
 fn a_new_worker_knows_what_others_have_learned() {
     let rails = [("cheap", 5, ""), ("dear", 6, "")];
-    let (old, new) = (chooser(&rails), chooser(&rails));
+    let [old, new] = [(); 2].map(|()| chooser(&rails).preferring(Preference::Balanced));
     let refused = Failure::new(Class::Permanent, "", "");
     for _ in 0..20 {
         old.learn(&payment(), "cheap", Err(&refused), 1, NOW);
@@ -195,7 +195,7 @@ fn sepa(has_other: bool) -> Routed {
 }
 
 #[test]
-fn a_default_payout_settles_late_only_if_no_rail_is_in_time() {
+fn a_default_payout_may_settle_on_the_next_business_day() {
     // A Tuesday morning, a Friday evening, and the evening before Good Friday.
     for start in [
         "2027-01-05T08:00:00Z",
@@ -213,7 +213,7 @@ fn a_default_payout_settles_late_only_if_no_rail_is_in_time() {
             ..payment()
         };
         assert_eq!(sepa(false).choose(&usual, day, now).unwrap().rail, "sepa");
-        assert_eq!(sepa(true).choose(&usual, day, now).unwrap().rail, "other");
+        assert_eq!(sepa(true).choose(&usual, day, now).unwrap().rail, "sepa");
         let named = Limits {
             stay: Some("sepa"),
             ..day
@@ -275,6 +275,81 @@ fn a_preference_holds_at_every_hour_whatever_was_learned() {
             assert_eq!(chooser.choose(&payment, limits, now).unwrap().rail, rail);
             chooser.returned(&payment, rail, now);
         }
+    }
+}
+
+#[test]
+fn a_preview_and_a_worker_take_the_cheapest_rail_that_meets_the_next_business_day() {
+    let chooser = chooser(&[
+        ("instant", 100, ""),
+        ("slow", 1, "calendar.settlement.business_days = 3"),
+        (
+            "weekly",
+            2,
+            "calendar.windows = [{ days = ['Sun'], from = '08:00', to = '09:00' }]",
+        ),
+        ("next-day", 5, NEXT_DAY),
+    ]);
+    let usual = Payment {
+        deadline_s: 86_400,
+        ..payment()
+    };
+    // From Monday morning to Wednesday night, before and after each cut-off.
+    for now in (0..60).map(|hour| NOW + hour * 3_600 * SECOND) {
+        // A worker comes to the payout a moment after its creation.
+        let limits = Limits {
+            deadline: now + 86_399 * SECOND,
+            ..limits(0)
+        };
+        assert_eq!(
+            chooser.choose(&usual, limits, now).unwrap().rail,
+            "next-day"
+        );
+        assert_eq!(
+            chooser.preview(&usual, None, now).choice().unwrap().0,
+            "next-day"
+        );
+        assert_eq!(chooser.quote(&usual, &[], now).unwrap().fee, 5);
+    }
+    let unfunded = ["next-day".to_owned()];
+    assert_eq!(
+        chooser.quote(&usual, &unfunded, NOW).unwrap().rail,
+        "instant"
+    );
+}
+
+#[test]
+fn a_payout_that_no_rail_could_carry_is_refused() {
+    let problem = |change: fn(&mut Payment)| {
+        let mut payment = payment();
+        change(&mut payment);
+        let checked = sepa(false).check(&payment, &<_>::default());
+        checked.err().map(|error| error.to_string())
+    };
+    assert_eq!(problem(|_| ()), None);
+    assert_eq!(problem(|payment| payment.amount = 1_600_000), None);
+    let cases: [(fn(&mut Payment), &str); 5] = [
+        (
+            |payment| payment.amount = 1_600_001,
+            "more than 16000.00 EUR",
+        ),
+        (
+            |payment| payment.rail = Some("wire".into()),
+            "no rail \"wire\"",
+        ),
+        (
+            |payment| payment.currency = "USD".parse().unwrap(),
+            "no rail for USD",
+        ),
+        (
+            |payment| payment.creditor.account = "12345".into(),
+            "requires the payee's IBAN",
+        ),
+        (|payment| payment.remittance = "Μάρτιος".into(), "Latin"),
+    ];
+    for (change, expected) in cases {
+        let problem = problem(change).unwrap();
+        assert!(problem.contains(expected), "{problem}");
     }
 }
 

@@ -230,11 +230,35 @@ async fn only_a_definite_rejection_takes_the_next_day_rail() {
         ("DUPL", 1, "sent instant 1"),
         ("DS02", 1, "review - 1"),
     ] {
-        let rails = Rails::new(Preference::Balanced, code).await.funded();
+        let rails = Rails::new(Preference::Fastest, code).await.funded();
         rails.start(id, None).await;
         rails.work(60).await;
         assert_eq!(rails.state(id).await, state, "{code}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_closed_account_gets_one_order_until_an_operator_retries_that_payout() {
+    let rails = Rails::new(Preference::Fastest, "AC04").await.funded();
+    for id in 1..=2 {
+        rails.start(id, None).await;
+        rails.work(10).await;
+    }
+    assert_eq!(rails.state(1).await, "failed - 1");
+    assert_eq!(rails.state(2).await, "failed - 0");
+    let notes = rails.payout(2).await.workflow.history;
+    assert_eq!(notes.last().unwrap().code, "payee_suspended");
+    let world = &rails.site.world;
+    let refused = world.act(2, Action::Retry).await.unwrap_err();
+    assert!(refused.to_string().contains("reported AC04"), "{refused}");
+
+    let mut other = rails.site.payment(3);
+    other.creditor.account = "BE68539007547034".to_owned();
+    rails.site.start(3, other).await;
+    world.act(1, Action::Retry).await.unwrap();
+    rails.work(10).await;
+    assert_eq!(rails.state(3).await, "failed - 1");
+    assert_eq!(rails.payout(1).await.safety.orders, 2);
 }
 
 #[tokio::test(start_paused = true)]
