@@ -1,4 +1,4 @@
-# Three nodes on three machines. Set every `image` field and create the Secret farthing-node-keys before you apply this file.
+# Three nodes on three machines. Create the Secret farthing-node-keys before you apply kustomization.yaml.
 # A new cluster then waits for `farthing-node init`. See docs/operating/containers.md.
 apiVersion: v1
 kind: Service
@@ -15,18 +15,24 @@ spec:
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {name: farthing}
+metadata: {name: farthing, labels: {app: farthing}}
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {app: farthing}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: farthing}
+metadata: {name: farthing, labels: {app: farthing}}
 spec:
   serviceName: farthing
   replicas: 3
+  # No node is ready without a quorum, so a pod must start without waiting for another.
   podManagementPolicy: Parallel
+  # A rolling update ignores the disruption budget, and deletes a healthy pod while another is down. The `rollout` script replaces the pods.
+  # The null removes the default that an existing StatefulSet has stored.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  # How long every pod must have been ready before `rollout` stops the next one.
+  minReadySeconds: 30
   selector: {matchLabels: {app: farthing}}
   template:
     metadata:
@@ -74,11 +80,7 @@ spec:
                 2=farthing-1.$(DOMAIN):4001,farthing-1.$(DOMAIN):4002;\
                 3=farthing-2.$(DOMAIN):4001,farthing-2.$(DOMAIN):4002"
           ports: [{name: clients, containerPort: 4001}, {name: peers, containerPort: 4002}, {name: metrics, containerPort: 4003}]
-          readinessProbe:
-            exec:
-              command: ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/4003 && printf 'GET /ready HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q ' 200 ' <&3"]
-            periodSeconds: 5
-            timeoutSeconds: 2
+          readinessProbe: {httpGet: {path: /readyz, port: 4003}, periodSeconds: 5, timeoutSeconds: 2}
           resources: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 4Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: certs, mountPath: /certs, readOnly: true}]

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 
 import yaml
-from deploy_lab import BIN, DEPLOY, wait_for
+from deploy_lab import BIN, DEPLOY, address, wait_for
 
 NAMESPACE = "payments"
 DOMAIN = f"farthing.{NAMESPACE}.svc.cluster.local"
@@ -126,7 +126,8 @@ class Kubernetes:
         return pods
 
     def ready(self, pod):
-        return self.run(pod, self.node, self.node["readinessProbe"]["exec"]["command"]).wait() == 0
+        url = "{}:{port}{path}".format(address(pod + 1), **self.node["readinessProbe"]["httpGet"])
+        return self.lab.start(0, "curl", "--fail", "--noproxy", "*", "--max-time", "5", url).wait() == 0
 
     def cli(self, arguments):
         return self.run("admin", self.admin["containers"][0], ["farthing", *arguments.split()])

@@ -1,5 +1,5 @@
 # A temporary pod for CLI commands that must reach the nodes by their DNS names. It has the admin key and no CA key.
-# Set `image` as in farthing.yaml. See docs/operating/containers.md.
+# See docs/operating/containers.md.
 apiVersion: v1
 kind: Pod
 metadata: {name: farthing-admin}

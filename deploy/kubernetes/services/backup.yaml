@@ -1,4 +1,4 @@
-# Set `image`, and create the Secret farthing-backup as in docs/operating/containers.md.
+# List this file in kustomization.yaml, and create the Secret farthing-backup as in docs/operating/containers.md.
 # To survive the loss of this site, replace /data/backups with a bucket and put its credentials in the Secret farthing-backup-env.
 apiVersion: v1
 kind: Service
@@ -12,10 +12,12 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: farthing-backup}
+metadata: {name: farthing-backup, labels: {app: farthing-backup}}
 spec:
   serviceName: farthing-backup
   replicas: 1
+  # The default policy never replaces an unready pod. With either, the old pod stops before the new one starts.
+  podManagementPolicy: Parallel
   selector: {matchLabels: {app: farthing-backup}}
   template:
     metadata: {labels: {app: farthing-backup}}

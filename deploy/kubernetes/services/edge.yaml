@@ -1,4 +1,4 @@
-# Set `image`, and create the Secret farthing-edge as in docs/operating/containers.md.
+# List this file in kustomization.yaml, and create the Secret farthing-edge as in docs/operating/containers.md.
 # Never raise `replicas`: each edge needs its own name, certificate and volume.
 apiVersion: v1
 kind: Service
@@ -12,10 +12,12 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: farthing-edge}
+metadata: {name: farthing-edge, labels: {app: farthing-edge}}
 spec:
   serviceName: farthing-edge
   replicas: 1
+  # The default policy never replaces an unready pod. With either, the old pod stops before the new one starts.
+  podManagementPolicy: Parallel
   selector: {matchLabels: {app: farthing-edge}}
   template:
     metadata: {labels: {app: farthing-edge}}

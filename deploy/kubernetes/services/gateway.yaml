@@ -1,4 +1,4 @@
-# Set `image`, and create the Secret farthing-gateway as in docs/operating/containers.md.
+# List this file in kustomization.yaml, and create the Secret farthing-gateway as in docs/operating/containers.md.
 # It serves plain HTTP, so put it behind an ingress that terminates TLS.
 apiVersion: v1
 kind: Service
@@ -19,7 +19,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: farthing-gateway}
+metadata: {name: farthing-gateway, labels: {app: farthing-gateway}}
 spec:
   replicas: 2
   selector: {matchLabels: {app: farthing-gateway}}

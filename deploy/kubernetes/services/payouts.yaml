@@ -1,4 +1,4 @@
-# Set `image`, and create the Secret farthing-payouts as in docs/operating/containers.md.
+# List this file in kustomization.yaml, and create the Secret farthing-payouts as in docs/operating/containers.md.
 # The Secret farthing-rails holds rails.toml and the files that it names.
 apiVersion: v1
 kind: Service
@@ -12,7 +12,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: farthing-payouts}
+metadata: {name: farthing-payouts, labels: {app: farthing-payouts}}
 spec:
   replicas: 2
   # Workers of different versions must not run together.

@@ -1,4 +1,4 @@
-# Set `image`, and create the Secret farthing-sink as in docs/operating/containers.md.
+# List this file in kustomization.yaml, and create the Secret farthing-sink as in docs/operating/containers.md.
 # Change the command for a webhook, NATS or Kafka.
 apiVersion: v1
 kind: Service
@@ -12,10 +12,12 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: farthing-sink}
+metadata: {name: farthing-sink, labels: {app: farthing-sink}}
 spec:
   serviceName: farthing-sink
   replicas: 1
+  # The default policy never replaces an unready pod. With either, the old pod stops before the new one starts.
+  podManagementPolicy: Parallel
   selector: {matchLabels: {app: farthing-sink}}
   template:
     metadata: {labels: {app: farthing-sink}}

@@ -1,4 +1,4 @@
-# Set `image`, and create the Secret farthing-treasury as in docs/operating/containers.md.
+# List this file in kustomization.yaml, and create the Secret farthing-treasury as in docs/operating/containers.md.
 apiVersion: v1
 kind: Service
 metadata: {name: farthing-treasury, labels: {app: farthing-treasury}}
@@ -11,10 +11,12 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: farthing-treasury}
+metadata: {name: farthing-treasury, labels: {app: farthing-treasury}}
 spec:
   serviceName: farthing-treasury
   replicas: 1
+  # The default policy never replaces an unready pod. With either, the old pod stops before the new one starts.
+  podManagementPolicy: Parallel
   selector: {matchLabels: {app: farthing-treasury}}
   template:
     metadata: {labels: {app: farthing-treasury}}
