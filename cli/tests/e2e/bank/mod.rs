@@ -38,6 +38,16 @@ const ACH: Lane = ("ach", "USD", 840);
 const FUNDS: i128 = 1_000_000_000;
 const TIMEOUT: Duration = Duration::from_secs(400);
 
+/// An IBAN with the right check digits.
+fn iban(country: &str, digits: &str) -> String {
+    let text = format!("{digits}{country}00");
+    let values = text.chars().map(|it| it.to_digit(36).unwrap());
+    let rest = values.fold(0, |rest, it| {
+        (rest * if it < 10 { 10 } else { 100 } + it) % 97
+    });
+    format!("{country}{:02}{digits}", 98 - rest)
+}
+
 struct Site {
     client: Client,
     desk: Desk,

@@ -31,6 +31,9 @@ async fn a_late_rejection_explains_a_net_debit_and_refunds_a_gross_one() {
         assert_eq!(read(&rail).await, 0);
         site.until(paid, "paid").await;
         site.until(rejected, phase).await;
+        let payees = farthing_rails::payee::stored::Payees::new(&site.client);
+        let wallet = farthing_client::format_id(SEPA.2.into());
+        assert!(payees.resume(&wallet, Some(rejected)).await.unwrap());
     }
     assert_eq!(
         (site.wallet(SEPA).await, site.at_bank(SEPA).await),

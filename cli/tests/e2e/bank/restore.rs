@@ -75,7 +75,8 @@ impl Office {
     }
 
     fn start(&self, id: u32) {
-        self.ok(&format!("payout create --id {id} --from users:7 --amount 1{id}.00 --currency EUR --to P{id} --to-account DE89370400440532013000"));
+        let iban = iban("DE", &format!("37040044{id:010}"));
+        self.ok(&format!("payout create --id {id} --from users:7 --amount 1{id}.00 --currency EUR --to P{id} --to-account {iban}"));
     }
 
     fn outbox(&self) -> Vec<PathBuf> {

@@ -167,14 +167,14 @@ impl Calendar {
         days_from(self.day(moment)).find(|date| self.is_business_day(*date))
     }
 
-    /// When the business day ends that follows the one on which an order of `now` leaves. An order that has missed today's
+    /// The last moment of the business day that follows the one on which an order of `now` leaves. An order that has missed today's
     /// cut-off leaves on the next business day, and one that waits longer for its rail counts as if it did.
     pub(crate) fn end_of_next_business_day(&self, now: u64) -> Option<u64> {
         let next = |day: NaiveDate| days_from(day.succ_opt()?).find(|it| self.is_business_day(*it));
         let passage = self.passage(now)?;
         let leaves = self.business_day(passage.cut_off.unwrap_or(passage.taken))?;
         let last = next(leaves.min(next(self.business_day(now)?)?))?;
-        Some(self.zone.start_of(last.succ_opt()?))
+        self.zone.start_of(last.succ_opt()?).checked_sub(1)
     }
 
     /// Neither a holiday nor a day of the week on which nothing happens.

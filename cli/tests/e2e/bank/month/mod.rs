@@ -169,10 +169,10 @@ impl Month {
 
     async fn request(&mut self, cents: i64, allowed_s: i64, payee: Payee) {
         let name = format!("Payee {}", self.outside.payouts.len());
-        let id = self
-            .processes
-            .start_payout(&payment(LEDGER, "EUR", &name, cents, allowed_s))
-            .await;
+        let mut payment = payment(LEDGER, "EUR", &name, cents, allowed_s);
+        payment.creditor.account =
+            super::iban("BE", &format!("{:012}", self.outside.payouts.len()));
+        let id = self.processes.start_payout(&payment).await;
         let at = self.processes.now;
         let request = Request::new(at, allowed_s, cents, payee);
         self.outside.payouts.insert(

@@ -24,6 +24,7 @@ use serde_json::Value;
 use super::date;
 use super::processes::{Host, until};
 use super::terms::{DAY, FIRST_DAY as APRIL, HOUR, SENDING};
+use crate::e2e::bank::iban;
 
 const MAY: i64 = APRIL + 30;
 const UNITS_PER_CENT: i64 = 10_000_000;
@@ -60,15 +61,6 @@ struct Provider {
     iban: String,
     /// What it is owed, in ledger units.
     owed: i64,
-}
-
-fn iban(country: &str, digits: &str) -> String {
-    let text = format!("{digits}{country}00");
-    let values = text.chars().map(|it| it.to_digit(36).unwrap());
-    let rest = values.fold(0, |rest, it| {
-        (rest * if it < 10 { 10 } else { 100 } + it) % 97
-    });
-    format!("{country}{:02}{digits}", 98 - rest)
 }
 
 impl Provider {
