@@ -80,7 +80,7 @@ spec:
                 2=farthing-1.$(DOMAIN):4001,farthing-1.$(DOMAIN):4002;\
                 3=farthing-2.$(DOMAIN):4001,farthing-2.$(DOMAIN):4002"
           ports: [{name: clients, containerPort: 4001}, {name: peers, containerPort: 4002}, {name: metrics, containerPort: 4003}]
-          readinessProbe: {httpGet: {path: /readyz, port: 4003}, periodSeconds: 5, timeoutSeconds: 2}
+          readinessProbe: {httpGet: {path: "/readyz?voter", port: 4003}, periodSeconds: 5, timeoutSeconds: 2}
           resources: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 4Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: certs, mountPath: /certs, readOnly: true}]

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 import pytest
-from container_lab import DOMAIN, INIT, Compose, Kubernetes
+from container_lab import DOMAIN, INIT, Compose, Kubernetes, get
 from deploy_lab import address, check_data, open_lab, wait_for, write_data
 
 # The manifests of releases up to 0.3.0 gave every cluster this id.
@@ -95,9 +95,17 @@ def test_kubernetes(lab):
         cluster.cert(f"node {ids[pod]} --host {host}")
         cluster.apply_secret(*ids)
         shutil.rmtree(lab.volume(claim))
+        if pod == 2:
+            # An interrupted replacement leaves a learner. It serves clients, but a rollout must not count it as a vote.
+            replace.kill()
         pods[pod] = cluster.start(pod)
+        if pod == 2:
+            wait_for(lambda: get(lab, f"{address(3)}:4003/readyz") == "yes\n")
+            assert not cluster.ready(pod)
+            replace = cluster.cli(f"cluster replace 3 --host {host}")
         replace.finish()
         check_data(cluster.cli, sorted(ids))
+        wait_for(lambda: all(map(cluster.ready, range(3))))
 
     for process in pods:
         process.kill()

@@ -189,6 +189,11 @@ impl Handle {
         metrics.membership_config.membership().voter_ids().collect()
     }
 
+    /// Whether this node is one of them.
+    pub fn is_voter(&self) -> bool {
+        self.voters().contains(&self.node_id)
+    }
+
     /// Whether the voters' states agree, as far as this node knows.
     pub fn verdict(&self) -> Verdict {
         match crate::planted::is("digest-not-compared") {

@@ -92,6 +92,12 @@ async fn respond(request: &Request<Body>, context: &Context) -> Response<Full<By
             StatusCode::SERVICE_UNAVAILABLE,
             "no: cut off from a quorum, or catching up\n",
         ),
+        // A rollout counts ready nodes as votes.
+        "/ready" | "/readyz"
+            if request.uri().query() == Some("voter") && !context.consensus().is_voter() =>
+        {
+            text(StatusCode::SERVICE_UNAVAILABLE, "no: it does not vote\n")
+        }
         // What a client would do: a leader without a majority does not know by itself that it serves nobody.
         "/ready" | "/readyz" => match context
             .reader(Consistency::Linearizable, Instant::now() + READY_WITHIN)
