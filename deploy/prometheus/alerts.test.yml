@@ -291,3 +291,35 @@ tests:
       - eval_time: 30m
         alertname: FarthingDeadLetters
         exp_alerts: [{exp_labels: {severity: warning}, exp_annotations: {summary: "A webhook receiver refused events"}}]
+
+  # Every worker reports the same counts, so they are not added up.
+  - interval: 1m
+    input_series:
+      - {series: 'farthing_deposits_in_suspense{job="farthing-payments", instance="a"}', values: "0x4 3x25 0x5"}
+      - {series: 'farthing_deposits_in_suspense{job="farthing-payments", instance="b"}', values: "0x4 3x25 0x5"}
+      - {series: 'farthing_payees_suspended{job="farthing-payments", instance="a"}', values: "0x4 2x25 0x5"}
+      - {series: 'farthing_payees_suspended{job="farthing-payments", instance="b"}', values: "0x4 2x25 0x5"}
+      - {series: 'farthing_payout_runs_failed{job="farthing-payments", instance="a"}', values: "0x4 4x25 0x5"}
+      - {series: 'farthing_payout_runs_failed{job="farthing-payments", instance="b"}', values: "0x4 4x25 0x5"}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: FarthingDepositsInSuspense, exp_alerts: []}
+      - eval_time: 21m
+        alertname: FarthingDepositsInSuspense
+        exp_alerts:
+          - exp_labels: {severity: warning, job: farthing-payments}
+            exp_annotations: {summary: "3 bank credits reached no wallet"}
+      - {eval_time: 33m, alertname: FarthingDepositsInSuspense, exp_alerts: []}
+      - {eval_time: 9m, alertname: FarthingPayeesSuspended, exp_alerts: []}
+      - eval_time: 11m
+        alertname: FarthingPayeesSuspended
+        exp_alerts:
+          - exp_labels: {severity: warning, job: farthing-payments}
+            exp_annotations: {summary: "2 payees are suspended: a bank reported their accounts as closed or unknown"}
+      - {eval_time: 33m, alertname: FarthingPayeesSuspended, exp_alerts: []}
+      - {eval_time: 9m, alertname: FarthingPayoutRunFailed, exp_alerts: []}
+      - eval_time: 11m
+        alertname: FarthingPayoutRunFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, job: farthing-payments}
+            exp_annotations: {summary: "4 payout runs cannot create payouts, or have failed ones"}
+      - {eval_time: 33m, alertname: FarthingPayoutRunFailed, exp_alerts: []}
