@@ -186,7 +186,7 @@ deny: ## check licences, advisories, bans and sources of dependencies (needs car
 	  echo "Skipped: advisories, because their database (github.com/RustSec/advisory-db) is unreachable"; fi
 
 check-deploy: ## check and test the alert rules (needs promtool: apt-get install prometheus)
-	cd deploy/prometheus && promtool check rules alerts.yml && promtool test rules alerts.test.yml
+	cd deploy/prometheus && promtool check rules alerts.yml alerts-*.yml && promtool test rules alerts.test.yml
 
 fix: deps ## apply formatting and automatic lint fixes
 	$(CARGO) clippy $(EVERYDAY) --all-targets --fix --allow-dirty --allow-staged

@@ -9,6 +9,19 @@ fn text(path: &str) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+/// The rules of the nodes and of every optional service.
+fn rules() -> String {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/prometheus");
+    let mut rules = text("deploy/prometheus/alerts.yml");
+    for entry in fs::read_dir(directory).unwrap() {
+        let name = entry.unwrap().file_name().into_string().unwrap();
+        if name.starts_with("alerts-") {
+            rules.push_str(&text(&format!("deploy/prometheus/{name}")));
+        }
+    }
+    rules
+}
+
 /// Names of figures in a text, without what a histogram adds to them.
 fn figures(text: &str) -> BTreeSet<String> {
     let words =
@@ -22,20 +35,18 @@ fn figures(text: &str) -> BTreeSet<String> {
 #[test]
 fn alerts_and_dashboards_speak_of_figures_that_there_are() {
     let known = figures(&text("docs/reference/metrics.md"));
-    for path in [
-        "deploy/prometheus/alerts.yml",
-        "deploy/grafana/farthing.json",
-    ] {
-        let used = figures(&text(path));
-        assert!(used.len() > 8, "{path}: {used:?}");
+    let dashboard = text("deploy/grafana/farthing.json");
+    for (name, source) in [("rules", rules()), ("dashboard", dashboard)] {
+        let used = figures(&source);
+        assert!(used.len() > 8, "{name}: {used:?}");
         let unknown: Vec<_> = used.difference(&known).collect();
-        assert!(unknown.is_empty(), "{path}: {unknown:?}");
+        assert!(unknown.is_empty(), "{name}: {unknown:?}");
     }
 }
 
 #[test]
 fn every_alert_says_what_to_do() {
-    let rules = text("deploy/prometheus/alerts.yml");
+    let rules = rules();
     let alerts = rules
         .lines()
         .filter_map(|line| line.trim().strip_prefix("- alert: "));

@@ -18,8 +18,10 @@ TLS = """\
 
 
 def write(cluster: Cluster) -> None:
+    kinds = sorted({service.kind for service in cluster.inventory.services})
+    rules = ["alerts.yml", *(f"alerts-{name}.yml" for name in (["services", *kinds] if kinds else []))]
     text = "# Written by bootstrap.\nglobal: {scrape_interval: 15s, evaluation_interval: 15s}\n"
-    text += f"rule_files: [alerts.yml]\nscrape_configs:\n  - job_name: farthing\n{TLS}    static_configs:\n"
+    text += f"rule_files: {json.dumps(rules)}\nscrape_configs:\n  - job_name: farthing\n{TLS}    static_configs:\n"
     for address, node in cluster.nodes.items():
         settings = node_files.settings(cluster, node) | node.overridden
         listen, _, port = settings["admin_address"].rpartition(":")
@@ -36,9 +38,12 @@ def write(cluster: Cluster) -> None:
         text += f"  - job_name: {job}\n    static_configs:\n      - targets: {json.dumps(targets)}\n"
     ops = cluster.ops
     files = ops.identity("client/prometheus", "prometheus/client-prometheus", "root")
-    files["prometheus/alerts.yml"] = File((DEPLOY / "prometheus/alerts.yml").read_bytes())
+    files |= {f"prometheus/{name}": File((DEPLOY / "prometheus" / name).read_bytes()) for name in rules}
     files["prometheus/prometheus.yml"] = File(text.encode())
     if any(ops.read(name) != file.content.decode().strip() for name, file in files.items()):
         print(f"prometheus: write {ops.name}/prometheus; copy it to your server and reload that")
         for name, file in files.items():
             ops.write(name, file.content, file.mode)
+        for path in ops.path.glob("prometheus/alerts-*.yml"):
+            if path.name not in rules and (DEPLOY / "prometheus" / path.name).exists():
+                path.unlink()

@@ -1,5 +1,5 @@
 # What the alerts do: `promtool test rules alerts.test.yml`, which `make check-deploy` runs.
-rule_files: [alerts.yml]
+rule_files: [alerts.yml, alerts-*.yml]
 evaluation_interval: 15s
 tests:
   - interval: 1m

@@ -1,6 +1,6 @@
 # For a Prometheus container on the network of deploy/docker/compose.yml. Remove the jobs of services that you do not run.
 global: {scrape_interval: 15s, evaluation_interval: 15s}
-rule_files: [alerts.yml]
+rule_files: [alerts.yml, alerts-*.yml]
 scrape_configs:
   - {job_name: farthing, static_configs: [{targets: ["node-1:4003", "node-2:4003", "node-3:4003"]}]}
   - {job_name: farthing-gateway, static_configs: [{targets: ["gateway:9400"]}]}

@@ -1,7 +1,7 @@
 # For a Prometheus in the namespace of deploy/kubernetes. Remove the jobs of services that you do not run.
 # Targets with fixed names are static, so that a pod that cannot be scheduled still counts as down.
 global: {scrape_interval: 15s, evaluation_interval: 15s}
-rule_files: [alerts.yml]
+rule_files: [alerts.yml, alerts-*.yml]
 scrape_configs:
   - job_name: farthing
     static_configs: [{targets: ["farthing-0.farthing:4003", "farthing-1.farthing:4003", "farthing-2.farthing:4003"]}]

@@ -3,7 +3,7 @@
 # For nodes with metrics_public, remove `scheme` and `tls_config`. Services on other hosts need --metrics-public.
 # Leave out the jobs of what you do not run: their alerts would fire.
 global: {scrape_interval: 15s, evaluation_interval: 15s}
-rule_files: [alerts.yml]
+rule_files: [alerts.yml, alerts-*.yml]
 scrape_configs:
   - job_name: farthing
     scheme: https

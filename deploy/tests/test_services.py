@@ -15,6 +15,7 @@ RAILS = '[[rail]]\nname = "bank"\nadapter = "simulated"\ncurrencies.USD.amount_m
 RAILS += "settings = { seed = 1, conditions = [{ success_rate = 1.0 }] }\n"
 RULES = '[[pools]]\nid = "bank"\naccount = "00000000-0000-0000-0000-000000000002"\ncurrency = "USD"\n'
 RULES += "lowest = 0\ntarget = 1000\nhighest = 2000\n"
+RULE_FILES = [DEPLOY / "prometheus/alerts.yml", *DEPLOY.glob("prometheus/alerts-*.yml")]
 
 
 @pytest.fixture
@@ -53,7 +54,8 @@ def start_prometheus(lab):
         static["targets"] = [resolve(lab, target) for target in static["targets"]]
     config["global"] = {"scrape_interval": "1s", "evaluation_interval": "1s"}
     (lab.files / "prometheus.yml").write_text(yaml.safe_dump(config))
-    (lab.files / "alerts.yml").write_text((DEPLOY / "prometheus/alerts.yml").read_text().replace("for: 30s", "for: 2s"))
+    for file in RULE_FILES:
+        (lab.files / file.name).write_text(file.read_text().replace("for: 30s", "for: 2s"))
     flags = [f"--config.file={lab.files}/prometheus.yml", f"--storage.tsdb.path={lab.files}/tsdb"]
     lab.start(0, "prometheus", "--web.listen-address=127.0.0.1:9090", *flags).expect("ready to receive")
 
@@ -143,7 +145,7 @@ def test_scrape_configurations_have_the_jobs_of_the_alerts(name):
     require("promtool")
     subprocess.run(["promtool", "check", "config", name], cwd=DEPLOY / "prometheus", check=True)
     jobs = {job["job_name"] for job in yaml.safe_load((DEPLOY / "prometheus" / name).read_text())["scrape_configs"]}
-    assert jobs == set(re.findall(r'job="([^"]+)"', (DEPLOY / "prometheus/alerts.yml").read_text()))
+    assert jobs == set(re.findall(r'job="([^"]+)"', "".join(file.read_text() for file in RULE_FILES)))
 
 
 def test_alert_rules():

@@ -1,0 +1,16 @@
+# Alerts for `farthing backup follow`, scraped as the job `farthing-backup`.
+groups:
+  - name: farthing-backup
+    rules:
+      - alert: FarthingBackupStalled
+        expr: farthing_backup_age_seconds > 300 or up{job="farthing-backup"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup is more than five minutes old, or is not running"
+      - alert: FarthingBackupBases
+        expr: farthing_backup_bases > 100
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup has more than 100 bases"

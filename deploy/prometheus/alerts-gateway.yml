@@ -1,0 +1,16 @@
+# Alerts for `farthing gateway`, scraped as the job `farthing-gateway`.
+groups:
+  - name: farthing-gateway
+    rules:
+      - alert: FarthingGatewayUnready
+        expr: farthing_service_ready{job="farthing-gateway"} == 0 or up{job="farthing-gateway"} == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Gateway {{ $labels.instance }} is down or cannot reach the cluster"
+      - alert: FarthingGatewayErrors
+        expr: sum by (job) (rate(farthing_gateway_requests_total{status=~"5.."}[5m])) > 0.01 * sum by (job) (rate(farthing_gateway_requests_total[5m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 1 % of HTTP requests fail with a server error"

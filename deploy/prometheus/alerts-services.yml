@@ -1,0 +1,10 @@
+# Alerts that apply to every optional service.
+groups:
+  - name: farthing-services
+    rules:
+      - alert: FarthingServiceUnready
+        expr: farthing_service_ready{job!="farthing-gateway"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} on {{ $labels.instance }} is not ready"

@@ -1,0 +1,16 @@
+# Alerts for `farthing sink run`, scraped as the job `farthing-sinks`.
+groups:
+  - name: farthing-sinks
+    rules:
+      - alert: FarthingSinkStalled
+        expr: farthing_sink_failing == 1 or farthing_sink_lag_events > 100000 or up{job="farthing-sinks"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A sink is failing, far behind, or not running"
+      - alert: FarthingDeadLetters
+        expr: increase(farthing_sink_dead_letters_total[1h]) > 0
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "A webhook receiver refused events"
