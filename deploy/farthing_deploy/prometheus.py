@@ -8,6 +8,11 @@ from .errors import warn
 from .host import File
 from .model import DEPLOY, KINDS
 
+HEAD = """\
+# Written by bootstrap.
+global: {scrape_interval: 15s, evaluation_interval: 15s, external_labels: {cluster: "CLUSTER"}}
+alerting: {alertmanagers: [{static_configs: [{targets: ["127.0.0.1:9093"]}]}]}
+"""
 TLS = """\
     tls_config:
       ca_file: client-prometheus/ca.pem
@@ -20,7 +25,7 @@ TLS = """\
 def write(cluster: Cluster) -> None:
     kinds = sorted({service.kind for service in cluster.inventory.services})
     rules = ["alerts.yml", *(f"alerts-{name}.yml" for name in (["services", *kinds] if kinds else []))]
-    text = "# Written by bootstrap.\nglobal: {scrape_interval: 15s, evaluation_interval: 15s}\n"
+    text = HEAD.replace("CLUSTER", cluster.ops.cluster_id)
     text += f"rule_files: {json.dumps(rules)}\nscrape_configs:\n  - job_name: farthing\n{TLS}    static_configs:\n"
     for address, node in cluster.nodes.items():
         settings = node_files.settings(cluster, node) | node.overridden

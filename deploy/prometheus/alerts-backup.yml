@@ -5,6 +5,7 @@ groups:
       - alert: FarthingBackupStalled
         expr: farthing_backup_age_seconds > 300 or up{job="farthing-backup"} == 0
         for: 2m
+        keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
           summary: "The backup is more than five minutes old, or is not running"

@@ -10,6 +10,7 @@ groups:
           summary: "Edge {{ $labels.instance }} is unreachable"
       - alert: FarthingEdgeAlone
         expr: farthing_edge_ledger_silent_seconds > 20
+        keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Edge {{ $labels.instance }} cannot reach the ledger: it will refuse payments when its allowances expire"

@@ -9,8 +9,12 @@ groups:
         annotations:
           summary: "Gateway {{ $labels.instance }} is down or cannot reach the cluster"
       - alert: FarthingGatewayErrors
-        expr: sum by (job) (rate(farthing_gateway_requests_total{status=~"5.."}[5m])) > 0.01 * sum by (job) (rate(farthing_gateway_requests_total[5m]))
+        # The errors of an outage stay in the window for five minutes after FarthingGatewayUnready resolves.
+        expr: >
+          sum by (cluster, job, instance) (rate(farthing_gateway_requests_total{status=~"5.."}[5m]))
+          > 0.01 * sum by (cluster, job, instance) (rate(farthing_gateway_requests_total[5m]))
+          unless on (cluster, instance) max_over_time(ALERTS{alertname="FarthingGatewayUnready", alertstate="firing"}[6m])
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Over 1 % of HTTP requests fail with a server error"
+          summary: "Over 1 % of HTTP requests to {{ $labels.instance }} fail with a server error"

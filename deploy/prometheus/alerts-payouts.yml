@@ -3,55 +3,58 @@ groups:
   - name: farthing-payments
     rules:
       - alert: FarthingNobodyPays
-        expr: max by (job) (up{job="farthing-payments"}) == 0
+        expr: max by (cluster, job) (up{job="farthing-payments"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No payout worker is running: payouts are stalled"
       - alert: FarthingPaymentsAlone
         # What is told of open payments stands still meanwhile, so that none seems late.
-        expr: min by (job) (farthing_payments_ledger_silent_seconds) > 60
+        expr: min by (cluster, job) (farthing_payments_ledger_silent_seconds) > 60
         for: 1m
+        keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No payout worker can reach the ledger: payouts are stalled"
       - alert: FarthingPaymentsStuck
         # What the ledger refuses is tried again every quarter of an hour, and is not late in between.
         expr: >
-          max by (job) (farthing_payments_overdue_seconds) > 300
-          or max by (job) (increase(farthing_payments_stuck_total[20m])) > 0
+          max by (cluster, job) (farthing_payments_overdue_seconds) > 300
+          or max by (cluster, job) (increase(farthing_payments_stuck_total[20m])) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "A payout is late, has an unknown outcome, or cannot be booked"
       - alert: FarthingPaymentsNeedSomebody
-        expr: max by (job, phase) (farthing_payments_open{phase=~"review|failed"}) > 0
-        for: 5m
+        expr: max by (cluster, job, phase) (farthing_payments_open{phase=~"review|failed"}) > 0
+        # Later than FarthingPayoutRunFailed. A run notices a failed payout up to five minutes late.
+        for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} payouts need operator action ({{ $labels.phase }})"
       - alert: FarthingDepositsInSuspense
-        expr: max by (job) (farthing_deposits_in_suspense) > 0
+        expr: max by (cluster, job) (farthing_deposits_in_suspense) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} bank credits reached no wallet"
       - alert: FarthingPayeesSuspended
-        expr: max by (job) (farthing_payees_suspended) > 0
+        expr: max by (cluster, job) (farthing_payees_suspended) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} payees are suspended: a bank reported their accounts as closed or unknown"
       - alert: FarthingPayoutRunFailed
-        expr: max by (job) (farthing_payout_runs_failed) > 0
+        expr: max by (cluster, job) (farthing_payout_runs_failed) > 0
         for: 5m
+        keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} payout runs cannot create payouts, or have failed ones"
       - alert: FarthingRailDown
         expr: >
-          sum by (job, rail) (increase(farthing_rail_calls_total{answer!="given"}[30m])) > 1
-          unless sum by (job, rail) (increase(farthing_rail_calls_total{answer="given"}[30m])) > 0
+          sum by (cluster, job, rail) (increase(farthing_rail_calls_total{answer!="given"}[30m])) > 1
+          unless sum by (cluster, job, rail) (increase(farthing_rail_calls_total{answer="given"}[30m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

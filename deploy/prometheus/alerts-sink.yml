@@ -5,6 +5,7 @@ groups:
       - alert: FarthingSinkStalled
         expr: farthing_sink_failing == 1 or farthing_sink_lag_events > 100000 or up{job="farthing-sinks"} == 0
         for: 5m
+        keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
           summary: "A sink is failing, far behind, or not running"

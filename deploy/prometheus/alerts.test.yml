@@ -130,8 +130,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: farthing-payments}
             exp_annotations: {summary: "A payout is late, has an unknown outcome, or cannot be booked"}
-      - {eval_time: 8m, alertname: FarthingPaymentsNeedSomebody, exp_alerts: []}
-      - eval_time: 20m
+      - {eval_time: 24m, alertname: FarthingPaymentsNeedSomebody, exp_alerts: []}
+      - eval_time: 26m
         alertname: FarthingPaymentsNeedSomebody
         exp_alerts:
           - exp_labels: {severity: warning, job: farthing-payments, phase: failed}
@@ -323,3 +323,51 @@ tests:
           - exp_labels: {severity: critical, job: farthing-payments}
             exp_annotations: {summary: "4 payout runs cannot create payouts, or have failed ones"}
       - {eval_time: 33m, alertname: FarthingPayoutRunFailed, exp_alerts: []}
+
+  # Only an alarm without an alert of its own counts. Node b has one more than its peers explain, and node d has no peers.
+  - interval: 1m
+    input_series:
+      - {series: 'farthing_alarms{instance="a"}', values: "4x5"}
+      - {series: 'farthing_peer_up{instance="a", peer="2"}', values: "0x5"}
+      - {series: 'farthing_peer_up{instance="a", peer="3"}', values: "1x5"}
+      - {series: 'farthing_peer_stalled{instance="a", peer="3"}', values: "1x5"}
+      - {series: 'farthing_has_quorum{instance="a"}', values: "0x5"}
+      - {series: 'farthing_clock_skew_seconds{instance="a"}', values: "-3x5"}
+      - {series: 'farthing_alarms{instance="b"}', values: "3x5"}
+      - {series: 'farthing_peer_up{instance="b", peer="3"}', values: "0x5"}
+      - {series: 'farthing_peer_stalled{instance="b", peer="3"}', values: "1x5"}
+      - {series: 'farthing_has_quorum{instance="b"}', values: "0x5"}
+      - {series: 'farthing_staleness_seconds{instance="b"}', values: "60x5"}
+      - {series: 'farthing_alarms{instance="d"}', values: "1x5"}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FarthingAlarm
+        exp_alerts:
+          - {exp_labels: {severity: warning, instance: b}, exp_annotations: {summary: "b has an active alarm"}}
+          - {exp_labels: {severity: warning, instance: d}, exp_annotations: {summary: "d has an active alarm"}}
+
+  # A healthy cluster in the same Prometheus does not hide a lost quorum, and the alert outlasts the outage.
+  - interval: 1m
+    input_series:
+      - {series: 'farthing_has_quorum{cluster="east", job="farthing", instance="a"}', values: "0x2 1x10"}
+      - {series: 'farthing_has_quorum{cluster="west", job="farthing", instance="b"}', values: "1x12"}
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FarthingServesNobody
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: east, job: farthing}
+            exp_annotations: {summary: "No quorum: writes are unavailable"}
+      - {eval_time: 9m, alertname: FarthingServesNobody, exp_alerts: []}
+
+  # Both gateways fail requests for ten minutes, but only gateway a is unready meanwhile.
+  - interval: 1m
+    input_series:
+      - {series: 'farthing_service_ready{job="farthing-gateway", instance="a"}', values: "0x10 1x10"}
+      - {series: 'farthing_gateway_requests_total{job="farthing-gateway", instance="a", status="503"}', values: "0+60x10 600x10"}
+      - {series: 'farthing_gateway_requests_total{job="farthing-gateway", instance="b", status="503"}', values: "0+60x10 600x10"}
+    alert_rule_test:
+      - eval_time: 13m
+        alertname: FarthingGatewayErrors
+        exp_alerts:
+          - exp_labels: {severity: warning, job: farthing-gateway, instance: b}
+            exp_annotations: {summary: "Over 1 % of HTTP requests to b fail with a server error"}

@@ -1,25 +1,36 @@
 # Alerts for the nodes, scraped at their admin_address as the job `farthing`. The runbook is docs/operating/alerts.md.
+# The inhibition rules in alertmanager.yml depend on `for` and `keep_firing_for` here and in alerts-*.yml.
 groups:
   - name: farthing
     rules:
       - alert: FarthingNodeDown
         expr: up{job="farthing"} == 0
         for: 1m
+        keep_firing_for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is unreachable"
       - alert: FarthingServesNobody
-        # Nodes that have ended say nothing: when all have, only `up` tells.
+        # When every node is down, only `up` has a value.
         expr: >
-          (max by (job) (farthing_knows_leader) == 0) or (min by (job) (farthing_quorum_silent_seconds) > 5)
-          or (max by (job) (farthing_has_quorum) == 0) or (max by (job) (up{job="farthing"}) == 0)
+          (max by (cluster, job) (farthing_knows_leader) == 0) or (min by (cluster, job) (farthing_quorum_silent_seconds) > 5)
+          or (max by (cluster, job) (farthing_has_quorum) == 0) or (max by (cluster, job) (up{job="farthing"}) == 0)
         for: 15s
+        keep_firing_for: 5m
         labels: {severity: critical}
         annotations:
           summary: "No quorum: writes are unavailable"
       - alert: FarthingAlarm
-        expr: farthing_alarms > 0
+        # A node raises one alarm for each faulty peer, one if it lacks a quorum or is stale, and one for clock skew. Those have
+        # their own alerts. Subtracting them, unlike inhibiting this alert, does not hide a full disk or corruption.
+        expr: >
+          farthing_alarms > 0 unless farthing_alarms <= count without (peer, cause) (
+            farthing_peer_up == 0 or farthing_peer_stalled == 1
+            or label_replace(farthing_has_quorum == 0 or farthing_staleness_seconds > 5, "cause", "quorum", "", "")
+            or label_replace(abs(farthing_clock_skew_seconds) > 1, "cause", "clock", "", "")
+          )
         for: 1m
+        keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has an active alarm"
@@ -30,13 +41,13 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} differs from the cluster's time"
       - alert: FarthingClockStepWaiting
-        expr: max by (job) (farthing_clock_step_waiting) == 1
+        expr: max by (cluster, job) (farthing_clock_step_waiting) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "A large clock step waits for an operator"
       - alert: FarthingCertificateExpiring
-        expr: max by (job, principal) (farthing_certificate_expiring) == 1
+        expr: max by (cluster, job, principal) (farthing_certificate_expiring) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -50,17 +61,19 @@ groups:
       - alert: FarthingDiskStalled
         expr: farthing_disk_wait_seconds >= 10
         for: 0m
+        keep_firing_for: 2m
         labels: {severity: critical}
         annotations:
           summary: "A write or fsync on {{ $labels.instance }} does not return"
       - alert: FarthingNodeStale
         expr: farthing_staleness_seconds > 5
         for: 1m
+        keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is cut off or catching up, and refuses clients"
       - alert: FarthingElections
-        expr: max by (job) (increase(farthing_elections_total[15m])) > 3
+        expr: max by (cluster, job) (increase(farthing_elections_total[15m])) > 3
         labels: {severity: warning}
         annotations:
           summary: "Frequent leader elections"
@@ -71,7 +84,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.peer }} has high replication lag"
       - alert: FarthingConsumerBehind
-        expr: max by (job, cursor) (farthing_cursor_behind_events) > 100000
+        expr: max by (cluster, job, cursor) (farthing_cursor_behind_events) > 100000
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -83,19 +96,19 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within a day"
       - alert: FarthingSlowWrites
-        expr: histogram_quantile(0.99, sum by (job, le) (rate(farthing_stage_seconds_bucket{stage="write"}[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (cluster, job, le) (rate(farthing_stage_seconds_bucket{stage="write"}[5m]))) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "p99 write latency is above 250 ms"
       - alert: FarthingSlowDisk
-        expr: histogram_quantile(0.9, sum by (job, instance, le) (rate(farthing_stage_seconds_bucket{stage="sync"}[5m]))) > 0.05
+        expr: histogram_quantile(0.9, sum by (cluster, job, instance, le) (rate(farthing_stage_seconds_bucket{stage="sync"}[5m]))) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Log fsync latency on {{ $labels.instance }} is above 50 ms"
       - alert: FarthingRefuses
-        expr: sum by (job, call) (rate(farthing_calls_total{code="RESOURCE_EXHAUSTED"}[5m])) > 1
+        expr: sum by (cluster, job, call) (rate(farthing_calls_total{code="RESOURCE_EXHAUSTED"}[5m])) > 1
         for: 5m
         labels: {severity: warning}
         annotations:

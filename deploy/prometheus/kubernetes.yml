@@ -1,6 +1,11 @@
 # For a Prometheus in the namespace of deploy/kubernetes. Remove the jobs of services that you do not run.
 # Targets with fixed names are static, so that a pod that cannot be scheduled still counts as down.
-global: {scrape_interval: 15s, evaluation_interval: 15s}
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+  # Clusters that share an Alertmanager need different names.
+  external_labels: {cluster: farthing}
+alerting: {alertmanagers: [{static_configs: [{targets: ["alertmanager:9093"]}]}]}
 rule_files: [alerts.yml, alerts-*.yml]
 scrape_configs:
   - job_name: farthing

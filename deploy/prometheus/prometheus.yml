@@ -2,7 +2,12 @@
 # client's certificate (`farthing cert client prometheus`).
 # For nodes with metrics_public, remove `scheme` and `tls_config`. Services on other hosts need --metrics-public.
 # Leave out the jobs of what you do not run: their alerts would fire.
-global: {scrape_interval: 15s, evaluation_interval: 15s}
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+  # Clusters that share an Alertmanager need different names.
+  external_labels: {cluster: farthing}
+alerting: {alertmanagers: [{static_configs: [{targets: ["127.0.0.1:9093"]}]}]}
 rule_files: [alerts.yml, alerts-*.yml]
 scrape_configs:
   - job_name: farthing
