@@ -24,6 +24,9 @@ def assert_complete(root, prefix):
     assert "farthing_risk_train/cli.py" in run("tar", "-tf", root / "share/farthing/risk-train.tar.gz")
     for name in ["app.py", "costs.py", "setup.sh", "requirements.txt", "marketplace/metered/calls.py"]:
         assert (root / "share/farthing/example" / name).is_file()
+    for name in ["prometheus.yml", "alertmanager.yml", "alerts.yml", "alerts-backup.yml"]:
+        assert (root / "share/farthing/prometheus" / name).is_file()
+    assert (root / "share/farthing/grafana/farthing.json").is_file()
     for pattern in ["bash-completion/*/farthing", "zsh/*/_farthing", "fish/*/farthing.fish"]:
         assert "reconcile" in next((root / "share").glob(pattern)).read_text()
     for name in ["farthing-node", "farthing-edge"]:
