@@ -4,7 +4,7 @@ SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-kubernetes test-s3 test-litellm python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
+.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-kubernetes test-alerts test-s3 test-litellm python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
 
 # Where the local cluster lives, how many nodes a new one has (three if nobody says), and what `make up` imports.
 DIR ?= farthing-data
@@ -97,6 +97,10 @@ test-systemd: dev $(PYTHON_ENV)/installed ## deploy, reboot, upgrade and restore
 test-kubernetes: $(PYTHON_ENV)/installed ## roll out the manifests under a real Kubernetes control plane (from conda-forge; KUBERNETES=VERSION)
 	FARTHING_KUBERNETES="$(KUBERNETES)" $(PYTEST) deploy/tests/real_kubernetes.py
 
+test-alerts: dev $(PYTHON_ENV)/installed ## stop nodes and a backup, and count the notifications of a real Alertmanager (needs root)
+	@.ci/deps alerts
+	CI=1 $(PYTEST) deploy/tests/real_alerts.py
+
 test-s3: dev $(PYTHON_ENV)/installed ## damage backups and interrupt archiving in a real S3 server (SeaweedFS, from conda-forge)
 	deploy/test-s3 env $(PYTEST) deploy/test_backup_damage.py deploy/test_archive_faults.py
 
@@ -185,8 +189,8 @@ deny: ## check licences, advisories, bans and sources of dependencies (needs car
 	@if $(CARGO) deny --locked fetch db 2>/dev/null; then $(CARGO) deny --locked --all-features check advisories; else \
 	  echo "Skipped: advisories, because their database (github.com/RustSec/advisory-db) is unreachable"; fi
 
-check-deploy: ## check and test the alert rules (needs promtool: apt-get install prometheus)
-	cd deploy/prometheus && promtool check rules alerts.yml alerts-*.yml && promtool test rules alerts.test.yml
+check-deploy: ## check and test the alert rules (needs promtool and amtool: .ci/deps alerts)
+	cd deploy/prometheus && promtool check rules alerts.yml alerts-*.yml && promtool test rules alerts.test.yml && amtool check-config alertmanager.yml
 
 fix: deps ## apply formatting and automatic lint fixes
 	$(CARGO) clippy $(EVERYDAY) --all-targets --fix --allow-dirty --allow-staged
