@@ -693,6 +693,118 @@ func (x *LookedUpRecord) GetDeletedBy() string {
 	return ""
 }
 
+type ListRecordsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     uint32                 `protobuf:"varint,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Prefix        []byte                 `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	After         []byte                 `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRecordsRequest) Reset() {
+	*x = ListRecordsRequest{}
+	mi := &file_farthing_v1_records_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRecordsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRecordsRequest) ProtoMessage() {}
+
+func (x *ListRecordsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_records_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRecordsRequest.ProtoReflect.Descriptor instead.
+func (*ListRecordsRequest) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_records_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ListRecordsRequest) GetNamespace() uint32 {
+	if x != nil {
+		return x.Namespace
+	}
+	return 0
+}
+
+func (x *ListRecordsRequest) GetPrefix() []byte {
+	if x != nil {
+		return x.Prefix
+	}
+	return nil
+}
+
+func (x *ListRecordsRequest) GetAfter() []byte {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+type RecordPage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Records       []*Record              `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	NextAfter     []byte                 `protobuf:"bytes,2,opt,name=next_after,json=nextAfter,proto3" json:"next_after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordPage) Reset() {
+	*x = RecordPage{}
+	mi := &file_farthing_v1_records_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordPage) ProtoMessage() {}
+
+func (x *RecordPage) ProtoReflect() protoreflect.Message {
+	mi := &file_farthing_v1_records_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordPage.ProtoReflect.Descriptor instead.
+func (*RecordPage) Descriptor() ([]byte, []int) {
+	return file_farthing_v1_records_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *RecordPage) GetRecords() []*Record {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *RecordPage) GetNextAfter() []byte {
+	if x != nil {
+		return x.NextAfter
+	}
+	return nil
+}
+
 var File_farthing_v1_records_proto protoreflect.FileDescriptor
 
 const file_farthing_v1_records_proto_rawDesc = "" +
@@ -735,7 +847,16 @@ const file_farthing_v1_records_proto_rawDesc = "" +
 	"\x06record\x18\x01 \x01(\v2\x13.farthing.v1.RecordR\x06record\x12'\n" +
 	"\x0fdeleted_version\x18\x02 \x01(\x04R\x0edeletedVersion\x12\x1d\n" +
 	"\n" +
-	"deleted_by\x18\x03 \x01(\tR\tdeletedBy*Y\n" +
+	"deleted_by\x18\x03 \x01(\tR\tdeletedBy\"`\n" +
+	"\x12ListRecordsRequest\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\rR\tnamespace\x12\x16\n" +
+	"\x06prefix\x18\x02 \x01(\fR\x06prefix\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\fR\x05after\"Z\n" +
+	"\n" +
+	"RecordPage\x12-\n" +
+	"\arecords\x18\x01 \x03(\v2\x13.farthing.v1.RecordR\arecords\x12\x1d\n" +
+	"\n" +
+	"next_after\x18\x02 \x01(\fR\tnextAfter*Y\n" +
 	"\n" +
 	"RecordFlag\x12\x1b\n" +
 	"\x17RECORD_FLAG_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -759,10 +880,11 @@ const file_farthing_v1_records_proto_rawDesc = "" +
 	"\x1dWRITE_RECORD_STATUS_NOT_FOUND\x10\r\x12(\n" +
 	"$WRITE_RECORD_STATUS_VERSION_MISMATCH\x10\x0e\x12&\n" +
 	"\"WRITE_RECORD_STATUS_NAMESPACE_FULL\x10\x0f\x12&\n" +
-	"\"WRITE_RECORD_STATUS_ACCOUNT_FROZEN\x10\x102\xb0\x01\n" +
+	"\"WRITE_RECORD_STATUS_ACCOUNT_FROZEN\x10\x102\xf9\x01\n" +
 	"\aRecords\x12P\n" +
 	"\fWriteRecords\x12 .farthing.v1.WriteRecordsRequest\x1a\x1e.farthing.v1.WriteRecordsReply\x12S\n" +
-	"\rLookupRecords\x12!.farthing.v1.LookupRecordsRequest\x1a\x1f.farthing.v1.LookupRecordsReplyb\x06proto3"
+	"\rLookupRecords\x12!.farthing.v1.LookupRecordsRequest\x1a\x1f.farthing.v1.LookupRecordsReply\x12G\n" +
+	"\vListRecords\x12\x1f.farthing.v1.ListRecordsRequest\x1a\x17.farthing.v1.RecordPageb\x06proto3"
 
 var (
 	file_farthing_v1_records_proto_rawDescOnce sync.Once
@@ -777,7 +899,7 @@ func file_farthing_v1_records_proto_rawDescGZIP() []byte {
 }
 
 var file_farthing_v1_records_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_farthing_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_farthing_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_farthing_v1_records_proto_goTypes = []any{
 	(RecordFlag)(0),              // 0: farthing.v1.RecordFlag
 	(WriteRecordStatus)(0),       // 1: farthing.v1.WriteRecordStatus
@@ -790,7 +912,9 @@ var file_farthing_v1_records_proto_goTypes = []any{
 	(*LookupRecordsRequest)(nil), // 8: farthing.v1.LookupRecordsRequest
 	(*LookupRecordsReply)(nil),   // 9: farthing.v1.LookupRecordsReply
 	(*LookedUpRecord)(nil),       // 10: farthing.v1.LookedUpRecord
-	(*Consistency)(nil),          // 11: farthing.v1.Consistency
+	(*ListRecordsRequest)(nil),   // 11: farthing.v1.ListRecordsRequest
+	(*RecordPage)(nil),           // 12: farthing.v1.RecordPage
+	(*Consistency)(nil),          // 13: farthing.v1.Consistency
 }
 var file_farthing_v1_records_proto_depIdxs = []int32{
 	0,  // 0: farthing.v1.RecordItem.flags:type_name -> farthing.v1.RecordFlag
@@ -798,18 +922,21 @@ var file_farthing_v1_records_proto_depIdxs = []int32{
 	6,  // 2: farthing.v1.WriteRecordsReply.results:type_name -> farthing.v1.WriteRecordResult
 	1,  // 3: farthing.v1.WriteRecordResult.status:type_name -> farthing.v1.WriteRecordStatus
 	7,  // 4: farthing.v1.LookupRecordsRequest.keys:type_name -> farthing.v1.RecordKey
-	11, // 5: farthing.v1.LookupRecordsRequest.consistency:type_name -> farthing.v1.Consistency
+	13, // 5: farthing.v1.LookupRecordsRequest.consistency:type_name -> farthing.v1.Consistency
 	10, // 6: farthing.v1.LookupRecordsReply.records:type_name -> farthing.v1.LookedUpRecord
 	3,  // 7: farthing.v1.LookedUpRecord.record:type_name -> farthing.v1.Record
-	4,  // 8: farthing.v1.Records.WriteRecords:input_type -> farthing.v1.WriteRecordsRequest
-	8,  // 9: farthing.v1.Records.LookupRecords:input_type -> farthing.v1.LookupRecordsRequest
-	5,  // 10: farthing.v1.Records.WriteRecords:output_type -> farthing.v1.WriteRecordsReply
-	9,  // 11: farthing.v1.Records.LookupRecords:output_type -> farthing.v1.LookupRecordsReply
-	10, // [10:12] is the sub-list for method output_type
-	8,  // [8:10] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	3,  // 8: farthing.v1.RecordPage.records:type_name -> farthing.v1.Record
+	4,  // 9: farthing.v1.Records.WriteRecords:input_type -> farthing.v1.WriteRecordsRequest
+	8,  // 10: farthing.v1.Records.LookupRecords:input_type -> farthing.v1.LookupRecordsRequest
+	11, // 11: farthing.v1.Records.ListRecords:input_type -> farthing.v1.ListRecordsRequest
+	5,  // 12: farthing.v1.Records.WriteRecords:output_type -> farthing.v1.WriteRecordsReply
+	9,  // 13: farthing.v1.Records.LookupRecords:output_type -> farthing.v1.LookupRecordsReply
+	12, // 14: farthing.v1.Records.ListRecords:output_type -> farthing.v1.RecordPage
+	12, // [12:15] is the sub-list for method output_type
+	9,  // [9:12] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_farthing_v1_records_proto_init() }
@@ -825,7 +952,7 @@ func file_farthing_v1_records_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_farthing_v1_records_proto_rawDesc), len(file_farthing_v1_records_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

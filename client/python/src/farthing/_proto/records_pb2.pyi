@@ -141,3 +141,21 @@ class LookedUpRecord(_message.Message):
     deleted_version: int
     deleted_by: str
     def __init__(self, record: _Optional[_Union[Record, _Mapping]] = ..., deleted_version: _Optional[int] = ..., deleted_by: _Optional[str] = ...) -> None: ...
+
+class ListRecordsRequest(_message.Message):
+    __slots__ = ("namespace", "prefix", "after")
+    NAMESPACE_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    namespace: int
+    prefix: bytes
+    after: bytes
+    def __init__(self, namespace: _Optional[int] = ..., prefix: _Optional[bytes] = ..., after: _Optional[bytes] = ...) -> None: ...
+
+class RecordPage(_message.Message):
+    __slots__ = ("records", "next_after")
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_AFTER_FIELD_NUMBER: _ClassVar[int]
+    records: _containers.RepeatedCompositeFieldContainer[Record]
+    next_after: bytes
+    def __init__(self, records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., next_after: _Optional[bytes] = ...) -> None: ...
