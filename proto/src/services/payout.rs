@@ -90,6 +90,9 @@ pub struct Payment {
     /// Minor units that the payer's account pays towards the bank's fee, besides `amount`.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub payee_fee: u64,
+    /// Minor units that banks charged for the returned orders of a scheduled payout.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub returned_fee: u64,
 }
 
 /// A bank account and its holder.

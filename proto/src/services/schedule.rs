@@ -18,7 +18,9 @@ pub const SUSPENSIONS: u32 = 0x1800_1011;
 pub const SCHEDULES: u32 = 0x1800_1012;
 /// The namespace of [`Run`] records, by id.
 pub const RUNS: u32 = 0x1800_1013;
-/// All four. Nodes accept writes to them from [`FEATURE_LEVEL`] on.
+/// The namespaces of runs' lines. A run's id chooses one, so that years of runs fill none.
+pub const LINES: RangeInclusive<u32> = 0x1a00_0000..=0x1aff_ffff;
+/// The first four. Nodes accept writes to them from [`FEATURE_LEVEL`] on.
 pub const NAMESPACES: RangeInclusive<u32> = PAYEES..=RUNS;
 /// Earlier nodes neither protect nor index these records.
 pub const FEATURE_LEVEL: u32 = 5;
@@ -96,6 +98,8 @@ pub struct Run {
     pub period: String,
     /// The ledger of its wallets.
     pub ledger: u32,
+    /// The name prefix of its wallets when it started.
+    pub prefix: String,
     /// An ISO 4217 code.
     pub currency: String,
     /// In ns since 1970. Wallets opened later belong to the next run.

@@ -11,7 +11,7 @@ from gateway_support import EVERYTHING, Api, Cluster, new_cluster, unique, wait_
 ADA = {"name": "Ada Lovelace", "account": "DE89370400440532013000"}
 BEN = {"name": "Ben Okri", "account": "FR1420041010050500013M02606"}
 # Dollars are paid at once, pounds are rejected with AC01, euros go into SEPA files, and yen have no rail.
-LEDGERS = {"USD": (840, 6), "GBP": (826, 2), "EUR": (978, 2), "JPY": (392, 0)}
+LEDGERS = {"USD": (840, 6), "GBP": (826, 2), "EUR": (978, 2), "JPY": (392, 0), "CHF": (756, 2)}
 # A simulated rail charges the fee of its script, so each script repeats its rail's price.
 RAILS = """
 [[rail]]
@@ -29,6 +29,16 @@ name = "pounds"
 adapter = "simulated"
 currencies.GBP.amount_max = 100000
 settings.conditions = [{ success_rate = 0.0, failures = { invalid_destination = 1.0 } }]
+[[rail]]
+name = "small"
+adapter = "simulated"
+currencies.CHF = { amount_max = 100000, fee = [{ bps = 100 }] }
+settings.bank_account = "francs"
+[[rail]]
+name = "large"
+adapter = "simulated"
+currencies.CHF = { amount_min = 50000, amount_max = 100000, fee = [{ fixed = 5 }] }
+settings.bank_account = "francs"
 [[rail]]
 name = "sepa"
 adapter = "sepa"
@@ -119,7 +129,7 @@ def new_site(directory: pathlib.Path) -> Iterator[Site]:
             api.post("ledgers", {"number": number, "currency": currency, "scale": scale})
             api.post("accounts", {"name": currency, "ledger": number})
         with cluster.background("payout", "run", "--rails", directory / "rails.toml"):
-            wait_until(lambda: [len(row["positions"]) for row in api.rows("bank-accounts")] == [1, 1, 1])
+            wait_until(lambda: [len(row["positions"]) for row in api.rows("bank-accounts")] == [1, 1, 1, 1])
             for bank_account, source in [("dollars", "USD"), ("pounds", "GBP")]:
                 cluster.run("bank", "fund", bank_account, "--amount=10000", "--from", source)
             yield Site(cluster, api, directory / "inbox")

@@ -147,6 +147,16 @@ def test_no_other_permission_changes_a_payee(cluster, api, group, permission):
     assert api.get(f"accounts/{wallet}/payee") == before
 
 
+@pytest.mark.parametrize("grants", ["settle,read", "settle,read;transfer prefix=a:", "settle,transfer;read prefix=a:"])
+def test_a_schedule_needs_read_and_transfer_for_every_wallet(cluster, api, group, grants):
+    before, caller = group.schedule(), Api(api.url, cluster.key(grants))
+    Group(caller, name=group.name).schedule(403, minimum="5")
+    for action in ["trigger", "delete"]:
+        caller.post(f"payout-schedules/{group.name}/{action}", None, 403)
+    caller.call(200 if "settle,read" in grants else 403, "GET", "/v1/payout-runs")
+    assert api.get(f"payout-schedules/{group.name}") == before
+
+
 def test_manage_payees_cannot_change_or_trigger_a_schedule(cluster, api, group):
     before, caller = group.schedule(), Api(api.url, cluster.key("read,manage_payees"))
     Group(caller).schedule(403)
@@ -283,6 +293,53 @@ def test_a_payee_can_bear_the_fee(api, group):
     ]
 
 
+def test_a_payee_never_bears_less_than_the_fee_and_keeps_no_cent_that_it_could_get(api):
+    # The fee is 1 %, and 0.05 on a second rail that takes 500.00 or more.
+    group = Group(api, "CHF")
+    for name, cash in {"share": "202.00", "edge": "500.02"}.items():
+        group.wallet(name, cash)
+    group.schedule(fees="payee")
+    assert columns(group.preview(), "amount", "fee", "payee_fee", "reason") == {
+        "share": ("200.00", "2.00", "2.00", None),
+        "edge": ("0.00", "0.00", "0.00", "below_minimum"),
+    }
+
+
+def test_a_preview_and_a_run_name_the_limit_that_stops_a_payout(cluster, group):
+    cluster.run("limit", "set", group.wallet("limited", "9"), "--per=day", "--amount=5")
+    group.schedule()
+    expected = {"limited": ("waiting", "it exceeds the wallet's day limit")}
+    assert columns(group.preview(), "status", "detail") == expected
+    group.run("waiting")
+    assert columns(group.lines(), "status", "detail") == expected
+
+
+def test_a_schedule_with_a_new_name_does_not_pay_again_in_the_period(api, group):
+    wallet = group.wallet("seller", "2")
+    group.schedule()
+    group.run()
+    api.post(f"payout-schedules/{group.name}/delete", None, 200)
+    group.pay_in(wallet, "3")
+    renamed = Group(api)
+    renamed.schedule(prefix=f"{group.name}:")
+    assert "has paid its wallets" in api.post(f"payout-schedules/{renamed.name}/trigger", None, 422)["detail"]
+
+
+def test_a_scheduled_payout_is_not_sent_to_a_replaced_payee(cluster, api):
+    # No franc has been funded, so the payout waits.
+    group = Group(api, "CHF")
+    wallet = group.wallet("seller", "5")
+    group.schedule()
+    group.trigger()
+    wait_until(lambda: columns(group.lines(), "status") == {"seller": ("in_flight",)})
+    set_payee(api, wallet, BEN)
+    cluster.run("bank", "fund", "francs", "--amount=100", "--from=CHF")
+    wait_until(lambda: group.lines()["seller"]["status"] != "in_flight")
+    line = group.lines()["seller"]
+    assert (line["status"], line["detail"]) == ("failed", "payee_changed: its wallet no longer has this payee")
+    assert (api.funds(wallet), own(api.rows("payees/suspended"), group)) == (("5.00", "5.00"), [])
+
+
 def test_a_waiting_wallet_is_paid_after_its_obstacle_ends_and_no_wallet_twice(api, group):
     ready, frozen, unknown = group.wallet("ready", "2"), group.wallet("frozen", "3"), group.wallet("unknown", "4", None)
     api.post(f"accounts/{frozen}/freeze", {}, 200)
@@ -330,7 +387,8 @@ def test_a_closed_bank_account_suspends_its_payee(cluster, api):
     for caller, party in [(api, ADA), (api, respelled), (requester, ADA)]:
         assert caller.post("payouts", payout(wallet, "1", "GBP", party), 409)["code"] == "payee_suspended"
     assert api.funds(wallet) == ("5.00", "5.00")
-    requester.post(f"accounts/{wallet}/payee/resume", {}, 403)
+    for caller in [requester, Api(api.url, cluster.key("read,transfer,settle"))]:
+        caller.post(f"accounts/{wallet}/payee/resume", {}, 403)
     outsider = Api(api.url, cluster.key(f"read,manage_payees prefix={unique()}:"))
     assert outsider.rows("payees/suspended") == []
 

@@ -75,6 +75,8 @@ pub struct Part {
     pub is_reversal: bool,
     /// The bank codes it as a charge.
     pub is_fee: bool,
+    /// Its code or details show that it is not the total of a payment file: it is a direct debit, a cheque or has its own payee.
+    pub is_single: bool,
     /// It is the total of several transactions.
     pub is_total: bool,
     /// The bank's reference for this transaction; empty if there is none.

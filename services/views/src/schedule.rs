@@ -211,7 +211,7 @@ impl From<Run> for PayoutRun {
 pub struct StatusTotal {
     pub status: &'static str,
     pub wallets: u64,
-    /// The amounts of their payouts, or their cash if they have none.
+    /// The amounts of their payouts, what came back of returned ones, or their cash if they have none.
     pub amount: Decimal,
 }
 
@@ -222,7 +222,7 @@ pub struct PayoutRunReport {
     pub run: PayoutRun,
     /// For each status that a wallet has.
     pub totals: Vec<StatusTotal>,
-    /// What banks charged for the paid payouts.
+    /// What banks charged for the paid and returned payouts.
     pub fees: Decimal,
     /// The part of that which the wallets bore.
     pub payee_fees: Decimal,
@@ -260,7 +260,9 @@ pub struct PayoutRunLine {
     pub payout_id: Option<String>,
     /// The payout's amount.
     pub amount: Decimal,
-    /// What the bank charged, once the payout is paid.
+    /// How much of it the bank has returned.
+    pub returned: Decimal,
+    /// What the bank charged, once the payout is paid. A return does not refund it.
     pub fee: Decimal,
     /// What the wallet bears of the fee.
     pub payee_fee: Decimal,
@@ -280,6 +282,7 @@ impl PayoutRunLine {
             cash: money(line.cash, currency),
             status: line.status.name(),
             payout_id: line.payout.map(format_id),
+            returned: money(line.returned, currency),
             amount: money(line.amount, currency),
             fee: money(line.fee, currency),
             payee_fee: money(line.payee_fee, currency),

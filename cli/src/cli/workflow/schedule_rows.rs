@@ -73,6 +73,7 @@ impl Row for PayoutRunLine {
         ("cash", Right, |row| row.cash.to_string()),
         ("status", Left, |row| row.status.to_owned()),
         ("amount", Right, |row| row.amount.to_string()),
+        ("returned", Right, |row| row.returned.to_string()),
         ("fee", Right, |row| row.fee.to_string()),
         ("payee fee", Right, |row| row.payee_fee.to_string()),
         ("rail", Left, |row| text(row.rail.as_ref())),

@@ -201,6 +201,8 @@ fn a_run_that_a_restore_has_lost_pays_nobody_twice() {
     assert_eq!(office.debit_balance("providers:1"), -2_500);
     let _worker = office.worker();
     office.ok("payout schedule trigger providers");
+    assert_eq!(office.until_run("failed")["payouts"], 0);
+    office.ok("payout reconciled");
     assert_eq!(office.until_run("finished")["wallets"], paid["wallets"]);
     assert_eq!(
         (office.filed(), office.debit_balance("providers:1")),

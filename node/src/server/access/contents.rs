@@ -138,9 +138,10 @@ fn ledgers(rights: &Rights, bytes: &[u8]) -> Option<String> {
 fn records(rights: &Rights, mut bytes: &[u8]) -> Option<String> {
     while let Some((item, rest)) = RecordItem::split_from(bytes) {
         let why = match item.namespace {
-            PAYEES => payees::refusal(rights, &item),
-            _ if payees::resumes(rights, &item) => None,
-            namespace => record(rights, namespace).or_else(|| queued(rights, &item)),
+            _ if payees::is_change(&item) => payees::refusal(rights, &item),
+            namespace => record(rights, namespace)
+                .or_else(|| payees::schedule_refusal(rights, namespace, Verb::Transfer))
+                .or_else(|| queued(rights, &item)),
         };
         if why.is_some() {
             return why;
@@ -247,7 +248,9 @@ fn record(rights: &Rights, namespace: u32) -> Option<String> {
     if verb == Verb::Settle && rights.only_requests_payouts() {
         return Some("`request_payouts` only starts payouts, within its ledgers, accounts and amount; anything else needs `settle`".to_owned());
     }
-    (!may).then(|| format!("records of namespace {namespace} need `{verb}`"))
+    (!may)
+        .then(|| format!("records of namespace {namespace} need `{verb}`"))
+        .or_else(|| payees::schedule_refusal(rights, namespace, Verb::Read))
 }
 
 /// Whether an account may be seen.

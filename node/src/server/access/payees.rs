@@ -3,11 +3,13 @@
 use std::time::Instant;
 
 use farthing_ledger::{RecordFlags, RecordItem, RecordKey, SectionKind};
+use farthing_proto::access::Verb;
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::convert::id::format_id;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::services::schedule::{
-    NAMESPACES, PAYEES, PayeeRecord, ROUTING, SCHEDULES, SUSPENSIONS, Wallet, account_ending,
+    LINES, NAMESPACES, PAYEES, PayeeRecord, ROUTING, RUNS, SCHEDULES, SUSPENSIONS, Wallet,
+    account_ending,
 };
 
 use super::contents::written;
@@ -20,16 +22,23 @@ fn manages(rights: &Rights, item: &RecordItem<'_>) -> bool {
         .is_some_and(|wallet| rights.may_manage_payee(wallet))
 }
 
-/// Why a payee may not be written.
+/// Whether the item changes a payee or ends a suspension. Workers create suspensions with `settle`.
+pub(super) fn is_change(item: &RecordItem<'_>) -> bool {
+    item.namespace == PAYEES
+        || (item.namespace == SUSPENSIONS && item.flags.contains(RecordFlags::DELETE))
+}
+
+/// Why such a change may not be made.
 pub(super) fn refusal(rights: &Rights, item: &RecordItem<'_>) -> Option<String> {
     (!manages(rights, item)).then(|| "a payee needs `manage_payees` for its wallet".to_owned())
 }
 
-/// Whether the item ends a suspension of a wallet whose payee the caller manages.
-pub(super) fn resumes(rights: &Rights, item: &RecordItem<'_>) -> bool {
-    item.namespace == SUSPENSIONS
-        && item.flags.contains(RecordFlags::DELETE)
-        && manages(rights, item)
+/// Workers pay a schedule's wallets with their own permissions, and its reports show the wallets' names and cash. So its records
+/// need this verb for every account.
+pub(super) fn schedule_refusal(rights: &Rights, namespace: u32, verb: Verb) -> Option<String> {
+    let is_schedule = matches!(namespace, SCHEDULES | RUNS) || LINES.contains(&namespace);
+    (is_schedule && !rights.may_anywhere(verb))
+        .then(|| format!("payout schedules need `{verb}` without limits"))
 }
 
 /// Whether a caller without `settle` may read this record. It checks payees and payouts against the published rails and the

@@ -65,7 +65,7 @@ fn is_untouched(payout: &NewPayout) -> bool {
         && payout.avoid.is_empty()
         && payout.history.is_empty()
         && payout.run.is_none()
-        && payment.payee_fee == 0
+        && (payment.payee_fee, payment.returned_fee) == (0, 0)
         && payment.amount > 0
         // Events and forecasts would take it for a deposit or a treasury move.
         && payment.code < SERVICE_CODES_FROM

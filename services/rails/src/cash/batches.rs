@@ -45,6 +45,7 @@ impl Item {
             && is_zero(&self.booked)
             && is_zero(&self.before)
             && !self.is_return
+            && !self.is_single
             && self.wallet == 0
     }
 }

@@ -149,6 +149,8 @@ sparse!(Item {
     returned: Option<Returned>,
     /// The entry gives money back, or may.
     is_return: bool,
+    /// The entry is not the total of a payment file.
+    is_single: bool,
     /// The order is rejected, so the bank owes what it debits.
     is_rejected: bool,
     /// A status that contradicts the payout's outcome.

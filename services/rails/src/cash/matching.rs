@@ -132,6 +132,7 @@ impl Cash<'_> {
             item.text = excerpt(&line.part.remittance.join(" "), 280);
             item.group = format!("{:x}", line.entry >> 64);
             item.is_return |= line.part.returned.is_some();
+            item.is_single |= line.part.is_single && amount < 0;
             self.add(line.id, line, amount);
         }
     }

@@ -2,7 +2,7 @@
 
 use farthing_client::billing::AccountView;
 use farthing_client::services::schedule::{PAYEES, PayeeRecord, SUSPENSIONS, Suspension, Wallet};
-use farthing_client::{AccountId, Client, format_id, parse_id};
+use farthing_client::{AccountId, Client, Error, format_id, parse_id};
 use futures::{Stream, StreamExt as _, TryStreamExt as _};
 
 use super::{Details, compact};
@@ -11,7 +11,7 @@ use crate::files::records::{Chain, Key, Stored, list, load_all};
 use crate::iso20022::parties::is_iban;
 use crate::order::Party;
 use crate::workflow::desk::{TRIES, currency_of};
-use crate::workflow::store::Cluster;
+use crate::workflow::store::{Cluster, Store};
 use crate::workflow::{DeskError, Payment, PaymentError, routing, suspension};
 
 /// For how long the suspension of a destination that is not a stored payee stays listed: 7 days.
@@ -79,14 +79,20 @@ pub(crate) fn wallet_of(view: &AccountView) -> Option<Wallet> {
 }
 
 async fn records(
-    store: &Cluster,
+    store: &dyn Store,
     wallets: &[Wallet],
-) -> Result<Vec<Option<Stored<Record>>>, DeskError> {
+) -> Result<Vec<Option<Stored<Record>>>, Error> {
     let keys: Vec<Key> = wallets
         .iter()
         .map(|wallet| Key::new(PAYEES, wallet.key()))
         .collect();
-    Ok(load_all(store, &keys).await?)
+    load_all(store, &keys).await
+}
+
+/// Whether a payment is addressed to its wallet's payee.
+pub(crate) async fn is_to_payee(store: &dyn Store, payment: &Payment) -> Result<bool, Error> {
+    let record = records(store, &[payment.wallet()]).await?.pop().flatten();
+    Ok(record.is_some_and(|record| record.value.party.as_ref() == Some(&payment.creditor)))
 }
 
 /// The payees of these wallets, in their order.

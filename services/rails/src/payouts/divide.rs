@@ -49,6 +49,7 @@ pub(super) async fn divide(
         };
         smaller.push(Workflow {
             payee_fee,
+            returned_fee: 0,
             ..part(&held.workflow, new_id(), amount, parts, slot, now)
         });
     }

@@ -49,7 +49,7 @@ pub(crate) async fn apply(
             payout.act(action, store, now).map_err(refused)?
         };
         if action == Action::Retry {
-            super::suspension::resume_for_retry(store, &payout.workflow).await?;
+            super::suspension::check_retry(store, &payout.workflow).await?;
         }
         if payout.versions.slot == VERSION_ABSENT && payout.due().is_some() {
             payout.workflow.slot = store.free_slot().await?.ok_or(DeskError::Full)?;
@@ -236,11 +236,13 @@ impl Payout {
 
     /// An end-to-end id is the order id. An ACH identification is a hash of it, so only a known order can match.
     fn order_named(&self, reference: &str, sent: Option<&Attempt>) -> Option<u128> {
+        // A repeated run has the lost run's order ids, so any other order paid another payout.
+        let unknown = u128::from_str_radix(reference, 16).ok();
         let mut orders = self
             .next_orders()
             .into_iter()
             .chain(sent.map(|it| it.order))
-            .chain(u128::from_str_radix(reference, 16));
+            .chain(unknown.filter(|_| self.workflow.run.is_none()));
         orders.find(|order| names_order(reference, *order))
     }
 

@@ -35,6 +35,7 @@ impl From<Workflow> for Record {
                 deadline_s: payment.deadline_s,
                 rail: payment.rail,
                 payee_fee: workflow.payee_fee,
+                returned_fee: workflow.returned_fee,
             },
             unit: workflow.unit,
             hold: workflow.hold,
@@ -90,6 +91,7 @@ impl TryFrom<Record> for Workflow {
             avoid: record.avoid,
             history: record.history,
             payee_fee: payment.payee_fee,
+            returned_fee: payment.returned_fee,
             run: record.run,
         })
     }

@@ -27,10 +27,10 @@ const ID_AHEAD_NS: u64 = SECOND_NS;
 /// The last restore; all zeros when there was none.
 pub(super) struct Restore {
     /// Wall-clock time.
-    at: u64,
+    pub(super) at: u64,
     /// The timestamp of the last change that it brought back.
-    cut: u64,
-    reconciled_at: Option<u64>,
+    pub(super) cut: u64,
+    pub(super) reconciled_at: Option<u64>,
 }
 
 impl Restore {
@@ -56,11 +56,6 @@ impl Restore {
     pub(super) async fn load(store: &dyn Store) -> Result<Self, Error> {
         let records = store.records(Self::keys().collect()).await?;
         Ok(Self::read(&mut records.into_iter()))
-    }
-
-    /// Whether there was a restore before this time that no operator has reconciled.
-    pub(super) fn is_open_before(&self, time: Now) -> bool {
-        (1..time).contains(&self.at) && self.reconciled_at.is_none()
     }
 
     /// Raises the doubt for a payout that was in the backup, or that may be a lost one which a client has started again.

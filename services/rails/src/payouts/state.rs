@@ -47,6 +47,8 @@ pub struct Workflow {
     pub history: Vec<Note>,
     /// What the payer's account pays towards the bank's fee, in minor units. It is held with the amount, and never exceeds the fee.
     pub payee_fee: u64,
+    /// Minor units that banks charged for the returned orders of a scheduled payout.
+    pub returned_fee: u64,
     /// The id of the schedule's run that created it.
     pub run: Option<String>,
 }
@@ -212,6 +214,7 @@ impl Workflow {
             avoid: Vec::new(),
             history: Vec::new(),
             payee_fee: 0,
+            returned_fee: 0,
             run: None,
         }
     }

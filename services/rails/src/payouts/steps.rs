@@ -173,6 +173,7 @@ impl Workflow {
                     self.history
                         .push(Note::new(now, &attempt.rail, &failure, Adjustment::Stop));
                     self.phase = Phase::Returned { at: now };
+                    self.returned_fee += self.run.as_ref().map_or(0, |_| attempt.fee);
                     return Money::Refund(attempt);
                 }
                 // Money comes back until the very end, so the last question is the one that is answered after it.

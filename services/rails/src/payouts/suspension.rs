@@ -7,18 +7,22 @@ use farthing_client::{Error, Reason};
 use sha2::{Digest as _, Sha256};
 
 use super::desk::DeskError;
-use super::payment::Payment;
+use super::payment::{Payment, PaymentError};
 use super::payout::Payout;
 use super::state::{Phase, Workflow};
 use super::step::Carrier;
 use super::store::Store;
 use crate::failure::{Class, Failure};
-use crate::files::records::{Chain, Key, Stored, load};
+use crate::files::records::{Key, Stored, load};
 use crate::order::Party;
 use crate::payee::compact;
+use crate::payee::stored::is_to_payee;
 
 /// The code of the note on a payout that was not sent because of a suspension.
 const PAYEE_SUSPENDED: &str = "payee_suspended";
+/// The code and message for a scheduled payout that was not sent because its wallet no longer has that payee.
+const PAYEE_CHANGED: &str = "payee_changed";
+const OLD_PAYEE: &str = "its wallet no longer has this payee";
 
 /// The same for every spelling of a bank account. An IBAN names its bank, so a BIC beside it does not count.
 pub(crate) fn key(wallet: Wallet, payee: &Party) -> Key {
@@ -87,28 +91,35 @@ impl From<Suspension> for DeskError {
     }
 }
 
-/// Lets an operator retry the payout that suspended its destination, which says that the cause is fixed. Refuses any other.
-pub(super) async fn resume_for_retry(
-    store: &dyn Store,
-    payout: &Workflow,
-) -> Result<(), DeskError> {
-    let Some(record) = find(store, &payout.payment).await? else {
-        return Ok(());
-    };
-    if record.value.payout != payout.id {
-        return Err(record.value.into());
+/// Whether it is a scheduled payout whose wallet has changed or erased its payee. The old account may have been a thief's.
+async fn has_old_payee(store: &dyn Store, payout: &Workflow) -> Result<bool, Error> {
+    Ok(payout.run.is_some() && !is_to_payee(store, &payout.payment).await?)
+}
+
+/// Refuses the retry of a payout that a worker would not send.
+pub(super) async fn check_retry(store: &dyn Store, payout: &Workflow) -> Result<(), DeskError> {
+    if has_old_payee(store, payout).await? {
+        return Err(DeskError::Payment(PaymentError {
+            field: "creditor",
+            problem: format!("{OLD_PAYEE}; the next run pays the new one"),
+        }));
     }
-    let mut chain = Chain::default();
-    chain.delete(&record);
-    chain.commit(store).await?;
-    Ok(())
+    let found = find(store, &payout.payment).await?;
+    found.map_or(Ok(()), |record| Err(record.value.into()))
 }
 
 impl Carrier {
-    /// Why a payout may not be sent, if its destination was suspended after it was created.
+    /// Why a payout may not be sent, if its destination was suspended or replaced after it was created.
     pub(super) async fn suspension(&self, payout: &Payout) -> Result<Option<Failure>, Error> {
-        let found = find(&*self.store, &payout.workflow.payment).await?;
-        Ok(found.map(|record| {
+        let (store, payout) = (&*self.store, &payout.workflow);
+        if has_old_payee(store, payout).await? {
+            return Ok(Some(Failure::new(
+                Class::InvalidDestination,
+                PAYEE_CHANGED,
+                OLD_PAYEE,
+            )));
+        }
+        Ok(find(store, &payout.payment).await?.map(|record| {
             let message = format!("the bank reported {} earlier", record.value.code);
             Failure::new(Class::InvalidDestination, PAYEE_SUSPENDED, message)
         }))

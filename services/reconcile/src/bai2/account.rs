@@ -165,6 +165,8 @@ impl Account {
                 is_in(&FEES),
             );
             booking.parts[0].type_code = type_code;
+            // An ACH debit that was received, a cheque, a wire and a cash withdrawal.
+            booking.parts[0].is_single = is_in(&[451, 475, 495, 595]);
             booking
         });
         collector.push(&mut self.section, "BOOK", &entry)?;

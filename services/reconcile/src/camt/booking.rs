@@ -15,6 +15,7 @@ pub(super) struct Fields {
     is_batch: bool,
     is_return: bool,
     is_fee: bool,
+    is_other_family: bool,
     charges: Charges,
     current_charges: Charges,
     current: Part,
@@ -30,7 +31,10 @@ impl Fields {
         };
         let is_return = matches!(text, "RRTN" | "ARET" | "RPCR");
         let is_fee = matches!(text, "CHRG" | "COMM" | "FEES");
+        // Issued credit transfers and the unspecific codes can be a payment file.
+        let is_other_family = !matches!(text, "ICDT" | "IRCT" | "MDOP" | "OTHR" | "NTAV");
         match path {
+            [BkTxCd, Domn, Fmly, Cd] => self.is_other_family = is_other_family,
             [Name::Chrgs, inner @ ..] => self.charges.read(inner, text, amount()),
             [AcctSvcrRef] => text.clone_into(&mut self.bank_reference),
             [BkTxCd, Domn, Fmly, SubFmlyCd] => (self.is_return, self.is_fee) = (is_return, is_fee),
@@ -48,7 +52,14 @@ impl Fields {
                     text.clone_into(&mut self.transaction_reference);
                     reference(text).clone_into(&mut self.current.bank_reference);
                 }
-                [Refs, EndToEndId | MsgId | PmtInfId] => self.current.ids.push(text.to_owned()),
+                [Refs, name @ (EndToEndId | MsgId | PmtInfId)] => {
+                    self.current.is_single |= *name == EndToEndId && !reference(text).is_empty();
+                    self.current.ids.push(text.to_owned());
+                }
+                [Refs, Name::MndtId] | [Name::RltdPties, Name::Cdtr | Name::CdtrAcct] => {
+                    self.current.is_single = true;
+                }
+                [BkTxCd, Domn, Fmly, Cd] => self.current.is_single |= is_other_family,
                 [RmtInf, Ustrd] | [RmtInf, Strd, CdtrRefInf, Ref] => {
                     self.current.remittance.push(text.to_owned())
                 }
@@ -103,6 +114,8 @@ impl Fields {
         }
         for part in &mut parts {
             part.is_fee |= self.is_fee;
+            part.is_single = self.is_other_family
+                || (!part.is_total && (part.is_single || !part.remittance.is_empty()));
             part.is_reversal = entry.reversal && !self.is_return && part.returned.is_none();
             if self.is_return || entry.reversal {
                 part.returned.get_or_insert_default();

@@ -41,6 +41,7 @@ names! {
     AmtDtls TxAmt
     Chrgs Rcrd TtlChrgsAndTaxAmt ChrgInclInd
     RmtInf Ustrd Strd CdtrRefInf
+    RltdPties Cdtr CdtrAcct MndtId
     RtrInf Rsn BkTxCd Domn Fmly SubFmlyCd
 }
 

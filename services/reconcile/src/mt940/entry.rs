@@ -34,6 +34,8 @@ pub(super) struct StatementLine<'a> {
     /// The transaction type is RTI, a returned item.
     pub(super) is_return: bool,
     pub(super) is_fee: bool,
+    /// It is a direct debit, a cheque or a standing order.
+    pub(super) is_single: bool,
 }
 
 impl<'a> StatementLine<'a> {
@@ -89,6 +91,7 @@ impl<'a> StatementLine<'a> {
             references: [owner, bank],
             is_return: rest.get(1..4) == Some("RTI"),
             is_fee: matches!(rest.get(1..4), Some("CHG" | "COM")),
+            is_single: matches!(rest.get(1..4), Some("DDT" | "CHK" | "STO")),
         })
     }
 }

@@ -228,7 +228,9 @@ impl Message {
         };
         let [owner, bank] = line.references;
         collector.book(status, || {
-            Booking::of_line(&entry, bank, owner, line.is_return, line.is_fee)
+            let mut booking = Booking::of_line(&entry, bank, owner, line.is_return, line.is_fee);
+            booking.parts[0].is_single = line.is_single;
+            booking
         });
         collector.push(&mut self.section, status, &entry)
     }

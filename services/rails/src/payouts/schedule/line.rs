@@ -2,15 +2,13 @@
 
 use farthing_client::AccountId;
 use farthing_client::services::payout_id;
+use farthing_client::services::schedule::LINES;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::adapter::Now;
 use crate::files::records::Key;
 use crate::workflow::text;
-
-/// The first of the namespaces of lines. A run's id chooses one, so that years of runs fill none.
-const LINES: u32 = 0x1a00_0000;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Line {
@@ -100,7 +98,7 @@ impl Lines {
     pub(super) fn of(run: &str) -> Self {
         let hash = Sha256::digest(run);
         Self {
-            namespace: LINES + u32::from_be_bytes([0, hash[0], hash[1], hash[2]]),
+            namespace: LINES.start() + u32::from_be_bytes([0, hash[0], hash[1], hash[2]]),
             prefix: hash[3..15].to_vec(),
         }
     }

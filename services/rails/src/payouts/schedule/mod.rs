@@ -31,7 +31,7 @@ use crate::files::records::{Chain, Key, Stored, list, load, load_or_new};
 /// Workers read all schedules every few seconds.
 const SCHEDULES_MAX: usize = 100;
 
-/// Sets schedules and reads their runs. It needs the `settle` permission, and `read` for the wallets.
+/// Sets schedules and reads their runs. It needs `settle` and `read`, and `transfer` for a change, all without limits.
 #[derive(Debug)]
 pub struct Schedules {
     store: Cluster,
@@ -115,7 +115,10 @@ impl Schedules {
                 .await?
                 .into_iter()
                 .partition(|record| record.value.name == name);
-            if let Some(other) = others.iter().find(|it| it.value.terms.overlaps(&terms)) {
+            if let Some(other) = others
+                .iter()
+                .find(|it| it.value.terms.overlaps(terms.ledger, &terms.prefix))
+            {
                 let Schedule { name, terms, .. } = &other.value;
                 let problem = format!("it overlaps {:?} of the schedule {name}", terms.prefix);
                 return Err(invalid("prefix", problem));
@@ -187,6 +190,7 @@ impl Schedules {
             schedule: schedule.name.clone(),
             period: schedule.last_period(now),
             ledger: schedule.terms.ledger,
+            prefix: schedule.terms.prefix.clone(),
             currency: schedule.currency.to_string(),
             started_at: now,
             ..Run::default()
@@ -194,6 +198,17 @@ impl Schedules {
         match self.run(&run.id()).await {
             Err(DeskError::Missing(_)) => {}
             found => return found,
+        }
+        let period_start = schedule.current_period(now).start;
+        let has_paid = |other: &Run| {
+            other.started_at >= period_start
+                && other.id() != run.id()
+                && (other.payouts > 0 || other.status == RunStatus::Running)
+                && schedule.terms.overlaps(other.ledger, &other.prefix)
+        };
+        if let Some(other) = self.runs().await?.into_iter().find(has_paid) {
+            let problem = format!("the run {} has paid its wallets in this period", other.id());
+            return Err(invalid("prefix", problem));
         }
         let mut chain = Chain::default();
         chain.create(Key::new(RUNS, run.id().into()), &run);

@@ -4,7 +4,7 @@ use farthing_client::Error;
 use farthing_client::billing::{AccountView, ListAccountsRequest, PageRequest, wire};
 use farthing_client::services::schedule::Wallet;
 use farthing_ledger::amount;
-use futures::{Stream, TryStreamExt as _};
+use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
 
 use super::line::Skip;
 use super::{FeeBearer, Schedule, invalid};
@@ -20,6 +20,8 @@ use crate::workflow::{Chooser as _, DeskError, Payment, PaymentError, Routed, le
 
 /// Wallets that are read and decided together.
 const PAGE_WALLETS: usize = 500;
+/// Wallets whose limits are read at once.
+const READS_MAX: usize = 64;
 /// Keeps a line within its record.
 const PROBLEM_BYTES_MAX: usize = 400;
 
@@ -54,6 +56,11 @@ pub(super) struct Planner<'a> {
     pub(super) chooser: Routed,
     /// With the price lists alone. An outage of every rail is no reason to leave a wallet out.
     price_lists: Routed,
+}
+
+/// One of the account's amounts in ledger units, or zero if it is negative.
+fn units(view: &AccountView, text: &str) -> u128 {
+    amount::parse(text, view.scale as u8).unwrap_or(0)
 }
 
 impl<'a> Planner<'a> {
@@ -125,19 +132,44 @@ impl<'a> Planner<'a> {
     ) -> Result<Vec<Decision>, DeskError> {
         let wallets: Vec<Wallet> = candidates.iter().map(|each| each.wallet).collect();
         let payees = payees_of(self.store, &wallets).await?;
-        let mut decisions = Vec::with_capacity(candidates.len());
-        for (candidate, payee) in candidates.iter().zip(payees) {
+        let decisions = std::iter::zip(candidates, payees).map(async |(candidate, payee)| {
             let cash = self.free_cash(&candidate.view).await? / u128::from(self.unit);
             let cash = u64::try_from(cash).unwrap_or(u64::MAX);
-            let payout = self.plan(candidate, cash, payee, now);
-            decisions.push(Decision { cash, payout });
-        }
-        Ok(decisions)
+            let mut payout = self.plan(candidate, cash, payee, now);
+            if let Ok(planned) = &payout
+                && let Some(period) = self.exceeded_limit(&candidate.view, planned).await?
+            {
+                payout = Err(Skip::Declined(format!(
+                    "it exceeds the wallet's {period} limit"
+                )));
+            }
+            Ok(Decision { cash, payout })
+        });
+        let decisions: Vec<_> = decisions.collect();
+        stream::iter(decisions)
+            .buffered(READS_MAX)
+            .try_collect()
+            .await
+    }
+
+    /// The period of a spending limit for which the ledger would decline the payout.
+    async fn exceeded_limit(
+        &self,
+        view: &AccountView,
+        planned: &Planned,
+    ) -> Result<Option<String>, Error> {
+        let debit = u128::from(planned.payment.amount + planned.payee_fee) * u128::from(self.unit);
+        let id = farthing_client::format_id(planned.payment.account.0);
+        let wallet = self.store.client.billing().wallet(&id).await?;
+        let mut limits = wallet.into_iter().flat_map(|wallet| wallet.limits);
+        let exceeded =
+            limits.find(|limit| limit.spender.is_empty() && units(view, &limit.remaining) < debit);
+        Ok(exceeded.map(|limit| limit.period))
     }
 
     /// The balance without holds and granted credit, in ledger units. Debt counts as zero, and an overdraft is not cash.
     async fn free_cash(&self, view: &AccountView) -> Result<u128, Error> {
-        let units = |text: &str| amount::parse(text, view.scale as u8).unwrap_or(0);
+        let units = |text: &str| units(view, text);
         if view.credit.is_empty() {
             let overdraft = view.overdraft_limit.as_deref().map_or(0, units);
             let free = units(&view.available).saturating_sub(overdraft);
@@ -177,13 +209,12 @@ impl<'a> Planner<'a> {
         let mut quote = self.quote(&payment, &payee.details, now)?;
         let mut payee_fee = 0;
         if terms.fees == FeeBearer::Payee {
-            let quoted = quote.fee;
-            payment.amount = cash.saturating_sub(quoted);
-            if payment.amount == 0 {
-                return Err(Skip::BelowMinimum);
-            }
-            quote = self.quote(&payment, &payee.details, now)?;
-            payee_fee = quote.fee.min(quoted);
+            let quote_for = |amount: u64| {
+                payment.amount = amount;
+                self.quote(&payment, &payee.details, now)
+            };
+            (payment.amount, quote) = net_of_fee(cash, quote.fee, quote_for)?;
+            payee_fee = quote.fee;
         }
         Ok(Planned {
             payment,
@@ -212,4 +243,30 @@ impl<'a> Planner<'a> {
             .or_else(|| self.price_lists.quote(payment, &[], now))
             .ok_or_else(|| Skip::NoRail("no rail takes this amount".to_owned()))
     }
+}
+
+/// The largest amount that `cash` covers together with its fee. `cash_fee` is the fee for all of `cash`.
+fn net_of_fee(
+    cash: u64,
+    cash_fee: u64,
+    mut quote_for: impl FnMut(u64) -> Result<Quote, Skip>,
+) -> Result<(u64, Quote), Skip> {
+    let mut low = cash.saturating_sub(cash_fee);
+    if low == 0 {
+        return Err(Skip::BelowMinimum);
+    }
+    let mut quote = quote_for(low)?;
+    // The rest is below the minimum of the rail that was quoted.
+    if quote.fee > cash_fee {
+        return Err(Skip::BelowMinimum);
+    }
+    let mut high = cash - quote.fee;
+    while low < high {
+        let middle = high - (high - low) / 2;
+        match quote_for(middle) {
+            Ok(found) if middle + found.fee <= cash => (low, quote) = (middle, found),
+            _ => high = middle - 1,
+        }
+    }
+    Ok((low, quote))
 }

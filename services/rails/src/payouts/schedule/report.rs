@@ -11,7 +11,6 @@ use super::{RunStatus, Schedules};
 use crate::adapter::Now;
 use crate::failure::Class;
 use crate::files::records::{LOOKUP_MAX, Stored, list};
-use crate::payee::stored::payees_of;
 use crate::workflow::operator::{self, Action};
 use crate::workflow::payout::Payout;
 use crate::workflow::{DeskError, Phase};
@@ -87,7 +86,9 @@ pub struct ReportLine {
     pub payout: Option<u128>,
     /// The payout's amount.
     pub amount: u64,
-    /// What the bank charged for a paid payout.
+    /// How much of it the bank has returned.
+    pub returned: u64,
+    /// What the bank charged for a paid or returned payout.
     pub fee: u64,
     /// What the wallet bears of the fee.
     pub payee_fee: u64,
@@ -102,7 +103,9 @@ pub struct ReportLine {
 pub struct Totals {
     wallets: [u64; 7],
     amounts: [u64; 7],
-    /// What banks charged for the paid payouts.
+    /// The amounts of all payouts.
+    pub(super) ordered: u64,
+    /// What banks charged for the paid and returned payouts.
     pub fees: u64,
     /// What the wallets bore of that.
     pub payee_fees: u64,
@@ -112,7 +115,12 @@ pub struct Totals {
 impl Totals {
     /// Counts a line.
     pub fn add(&mut self, line: &ReportLine) {
-        let amount = line.payout.map_or(line.cash, |_| line.amount);
+        let amount = match line.status {
+            Status::Skipped | Status::Waiting => line.cash,
+            Status::Returned => line.returned,
+            _ => line.amount,
+        };
+        self.ordered += line.amount;
         let sum = &mut self.amounts[line.status as usize];
         *sum = sum.saturating_add(amount);
         self.wallets[line.status as usize] += 1;
@@ -127,7 +135,7 @@ impl Totals {
         self.wallets[status as usize]
     }
 
-    /// The amounts of their payouts, or their cash if they have none.
+    /// The amounts of their payouts, what came back of returned ones, or their cash if they have none.
     #[must_use]
     pub fn amount(&self, status: Status) -> u64 {
         self.amounts[status as usize]
@@ -148,6 +156,11 @@ impl ReportLine {
         self.amount += workflow.payment.amount;
         if !matches!(status, Status::Failed | Status::Cancelled) {
             self.payee_fee += workflow.payee_fee;
+        }
+        self.fee += workflow.returned_fee;
+        if status == Status::Returned {
+            self.returned += workflow.payment.amount - payout.safety.shortfall;
+            self.rail = workflow.history.last().map(|note| note.rail.clone());
         }
         if let Phase::Sent(attempt) | Phase::Paid { attempt, .. } = &workflow.phase {
             self.rail = Some(attempt.rail.clone());
@@ -261,23 +274,12 @@ impl Schedules {
         Ok(lines)
     }
 
-    /// Retries the failed payouts that are still addressed to their wallet's payee.
+    /// Retries the failed payouts.
     pub(super) async fn retry_failed(&self, run: &Run, now: Now) -> Result<(), DeskError> {
         let retry = async |id: u128| {
-            let Some(payout) = Payout::load(&self.store, id).await? else {
-                return Ok(());
-            };
-            let payment = &payout.workflow.payment;
-            let payee = payees_of(&self.store, &[payment.wallet()]).await?.pop();
-            if payee
-                .flatten()
-                .is_none_or(|it| it.party != payment.creditor)
-            {
-                return Ok(());
-            }
             match operator::apply(&self.store, id, Action::Retry, now).await {
                 Err(DeskError::Client(error)) => Err(DeskError::Client(error)),
-                // It stays in the report as failed, for example because its wallet has spent the money.
+                // It stays in the report as failed, for example because its wallet has spent the money or changed its payee.
                 _ => Ok(()),
             }
         };

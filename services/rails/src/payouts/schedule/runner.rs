@@ -95,7 +95,7 @@ impl Runner {
             };
             match run {
                 Ok(run) if run.status != RunStatus::Finished => drop(open.insert(run.id())),
-                Ok(_) | Err(DeskError::Missing(_)) => {}
+                Ok(_) | Err(DeskError::Missing(_) | DeskError::Payment(_)) => {}
                 Err(error) => return Err(error),
             }
         }
@@ -177,9 +177,10 @@ impl Runner {
             Status::InFlight,
         ];
         run.payouts = with_payout.map(|it| totals.wallets(it)).iter().sum();
-        run.amount = with_payout.map(|it| totals.amount(it)).iter().sum();
+        run.amount = totals.ordered;
         run.waiting = totals.wallets(Status::Waiting);
-        run.failed = totals.retriable;
+        // The next run has taken over the wallets of an earlier one's failed payouts.
+        run.failed = if is_current { totals.retriable } else { 0 };
         run.status = if run.problem.is_some() || run.failed > 0 {
             RunStatus::Failed
         } else if totals.wallets(Status::InFlight) > 0 {
@@ -192,15 +193,35 @@ impl Runner {
         Ok(())
     }
 
+    /// Whether a restore may have lost payouts of the balances that the schedule's current run pays.
+    ///
+    /// Until it is reconciled, balances and payees are those of the backup, so this fails.
+    async fn is_doubted(&self, schedule: &Schedule) -> Result<bool, DeskError> {
+        let restore = Restore::load(&self.schedules.store).await?;
+        if restore.at == 0 {
+            return Ok(false);
+        }
+        let Some(reconciled_at) = restore.reconciled_at else {
+            let problem = "enter what it lost, then run `farthing payout reconciled`";
+            return Err(invalid("restore", problem));
+        };
+        if schedule.current_period(self.clock.now()).start > reconciled_at {
+            return Ok(false);
+        }
+        match self
+            .schedules
+            .run_record(&schedule.last_run(restore.at))
+            .await
+        {
+            Ok(run) => Ok(run.value.status != RunStatus::Finished || run.timestamp > restore.cut),
+            Err(DeskError::Missing(_)) => Ok(true),
+            Err(error) => Err(error),
+        }
+    }
+
     async fn pay(&self, schedule: &Schedule, run: &Run) -> Result<(), DeskError> {
         let (store, id) = (&self.schedules.store, run.id());
-        // A run that the restore has lost repeats its ids, so its payouts are held and matched with the banks. A later run has no
-        // such protection, and would pay out the balances that the restore brought back.
-        let period_end = schedule.current_period(self.clock.now()).start;
-        if Restore::load(store).await?.is_open_before(period_end) {
-            let problem = "enter the payouts that it lost, then run `farthing payout reconciled`";
-            return Err(invalid("restore", problem));
-        }
+        let is_doubted = self.is_doubted(schedule).await?;
         let planner = Planner::new(store, schedule, &run.period).await?;
         open_shared_accounts(&store.client, run.ledger).await?;
         let (lines, mut pages) = (Lines::of(&id), Box::pin(planner.wallets()));
@@ -223,7 +244,7 @@ impl Runner {
             let decisions = planner.decide(&page, now).await?;
             let writes = std::iter::zip(page, stored).zip(decisions);
             let writes = writes.map(|((candidate, stored), decision)| {
-                self.write_line(&id, planner.unit, candidate, stored, decision)
+                self.write_line(&id, planner.unit, is_doubted, candidate, stored, decision)
             });
             futures::future::try_join_all(writes).await?;
             let is_expiring = |due: Now| due != 0 && due < now + CLAIM_NS / 2;
@@ -242,6 +263,7 @@ impl Runner {
         &self,
         run: &str,
         unit: u64,
+        is_doubted: bool,
         candidate: Candidate,
         stored: Option<Stored<Line>>,
         decision: Decision,
@@ -264,6 +286,7 @@ impl Runner {
                 (workflow.payee_fee, workflow.run) = (planned.payee_fee, Some(run.to_owned()));
                 let mut payout = Payout::new(workflow);
                 payout.details = planned.details;
+                payout.safety.doubt = is_doubted;
                 match self.create_payout(run, payout, &mut line).await? {
                     Some(outcome) => outcome,
                     None => return Ok(()),

@@ -175,10 +175,10 @@ impl Terms {
         require(codes.contains(&self.code), "code", "1 to 59999")
     }
 
-    /// Whether a wallet could be under both.
-    pub(super) fn overlaps(&self, other: &Self) -> bool {
-        self.ledger == other.ledger
-            && (has_prefix(&self.prefix, &other.prefix) || has_prefix(&other.prefix, &self.prefix))
+    /// Whether one of its wallets could also be under this prefix.
+    pub(super) fn overlaps(&self, ledger: u32, prefix: &str) -> bool {
+        self.ledger == ledger
+            && (has_prefix(&self.prefix, prefix) || has_prefix(prefix, &self.prefix))
     }
 }
 
@@ -259,7 +259,10 @@ mod tests {
             ("providers-eu:", false),
             ("prov", false),
         ] {
-            assert_eq!(terms("providers:").overlaps(&terms(other)), overlaps);
+            assert_eq!(
+                terms("providers:").overlaps(terms(other).ledger, other),
+                overlaps
+            );
         }
     }
 }

@@ -170,6 +170,39 @@ async fn a_debit_that_cannot_be_for_a_file_does_not_pay_it() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_debit_for_something_else_does_not_pay_a_file_of_its_amount() {
+    let transaction = |inner| format!("<NtryDtls><TxDtls>{inner}</TxDtls></NtryDtls>");
+    let family = |code| format!("<BkTxCd><Domn><Fmly><Cd>{code}</Cd></Fmly></Domn></BkTxCd>");
+    for (details, phase) in [
+        (family("ICDT"), "paid"),
+        (family("RDDT"), "sent"),
+        (
+            transaction("<Refs><EndToEndId>NOTPROVIDED</EndToEndId></Refs>"),
+            "paid",
+        ),
+        (
+            transaction("<Refs><EndToEndId>RENT-1</EndToEndId></Refs>"),
+            "sent",
+        ),
+        (transaction("<Refs><MndtId>M1</MndtId></Refs>"), "sent"),
+        (
+            transaction("<RltdPties><Cdtr><Nm>Landlord</Nm></Cdtr></RltdPties>"),
+            "sent",
+        ),
+        (transaction("<RmtInf><Ustrd>Rent</Ustrd></RmtInf>"), "sent"),
+    ] {
+        let mut site = Site::sepa("").await;
+        send(&site, 1..3, 1_000).await;
+        site.bank.post(debit(2_000));
+        site.bank.notify();
+        let report = site.bank.reports().remove(0);
+        site.read(report.replace("</Ntry>", &format!("{details}</Ntry>")))
+            .await;
+        assert_eq!(site.phase(1).await, phase, "{details}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_total_may_include_or_omit_a_rejected_order() {
     for (is_included, is_reported_first) in [(false, false), (false, true), (true, true)] {
         let mut site = Site::sepa("").await;

@@ -238,7 +238,7 @@ async fn only_a_definite_rejection_takes_the_next_day_rail() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_closed_account_gets_one_order_until_an_operator_retries_that_payout() {
+async fn a_closed_account_gets_one_order_and_no_retry() {
     let rails = Rails::new(Preference::Fastest, "AC04").await.funded();
     for id in 1..=2 {
         rails.start(id, None).await;
@@ -249,16 +249,17 @@ async fn a_closed_account_gets_one_order_until_an_operator_retries_that_payout()
     let notes = rails.payout(2).await.workflow.history;
     assert_eq!(notes.last().unwrap().code, "payee_suspended");
     let world = &rails.site.world;
-    let refused = world.act(2, Action::Retry).await.unwrap_err();
-    assert!(refused.to_string().contains("reported AC04"), "{refused}");
+    for id in 1..=2 {
+        let refused = world.act(id, Action::Retry).await.unwrap_err();
+        assert!(refused.to_string().contains("reported AC04"), "{refused}");
+    }
 
     let mut other = rails.site.payment(3);
     other.creditor.account = "BE68539007547034".to_owned();
     rails.site.start(3, other).await;
-    world.act(1, Action::Retry).await.unwrap();
     rails.work(10).await;
     assert_eq!(rails.state(3).await, "failed - 1");
-    assert_eq!(rails.payout(1).await.safety.orders, 2);
+    assert_eq!(rails.payout(1).await.safety.orders, 1);
 }
 
 #[tokio::test(start_paused = true)]
