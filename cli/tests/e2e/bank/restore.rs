@@ -103,11 +103,15 @@ impl Office {
         cents(&account["debits_posted"]) - cents(&account["credits_posted"])
     }
 
-    fn business_day(&mut self) {
+    fn collect(&mut self) {
         for path in self.outbox() {
             self.bank.take(&fs::read_to_string(&path).unwrap());
             fs::remove_file(path).unwrap();
         }
+    }
+
+    fn business_day(&mut self) {
+        self.collect();
         self.bank.book(Entry {
             cents: 2_500,
             text: "users:7".into(),
@@ -183,32 +187,43 @@ impl Office {
 
 #[test]
 fn a_run_that_a_restore_has_lost_pays_nobody_twice() {
-    let mut office = Office::open(RAILS);
-    (office.bank.rejections, office.bank.itemises) = (0.0, true);
-    office.schedule("--code 7");
-    office.ok("backup create backup");
-    let worker = office.worker();
-    office.ok("payout schedule trigger providers");
-    wait("the file", || office.filed() == 2);
-    office.business_day();
-    let paid = office.until_run("finished");
-    drop(worker);
-    office.ok("cluster kill all");
+    for is_reported in [false, true] {
+        let mut office = Office::open(RAILS);
+        (office.bank.rejections, office.bank.itemises) = (0.0, true);
+        office.schedule("--code 7");
+        office.ok("backup create backup");
+        let worker = office.worker();
+        office.ok("payout schedule trigger providers");
+        wait("the file", || office.filed() == 2);
+        office.collect();
+        if is_reported {
+            office.business_day();
+            office.until_run("finished");
+        }
+        drop(worker);
+        office.ok("cluster kill all");
 
-    office.cluster = "second";
-    office.ok("backup restore backup --nodes 1");
-    office.ok("cluster up");
-    assert_eq!(office.debit_balance("providers:1"), -2_500);
-    let _worker = office.worker();
-    office.ok("payout schedule trigger providers");
-    assert_eq!(office.until_run("failed")["payouts"], 0);
-    office.ok("payout reconciled");
-    assert_eq!(office.until_run("finished")["wallets"], paid["wallets"]);
-    assert_eq!(
-        (office.filed(), office.debit_balance("providers:1")),
-        (0, 0)
-    );
-    office.ok("verify");
+        office.cluster = "second";
+        office.ok("backup restore backup --nodes 1");
+        office.ok("cluster up");
+        assert_eq!(office.debit_balance("providers:1"), -2_500);
+        let _worker = office.worker();
+        office.ok("payout schedule trigger providers");
+        assert_eq!(office.until_run("failed")["payouts"], 0);
+        office.ok("payout reconciled");
+        if !is_reported {
+            wait("the held payouts", || {
+                assert_eq!(office.filed(), 0);
+                office.run("payout list --unresolved")[1].is_object()
+            });
+            office.business_day();
+        }
+        let totals = &office.until_run("finished")["totals"][0];
+        assert_eq!(totals["status"], "paid");
+        assert_eq!((cents(&totals["amount"]), office.filed()), (5_000, 0));
+        assert_eq!(office.debit_balance("providers:1"), 0);
+        office.ok("verify");
+    }
 }
 
 #[test]

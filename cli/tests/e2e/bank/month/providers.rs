@@ -518,6 +518,15 @@ async fn two_months_pay_every_provider_once() {
         company.fees
     );
     assert_eq!(company.fees, cheapest);
+    let reports = ["03", "04"]
+        .map(|month| company.json(&format!("payout schedule report providers:2026-{month}")));
+    let fees: i64 = reports.iter().map(|report| cents(&report["fees"])).sum();
+    assert_eq!(fees, cheapest);
+    for line in reports[0]["wallets"].as_array().unwrap() {
+        let is_returned = line["status"] == "returned";
+        let returned = i64::from(is_returned) * (cents(&line["amount"]) - RETURN_FEE);
+        assert_eq!(cents(&line["returned"]), returned, "{line}");
+    }
     for list in [
         "bank exceptions",
         "bank suspense",

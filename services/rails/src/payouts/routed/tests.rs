@@ -328,7 +328,8 @@ fn a_payout_that_no_rail_could_carry_is_refused() {
     };
     assert_eq!(problem(|_| ()), None);
     assert_eq!(problem(|payment| payment.amount = 1_600_000), None);
-    let cases: [(fn(&mut Payment), &str); 5] = [
+    type Change = fn(&mut Payment);
+    let cases: [(Change, &str); 5] = [
         (
             |payment| payment.amount = 1_600_001,
             "more than 16000.00 EUR",
