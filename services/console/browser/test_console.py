@@ -123,9 +123,12 @@ fee = 35
         self.run("treasury", "rules", str(rules))
         self.run("treasury", "run", "--once")
         payees = ["Bakery Lindt", "City Power", "Studio Nord", "Anna Berg", "Hotel Post", "J. Okafor"]
+        # The two that fail need their own accounts, because a failure suspends its account.
+        accounts = {250: "BE68539007547034", 31.20: "NL91ABNA0417164300"}
         for rail, amounts in {"instant": [12.50, 99], "overseas": [250, 31.20], "partner": [1200, 75]}.items():
             for amount in amounts:
-                to = ["--to", payees.pop(), "--to-account", "DE89370400440532013000", "--remittance", "invoice 2041"]
+                account = accounts.get(amount, "DE89370400440532013000")
+                to = ["--to", payees.pop(), "--to-account", account, "--remittance", "invoice 2041"]
                 how = ["--amount", str(amount), "--currency", "EUR", "--rail", rail]
                 self.run("payout", "create", "--from", CUSTOMERS, *to, *how)
         patient(lambda: len(json.loads(self.run("-o", "json", "payout", "list", "--status", "failed"))) == 2)
