@@ -88,6 +88,18 @@ pub(super) struct Host {
 }
 
 impl Host {
+    pub(super) async fn until_ok(&self, command: &str) {
+        until(async || {
+            let output = self.run(command);
+            output
+                .status
+                .success()
+                .then_some(())
+                .ok_or(format!("{output:?}"))
+        })
+        .await;
+    }
+
     /// Starts a node at this time.
     pub(super) async fn start(now: i64) -> (Self, Client) {
         let library = Command::new("faketime")
@@ -253,15 +265,8 @@ impl Processes {
             "worker",
             &format!("farthing payout run --rails rails.toml {worker_flags}"),
         );
-        until(async || {
-            let output = host.run("farthing bank fund clock --amount 100 --from 840 --key clock");
-            output
-                .status
-                .success()
-                .then_some(())
-                .ok_or(format!("{output:?}"))
-        })
-        .await;
+        host.until_ok("farthing bank fund clock --amount 100 --from 840 --key clock")
+            .await;
         Self {
             host,
             desk: Desk::new(&client),

@@ -126,15 +126,7 @@ impl Company {
             banks.open(name, bank);
             let fund =
                 format!("farthing bank fund {name} --amount 10000000 --from equity --key {name}");
-            until(async || {
-                let output = host.run(&fund);
-                output
-                    .status
-                    .success()
-                    .then_some(())
-                    .ok_or(format!("{output:?}"))
-            })
-            .await;
+            host.until_ok(&fund).await;
         }
         let mut company = Self {
             host,
