@@ -21,8 +21,8 @@ fn settings() -> String {
     for setting in read_text(text).1.settings {
         let value = setting.value.map(|value| format!("`{}`", row(&value)));
         let default = match setting.key {
-            "dir" | "node_id" | "cluster_id" | "client_address" | "peer_address"
-            | "certificates" | "members" => "required",
+            "dir" | "client_address" | "peer_address" | "certificates" | "members" => "required",
+            "node_id" | "cluster_id" => "that of the certificate",
             "memory_bytes" => "half of the machine's memory or cgroup limit",
             "worker_threads" => "half of the CPUs",
             "background_threads" => "half of the CPUs, at least 6",

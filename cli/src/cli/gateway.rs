@@ -64,7 +64,7 @@ pub(super) struct GatewayArgs {
     /// Score only debits of accounts with this name prefix, such as users:. Repeatable [default: infer the customer].
     #[arg(long = "customer-prefix", requires = "scorer", value_name = "PREFIX")]
     customer_prefixes: Vec<String>,
-    /// Refuse a customer's payment that has no `risk_context`.
+    /// Refuse a customer's payment that has no `device_id` in its `risk_context`.
     #[arg(long, requires = "customer_prefixes")]
     require_scoring: bool,
     /// A client that may approve a flagged payment, such as client/support. Repeatable.

@@ -36,8 +36,8 @@ const SECTIONS: [(&str, &[&str]); 7] = [
     (
         "Operations",
         &[
-            "dev", "cluster", "top", "console", "backup", "archive", "verify", "bench", "config",
-            "inspect",
+            "dev", "cluster", "top", "probe", "console", "backup", "archive", "verify", "bench",
+            "config", "inspect",
         ],
     ),
     ("Security", &["cert", "role", "api-key", "audit"]),

@@ -51,6 +51,7 @@ mod past_rows;
 mod payee;
 mod payment;
 mod payment_rows;
+mod probe;
 mod prompt;
 mod rails;
 mod reconcile;
@@ -62,6 +63,7 @@ mod risk;
 mod role;
 mod rows;
 mod service;
+mod service_roles;
 mod share;
 mod sink;
 mod statement;
@@ -149,6 +151,7 @@ enum Everyday {
     #[command(subcommand)]
     Cluster(cluster::ClusterCommand),
     Top(top::TopArgs),
+    Probe(probe::ProbeArgs),
     Console(Box<console::ConsoleArgs>),
     Gateway(Box<gateway::GatewayArgs>),
     /// Issue, renew and revoke TLS certificates.
@@ -279,6 +282,7 @@ impl Everyday {
         match self {
             Self::Cluster(command) => command.run(globals, printer).await,
             Self::Top(args) => args.run(globals, printer).await,
+            Self::Probe(args) => args.run(printer).await,
             Self::Console(args) => args.run(globals, printer).await,
             Self::Gateway(args) => args.run(globals, printer).await,
             Self::ApiKey(command) => command.run(globals, printer).await,

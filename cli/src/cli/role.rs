@@ -14,6 +14,7 @@ use serde::Serialize;
 use super::globals::Globals;
 use super::grant::{Granted, account_names};
 use super::member::assign;
+use super::service_roles::built_in;
 use crate::certificates::OPERATOR;
 use crate::connect::failure;
 use crate::failure::{Code, Failure};
@@ -38,7 +39,8 @@ pub(super) enum RoleCommand {
     Assign {
         /// The client, such as `client/alice`.
         holder: Principal,
-        /// The roles.
+        /// The roles. Farthing's services have built-in ones: service.backup, service.edge, service.payouts, service.sink and
+        /// service.treasury.
         roles: Vec<String>,
         /// Rate limit: items (such as transfers or accounts) written or read per second.
         #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
@@ -161,6 +163,12 @@ impl RoleCommand {
                 let holder = holder.to_string();
                 let mut grants = Vec::new();
                 for name in &roles {
+                    // Stored like any other role, so that every node version enforces it and the audit trail shows it.
+                    if let Some(role) = built_in(name)
+                        && read(&client, &key(name)?).await?.is_none()
+                    {
+                        write(&client, &key(name)?, Some(&role.write())).await?;
+                    }
                     grants.extend(read_role(&client, name).await?.grants);
                 }
                 let mut member = Member::new(roles, items_per_s);

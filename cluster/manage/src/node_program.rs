@@ -64,13 +64,14 @@ impl NodeProgram {
         })
     }
 
-    /// Has a node's directory made, in the node's own `folder`, where its configuration is. `told` hears of each line of progress.
+    /// Has a node's directory made. `folder` holds a local node's configuration; without it, the settings come from the
+    /// environment. `told` hears of each line of progress.
     ///
     /// # Errors
     /// [`Code::Process`] when the program cannot be run or answers something else, otherwise why nothing was made.
     pub fn make(
         &self,
-        folder: &Path,
+        folder: Option<&Path>,
         arguments: impl IntoIterator<Item = impl AsRef<OsStr>>,
         told: impl Fn(&Made),
     ) -> Result<Made, Failure> {
@@ -78,10 +79,12 @@ impl NodeProgram {
             let what = format!("{} returned no result", self.path.display());
             Failure::new(Code::Process, what).because(reason)
         };
-        let mut child = Command::new(&self.path)
-            .args(["--config", "node.toml"])
+        let mut command = Command::new(&self.path);
+        if let Some(folder) = folder {
+            command.args(["--config", "node.toml"]).current_dir(folder);
+        }
+        let mut child = command
             .args(arguments)
-            .current_dir(folder)
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

@@ -4,6 +4,7 @@
 
 mod connections;
 mod flags;
+mod ids;
 mod keys;
 mod report;
 mod resources;
@@ -16,13 +17,13 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::PathBuf;
 
 use clap::{ArgMatches, ValueEnum as _};
-use farthing_proto::convert::id::{format_id, parse_id};
 
 use crate::consensus::Member;
 use crate::telemetry::{FILTER_DEFAULT, LogFormat};
 
 pub use connections::Connections;
 pub use flags::{Command, Flags};
+use ids::Ids;
 #[cfg(test)]
 pub(crate) use keys::variable;
 pub use report::{Origin, Problem, Setting, Settings};
@@ -175,15 +176,11 @@ impl Config {
                 "remove this setting; only `farthing-node init` creates a cluster",
             );
         }
-        let node_id = source.required("node_id").unwrap_or(1);
-        if node_id == 0 {
-            source.refuse("node_id", "must be at least 1");
-        }
-        let cluster_id = cluster_id(source);
+        let certificates = source.path("certificates");
+        let ids = Ids::read(source, certificates.as_deref());
         let client_address: Option<String> = source.required("client_address");
         let peer_address: Option<String> = source.required("peer_address");
         let admin_address = source.optional("admin_address");
-        let certificates = source.path("certificates");
         let insecure = source.or("insecure", false);
         match (&certificates, insecure) {
             (Some(_), true) => source.refuse("insecure", "cannot be combined with certificates"),
@@ -235,9 +232,9 @@ impl Config {
         }
         Self {
             dir: dir.unwrap_or_default(),
-            node_id,
-            cluster_id,
-            members: members(source, node_id, &own),
+            node_id: ids.node_id,
+            cluster_id: ids.cluster_id,
+            members: members(source, &ids, &own),
             client_address: own.client_address,
             peer_address: own.peer_address,
             admin_address,
@@ -274,22 +271,6 @@ impl Config {
     }
 }
 
-fn cluster_id(source: &mut Source<'_>) -> u128 {
-    match source
-        .required::<String>("cluster_id")
-        .map(|text| parse_id(&text))
-    {
-        Some(Ok(0)) => source.refuse("cluster_id", "must not be zero"),
-        Some(Ok(id)) => {
-            source.uses("cluster_id", format_id(id));
-            return id;
-        }
-        Some(Err(error)) => source.refuse("cluster_id", error),
-        None => {}
-    }
-    0
-}
-
 #[derive(serde::Deserialize)]
 #[serde(deny_unknown_fields)]
 struct FileMember {
@@ -300,7 +281,7 @@ struct FileMember {
 
 /// The initial members as the flags say, or else the file; a node of which neither says anything is its own cluster,
 /// unless it joins one.
-fn members(source: &mut Source<'_>, node_id: u64, own: &Member) -> BTreeMap<u64, Member> {
+fn members(source: &mut Source<'_>, ids: &Ids, own: &Member) -> BTreeMap<u64, Member> {
     let mut listed: Vec<FileMember> = source.in_file("members").unwrap_or_default();
     let texts = source.texts("members");
     if !texts.is_empty() {
@@ -348,7 +329,11 @@ fn members(source: &mut Source<'_>, node_id: u64, own: &Member) -> BTreeMap<u64,
         return members;
     }
     if members.is_empty() {
-        members.insert(node_id, own.clone());
+        members.insert(ids.node_id, own.clone());
+    }
+    // A replacement gets the same settings as the initial members, with another certificate, and joins them.
+    if ids.is_certified && !members.contains_key(&ids.node_id) {
+        return BTreeMap::new();
     }
     let show = |(id, member): (&u64, &Member)| {
         format!("{id}={},{}", member.client_address, member.peer_address)

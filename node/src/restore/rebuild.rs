@@ -139,9 +139,9 @@ impl Rebuild {
         if until.allows(self.applied()) {
             return Ok(());
         }
-        let (sequence, timestamp) = (self.report.sequence, self.report.timestamp);
+        let (sequence, time) = (self.report.sequence, self.last_time());
         Err(Error::OutOfReach(format!(
-            "the snapshot is past the restore point: it includes changes up to {sequence}, at time {timestamp}"
+            "the snapshot is past the restore point: it includes changes up to {sequence}, at {time}"
         )))
     }
 
@@ -160,12 +160,17 @@ impl Rebuild {
                     .is_some_and(|wanted| self.report.timestamp < wanted) =>
             {
                 Err(Error::OutOfReach(format!(
-                    "the backup's last change is at time {}, before the requested time, so changes may be missing; omit the time to restore the whole backup",
-                    self.report.timestamp
+                    "the backup's last change is at {}, before the requested time, so changes may be missing; omit the time to restore the whole backup",
+                    self.last_time()
                 )))
             }
             _ => Ok(()),
         }
+    }
+
+    fn last_time(&self) -> String {
+        let time = chrono::DateTime::from_timestamp_nanos(self.report.timestamp.cast_signed());
+        time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true)
     }
 
     /// Index of the entry that comes next.

@@ -15,9 +15,8 @@ use farthing_support::{logs, machine, service};
 
 /// Authorise payments close to the payer, against funds reserved in the ledger.
 ///
-/// Prints one line with its address when ready. Create its certificate with `farthing cert edge NAME`, and give it a role
-/// with the reserve permission: `farthing role set edge transfer open_accounts read reserve follow`, `farthing role assign
-/// edge/NAME edge`.
+/// Prints one line with its address when ready. Create its certificate with `farthing cert edge NAME`, and give it its role
+/// with `farthing role assign edge/NAME service.edge`.
 #[derive(Debug, Parser)]
 #[command(name = "farthing-edge", version = farthing_version::version!(), max_term_width = 100)]
 #[command(

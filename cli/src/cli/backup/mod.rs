@@ -1,10 +1,10 @@
 //! `farthing backup`: keeping what a cluster has elsewhere, and making clusters out of it.
 
 mod keep;
+mod restore;
 mod shown;
 mod verify;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Mutex;
 
@@ -12,6 +12,7 @@ use clap::{Args, Subcommand};
 use farthing_backup::{Catalog, Place, Retention, Wanted, prune};
 
 use self::keep::{CreateArgs, FollowArgs};
+use self::restore::RestoreArgs;
 pub(in crate::cli) use self::shown::Restored;
 use self::shown::{Bases, PrunedRow};
 use self::verify::VerifyArgs;
@@ -19,8 +20,7 @@ use super::globals::Globals;
 use super::values::{duration, end_moment};
 use crate::display::Display;
 use crate::failure::{Code, Failure};
-use crate::local::NODE_BIN_VARIABLE;
-use crate::local::restore::{RestoreOptions, Step, failure, restore};
+use crate::local::restore::{Step, failure};
 use crate::output::{self, Printer};
 
 /// Where backups are, everywhere: a directory, or a URL such as s3://bucket/path, gs://bucket/path, az://container/path. Keys and
@@ -71,29 +71,6 @@ impl Until {
     }
 }
 
-/// Restore a backup to a new cluster, at any point in time since the oldest base backup.
-///
-/// Creates a cluster with a new id in --dir, which must not contain one. Start it with `farthing cluster up`. State and
-/// digests are verified. Linked transfers are never split, so the restore may end a few changes before the requested
-/// point. Repeat an interrupted restore with the same --dir to resume its download.
-#[derive(Debug, Args)]
-pub(super) struct RestoreArgs {
-    /// Backup directory or URL.
-    #[arg(value_name = "DESTINATION")]
-    place: String,
-    #[command(flatten)]
-    until: Until,
-    /// Number of nodes in the new cluster, 1 to 9.
-    #[arg(long, default_value_t = 3, value_name = "COUNT")]
-    nodes: u64,
-    /// Disable TLS and authentication in the new cluster (loopback only).
-    #[arg(long)]
-    insecure: bool,
-    /// Node binary [default: farthing-node next to this binary, else on PATH].
-    #[arg(long, env = NODE_BIN_VARIABLE, value_name = "FILE")]
-    node_bin: Option<PathBuf>,
-}
-
 impl BackupCommand {
     pub(super) async fn run(
         self,
@@ -134,27 +111,6 @@ impl BackupCommand {
             }
         }
         Ok(ExitCode::SUCCESS)
-    }
-}
-
-impl RestoreArgs {
-    async fn run(self, globals: &Globals, printer: Printer) -> Result<(), Failure> {
-        let place = Place::open_existing(&self.place).map_err(failure)?;
-        let options = RestoreOptions {
-            wanted: self.until.wanted(),
-            nodes: self.nodes,
-            insecure: self.insecure,
-            node_bin: self.node_bin,
-        };
-        let layout = globals.layout();
-        let shown = Shown::default();
-        let made = restore(&layout, &place, &options, |step| shown.step(&step)).await?;
-        drop(shown);
-        printer.print(&Restored(made))?;
-        printer.say(&format!(
-            "Start it with `farthing --dir {} cluster up`.",
-            layout.dir().display()
-        ))
     }
 }
 

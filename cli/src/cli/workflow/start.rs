@@ -18,7 +18,7 @@ use crate::output::Printer;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct StartArgs {
-    /// Idempotency key, private to this client. A repeat shows the payout and pays nothing.
+    /// Idempotency key, in this client's key space. A repeat shows the payout and pays nothing.
     #[arg(long, value_parser = key, value_name = "KEY")]
     key: Option<String>,
     /// The account that pays: its name or id.

@@ -246,7 +246,7 @@ pub async fn recover(layout: &Layout, node: u64, bin: Option<PathBuf>) -> Result
     };
     let arguments = ["recover", &new.cluster_id];
     let folder = layout.node_dir(kept.id);
-    let made = tokio::task::block_in_place(|| program.make(&folder, arguments, |_| {}))?;
+    let made = tokio::task::block_in_place(|| program.make(Some(&folder), arguments, |_| {}))?;
     let aside = |path: PathBuf, name: PathBuf| match path.exists() && !name.exists() {
         true => fs::rename(&path, &name).map_err(|error| Failure::io("set aside", &path, &error)),
         false => Ok(()),

@@ -5,7 +5,7 @@
 //! node 1 when they are started.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use farthing_backup::{Error, Place, Wanted, fetch};
 
@@ -73,23 +73,39 @@ pub async fn restore(
     let fetched = fetch(place, &options.wanted, &staged, fetching).await;
     fetched.map_err(failure)?;
     create::write_config(layout, &description, first)?;
-    let mut arguments = vec!["restore".to_owned(), "../restoring".to_owned()];
-    for (flag, value) in [
-        ("--until-sequence", options.wanted.sequence),
-        ("--until-time", options.wanted.timestamp),
-    ] {
-        arguments.extend(
-            value
-                .iter()
-                .flat_map(|value| [flag.into(), value.to_string()]),
-        );
-    }
-    let made = tokio::task::block_in_place(|| {
-        program.make(&folder, arguments, |made| told(Step::Applying(made)))
-    })?;
+    let made = apply(
+        &program,
+        Some(&folder),
+        Path::new("../restoring"),
+        &options.wanted,
+        told,
+    )?;
     layout.write(&description)?;
     fs::remove_dir_all(&staged).map_err(|error| Failure::io("remove", &staged, &error))?;
     Ok(made)
+}
+
+/// Has the node binary create its data directory from a downloaded backup. `folder` is as for [`NodeProgram::make`].
+///
+/// # Errors
+/// As [`restore`].
+pub fn apply(
+    program: &NodeProgram,
+    folder: Option<&Path>,
+    download: &Path,
+    wanted: &Wanted,
+    told: impl Fn(Step<'_>),
+) -> Result<Made, Failure> {
+    let mut arguments = vec!["restore".into(), download.as_os_str().to_owned()];
+    for (flag, value) in [
+        ("--until-sequence", wanted.sequence),
+        ("--until-time", wanted.timestamp),
+    ] {
+        arguments.extend(value.map(|value| format!("{flag}={value}").into()));
+    }
+    tokio::task::block_in_place(|| {
+        program.make(folder, arguments, |made| told(Step::Applying(made)))
+    })
 }
 
 /// An error of a backup as a failure for a person.

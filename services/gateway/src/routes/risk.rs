@@ -20,7 +20,7 @@ use crate::sessions::Session;
 
 type Field = Option<Text<0, CONTEXT_FIELD_BYTES_MAX>>;
 
-/// Where the customer pays from. With it, even if empty, the customer's payment is scored before it is booked. Lengths count UTF-8 bytes.
+/// Where the customer pays from, for risk scoring. Lengths count UTF-8 bytes.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RiskContext {
