@@ -4,7 +4,7 @@ SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-kubernetes test-alerts test-s3 test-litellm python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
+.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-podman test-kubernetes test-alerts test-s3 test-litellm python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
 
 # Where the local cluster lives, how many nodes a new one has (three if nobody says), and what `make up` imports.
 DIR ?= farthing-data
@@ -93,6 +93,10 @@ test-fresh: ## run `make up` and `make test` in a minimal Debian root (needs roo
 
 test-systemd: dev $(PYTHON_ENV)/installed ## deploy, reboot, upgrade and restore under real systemd (needs root; installs debootstrap and systemd-container; FROM=DIR has a release's binaries)
 	FARTHING_UPGRADE_FROM="$(FROM)" $(PYTEST) deploy/tests/real_systemd.py
+
+test-podman: dev $(PYTHON_ENV)/installed ## build the image, and pay, upgrade and restore with Compose under rootless Podman (needs root; FROM=DIR has the last release's binaries)
+	binaries="$(abspath $(FROM))"; source cluster/compat/release.sh; engine=$$(mktemp -d -p /var/tmp); trap 'rm -rf "$$engine"' EXIT; \
+	  deploy/tests/with-podman "$$engine" env FARTHING_RELEASE="$$checkout" FARTHING_RELEASED_BINARIES="$$binaries" $(PYTEST) deploy/tests/real_podman.py
 
 test-kubernetes: $(PYTHON_ENV)/installed ## roll out the manifests under a real Kubernetes control plane (from conda-forge; KUBERNETES=VERSION)
 	FARTHING_KUBERNETES="$(KUBERNETES)" $(PYTEST) deploy/tests/real_kubernetes.py

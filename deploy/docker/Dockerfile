@@ -1,5 +1,6 @@
 # syntax=docker/dockerfile:1
 # A node, an edge and the tool, as an ordinary user, without special flags: `docker build -f deploy/docker/Dockerfile -t farthing .`
+# To use existing binaries in DIR/out instead, add: --build-context build=DIR
 FROM rust:1.95-bookworm AS build
 RUN apt-get update \
  && apt-get install -y --no-install-recommends clang libclang-dev libssl-dev pkg-config zlib1g-dev \

@@ -1,24 +1,24 @@
 # Three nodes with certificates. To create a cluster, run these in this directory:
 #   docker compose up -d --build
 #   docker compose exec node-1 farthing-node init /data/node
-# See docs/operating/containers.md.
+# To upgrade or restart it, use ./rollout, which keeps the quorum. See docs/operating/containers.md.
 name: farthing
 
 x-node: &node
   image: farthing
   restart: unless-stopped
-  entrypoint: [/opt/farthing/node]
+  entrypoint: [farthing-node]
   depends_on:
     setup: {condition: service_completed_successfully}
   healthcheck:
-    test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/4003 && printf 'GET /ready HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q ' 200 ' <&3"]
+    test: [CMD, farthing, probe, "http://127.0.0.1:4003/readyz"]
     interval: 5s
-    timeout: 2s
+    timeout: 4s
   ulimits: {nofile: 65536}
   stop_grace_period: 30s
   environment:
-    # The keys determine the cluster id and the node id.
-    KEYS_DIR: /setup
+    # The certificate determines the cluster id and the node id.
+    FARTHING_NODE_CERTIFICATES: /setup/node
     FARTHING_NODE_DIR: /data/node
     FARTHING_NODE_CLIENT_ADDRESS: 0.0.0.0:4001
     FARTHING_NODE_PEER_ADDRESS: 0.0.0.0:4002
@@ -36,9 +36,9 @@ x-service: &service
   depends_on:
     setup: {condition: service_completed_successfully}
   healthcheck:
-    test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/9400 && printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q ' 200 ' <&3"]
+    test: [CMD, farthing, probe, "http://127.0.0.1:9400/readyz"]
     interval: 5s
-    timeout: 2s
+    timeout: 4s
   ulimits: {nofile: 65536}
   stop_grace_period: 60s
   environment:
@@ -114,7 +114,9 @@ services:
     profiles: [tool]
     entrypoint: ["farthing", "--endpoints", "node-1:4001,node-2:4001,node-3:4001", "--identity", "/setup/certs/client-admin"]
     environment: {FARTHING_DIR: /setup}
-    volumes: ["setup:/setup"]
+    # Commands read files from this directory, and the backup at /data/backups.
+    working_dir: /work
+    volumes: ["setup:/setup", "./:/work:ro", "data-backup:/data"]
 
 volumes:
   # The CA and admin keys. No node mounts this volume.

@@ -113,14 +113,13 @@ permit_init() { setpriv --reuid farthing --regid farthing --clear-groups /usr/lo
 restore() {
   while IFS= read -rd '' variable; do export "${variable?}"; done
   install -d -m 0700 "$2"
-  [[ -e $2/cluster.toml ]] || /usr/local/bin/farthing --dir "$2" backup restore --nodes 1 --insecure "${@:5}" >/dev/null
-  # That made a cluster for loopback, which never runs. `recover` gives its data the real address and cluster id.
-  result=$(/usr/local/bin/farthing-node --dir "$2/node-1/data" --node-id 1 --join --certificates /etc/farthing/certs \
-    --cluster-id "$(sed -n 's/^cluster_id = "\(.*\)"/\1/p' "$2/cluster.toml")" \
-    --client-address "$4:4001" --peer-address "$4:4002" recover "$3") || { echo "$result" >&2; exit 1; }
-  chown -R farthing:farthing "$2/node-1/data"
-  chmod 0700 "$2/node-1/data"
-  mv -T "$2/node-1/data" "$1"
+  rm -rf "$2/data"
+  result=$(FARTHING_NODE_DIR=$2/data FARTHING_NODE_ID=1 FARTHING_NODE_CLUSTER_ID=$3 FARTHING_NODE_CERTIFICATES=/etc/farthing/certs \
+    FARTHING_NODE_CLIENT_ADDRESS=$4:4001 FARTHING_NODE_PEER_ADDRESS=$4:4002 \
+    /usr/local/bin/farthing -o json backup restore --into-node "${@:5}") || { echo "$result" >&2; exit 1; }
+  chown -R farthing:farthing "$2/data"
+  chmod 0700 "$2/data"
+  mv -T "$2/data" "$1"
   sync -f "$1"
   rm -rf "$1".restoring-????????
   report restored report "$result"

@@ -13,6 +13,8 @@ HEAD = """\
 global: {scrape_interval: 15s, evaluation_interval: 15s, external_labels: {cluster: "CLUSTER"}}
 alerting: {alertmanagers: [{static_configs: [{targets: ["127.0.0.1:9093"]}]}]}
 """
+# For FarthingHostDown.
+HOST = '    relabel_configs: [{source_labels: [__address__], regex: "(.*):.*", target_label: host}]\n'
 TLS = """\
     tls_config:
       ca_file: client-prometheus/ca.pem
@@ -26,7 +28,8 @@ def write(cluster: Cluster) -> None:
     kinds = sorted({service.kind for service in cluster.inventory.services})
     rules = ["alerts.yml", *(f"alerts-{name}.yml" for name in (["services", *kinds] if kinds else []))]
     text = HEAD.replace("CLUSTER", cluster.ops.cluster_id)
-    text += f"rule_files: {json.dumps(rules)}\nscrape_configs:\n  - job_name: farthing\n{TLS}    static_configs:\n"
+    text += f"rule_files: {json.dumps(rules)}\nscrape_configs:\n"
+    text += f"  - job_name: farthing\n{HOST}{TLS}    static_configs:\n"
     for address, node in cluster.nodes.items():
         settings = node_files.settings(cluster, node) | node.overridden
         listen, _, port = settings["admin_address"].rpartition(":")
@@ -40,7 +43,7 @@ def write(cluster: Cluster) -> None:
         for address in service.addresses:
             jobs.setdefault(KINDS[service.kind].job, []).append(services.metrics_address(cluster, service, address))
     for job, targets in jobs.items():
-        text += f"  - job_name: {job}\n    static_configs:\n      - targets: {json.dumps(targets)}\n"
+        text += f"  - job_name: {job}\n{HOST}    static_configs:\n      - targets: {json.dumps(targets)}\n"
     ops = cluster.ops
     files = ops.identity("client/prometheus", "prometheus/client-prometheus", "root")
     files |= {f"prometheus/{name}": File((DEPLOY / "prometheus" / name).read_bytes()) for name in rules}

@@ -101,6 +101,6 @@ def finish(cluster: Cluster) -> None:
     if sequence := cluster.ops.read(SEQUENCE):
         print(f"Restored up to sequence {sequence}.")
     print(
-        "Sinks and edges stay stopped, and payouts are held. Follow 'After a restore' in docs/operating/backup.md, "
+        "Sinks and edges stay stopped, and payouts are held. Continue with 'Restore' in docs/operating/production.md, "
         "then run this command without --restore."
     )

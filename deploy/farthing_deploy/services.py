@@ -17,6 +17,10 @@ def metrics_address(cluster: Cluster, service: Service, address: str) -> str:
 
 
 def validate(cluster: Cluster) -> None:
+    if not cluster.inventory.is_complete and json.loads(cluster.ops.read(RECORD) or "[]"):
+        binaries = cluster.ops.binaries.files("farthing", NODE)
+        if any(node.stored.members and node.host.outdated(binaries) for node in cluster.nodes.values()):
+            raise Refused("a list of hosts would upgrade the nodes without their services. Use --inventory.")
     for service in cluster.inventory.services:
         command = KINDS[service.kind].command.split() + ([service.argument] if service.argument else [])
         # The binary checks the flags that come before --help.

@@ -60,8 +60,8 @@ spec:
           image: farthing
           command: [/opt/farthing/node]
           env:
-            # The keys determine the cluster id and the node id.
-            - {name: KEYS_DIR, value: /certs}
+            # The certificate determines the cluster id and the node id.
+            - {name: FARTHING_NODE_CERTIFICATES, value: /certs/node}
             # The pods named here start without their node, for offline commands.
             - {name: MAINTENANCE_PODS, valueFrom: {configMapKeyRef: {name: farthing-maintenance, key: pods, optional: true}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

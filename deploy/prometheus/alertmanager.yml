@@ -15,7 +15,7 @@ receivers:
 # and must outlast them (`keep_firing_for`).
 inhibit_rules:
   - source_matchers: [alertname = FarthingServesNobody]
-    target_matchers: ['alertname =~ "Farthing(NodeDown|NodeStale|PeerStalled|Behind|Elections|SlowWrites|ConsumerBehind)"']
+    target_matchers: ['alertname =~ "Farthing(HostDown|NodeDown|NodeStale|PeerStalled|Behind|Elections|SlowWrites|ConsumerBehind)"']
     equal: [cluster]
   - source_matchers: [alertname = FarthingServesNobody]
     target_matchers:
@@ -25,6 +25,9 @@ inhibit_rules:
     target_matchers: ['alertname =~ "Farthing(EdgeAlone|EdgeSettlementStalled|ScorerNotSharing)"']
     equal: [cluster]
 
+  - source_matchers: [alertname = FarthingHostDown]
+    target_matchers: ['alertname =~ "Farthing(NodeDown|GatewayUnready|BackupStalled|SinkStalled|EdgeDown)"']
+    equal: [cluster, host]
   # The other nodes report a faulty node as their peer.
   - source_matchers: ['alertname =~ "Farthing(NodeDown|NodeStale|DiskStalled)"']
     target_matchers: ['alertname =~ "Farthing(PeerStalled|Behind)"']

@@ -10,6 +10,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is unreachable"
+      - alert: FarthingHostDown
+        # The scrape configuration sets `host` where a node and services can share a machine.
+        expr: max by (cluster, host) (up{job=~"farthing.*", host!=""}) == 0 and count by (cluster, host) (up{job=~"farthing.*"}) > 1
+        for: 30s
+        keep_firing_for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Host {{ $labels.host }} is unreachable, with everything that runs on it"
       - alert: FarthingServesNobody
         # When every node is down, only `up` has a value.
         expr: >

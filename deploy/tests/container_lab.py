@@ -40,6 +40,7 @@ class Compose:
         mounts = [SCRIPTS, *mounts]
         for volume in service["volumes"]:
             source, target, access = f"{volume}:rw".split(":")[:3]
+            source = source.removeprefix("./") or "directory"
             mounts.append(f"{self.lab.volume(self.project + source)}:{target}:{access}")
         command = command or service["entrypoint"] + service.get("command", [])
         return self.lab.container(self.lab.names.get(name, 0), mounts, SMALL | service.get("environment", {}), command)

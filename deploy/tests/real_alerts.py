@@ -62,8 +62,9 @@ class Deployment:
         wait_for(lambda: all(map(compose.healthy, self.nodes)))
         prepare(compose.cli, lab.volume("setup"), "/setup")
         (lab.volume("payouts") / "rails.toml").write_text(RAILS)
-        for name in HOSTS:
-            wait_until_ready(lab, name, compose.run(name))
+        self.services = {name: compose.run(name) for name in HOSTS}
+        for name, process in self.services.items():
+            wait_until_ready(lab, name, process)
 
         compose.cli("role set shop read,transfer").finish()
         compose.cli("role assign client/shop shop").finish()
@@ -86,6 +87,9 @@ class Deployment:
         for job in config["scrape_configs"]:
             [static] = job["static_configs"]
             static["targets"] = [resolve(lab, target) for target in static["targets"]]
+            # As if node 3, the gateway and the backup shared a machine.
+            shared = {"regex": r".*\.[347]:.*", "replacement": "shared"}
+            job["relabel_configs"] = [{"source_labels": ["__address__"], "target_label": "host"} | shared]
         (lab.files / "prometheus.yml").write_text(yaml.safe_dump(config))
         for file in RULE_FILES:
             (lab.files / file.name).write_text(scaled(file))
@@ -148,6 +152,16 @@ def test_one_node_down(deployment):
     deployment.compose.run(f"node-{leader}")
     deployment.wait_for_recovery()
     assert deployment.notifications() == fired_and_resolved("FarthingNodeDown", f"{address(leader)}:4003")
+
+
+def test_one_host_down(deployment):
+    for process in (deployment.nodes["node-3"], deployment.services["gateway"], deployment.services["backup"]):
+        process.kill()
+    deployment.wait_for_alerts("HostDown NodeDown PeerStalled GatewayUnready BackupStalled")
+    for name in ("node-3", "gateway", "backup"):
+        deployment.compose.run(name)
+    deployment.wait_for_recovery()
+    assert deployment.notifications() == fired_and_resolved("FarthingHostDown", None)
 
 
 @pytest.mark.parametrize("survivor", ["leader", "follower"])

@@ -14,8 +14,13 @@ ALERTMANAGER = DEPLOY / "prometheus/alertmanager.yml"
 CASES = [
     (
         "ServesNobody",
-        ["NodeDown instance=a", "GatewayUnready", "BackupStalled", "EdgeAlone instance=e", "PaymentsAlone"],
+        ["NodeDown instance=a", "HostDown", "GatewayUnready", "BackupStalled", "EdgeAlone instance=e", "PaymentsAlone"],
         ["Alarm instance=b", "EdgeUnpaid", "EdgeDown", "NobodyPays", "PaymentsStuck", "TimeStopped", "DiskFills"],
+    ),
+    (
+        "HostDown host=a",
+        ["NodeDown host=a", "GatewayUnready host=a", "BackupStalled host=a", "SinkStalled host=a", "EdgeDown host=a"],
+        ["NodeDown host=b", "BackupStalled host=b", "BackupStalled"],
     ),
     ("NodeDown instance=a", ["PeerStalled instance=b", "Behind"], ["Alarm instance=b", "NodeStale instance=b"]),
     ("NodeStale instance=a", ["PeerStalled instance=b"], ["Alarm instance=a", "BackupStalled"]),

@@ -1,10 +1,13 @@
 """`deploy/bootstrap --inventory`, from the first plan to a restore onto other hosts."""
 
+import json
 import shutil
 
 from deploy_lab import open_lab, require, wait_for
 from ssh_fleet import Fleet
 from whole_product import check_prometheus, open_accounts, pay, store_treasury_rules, wait_for_backup, write_inventory
+
+CLIENT_SERVICES = [(kind, f"client.{kind}") for kind in ("backup", "payouts", "treasury")]
 
 
 def test_deploy_change_and_restore(tmp_path):
@@ -41,6 +44,18 @@ def test_deploy_change_and_restore(tmp_path):
         wait_for(lambda: "55.00" in cli("account get 4").finish())
         check_prometheus(fleet)
         assert run("--plan") == "This was a plan. Nothing was changed.\n"
+
+        launcher = fleet.bin / "farthing-node"
+        deployed = launcher.read_text()
+        launcher.write_text(deployed + "# The next release.\n")
+        assert "without their services" in fleet.refusal([1, 2, 3])
+        launcher.write_text(deployed)
+
+        # Bootstrap spells the services' permissions out, so that it can also deploy the previous release.
+        for kind, principal in (("edge", "edge.berlin"), ("sink", "client.sink-renamed"), *CLIENT_SERVICES):
+            cli(f"role assign client/by-hand-{kind} service.{kind}").finish()
+            built_in, assigned = json.loads(cli(f"-o json role show service.{kind} bootstrap.{principal}").finish())
+            assert built_in["role"] == assigned["role"]
 
         cli("role set bootstrap.client.shop govern").finish()
         assert "client/shop differ" in run("--plan")

@@ -1,5 +1,6 @@
 """Loses every volume of a Compose and a Kubernetes cluster, and restores a backup as containers.md describes."""
 
+import re
 import shutil
 
 import pytest
@@ -38,25 +39,25 @@ def test_compose(lab):
     old.run("node-1", INIT).finish()
     wait_for(lambda: all(map(old.healthy, nodes)))
     write_data(old.cli)
-    old.cli("backup create /setup/backups").finish()
-    (lab.volume("setup") / "backups").rename(lab.volume("data-backup") / "backups")
+    old.cli("backup create /data/backups").finish()
 
     def restore(compose, node, *flags):
-        command = [*compose.services[node]["entrypoint"], "restore-backup", "/backup/backups", *flags]
+        command = ["farthing", "backup", "restore", "--into-node", "/backup/backups", *flags]
         return compose.run(node, command, [f"{lab.volume('data-backup')}:/backup:ro"])
 
     lose(lab, nodes.values(), "data-[123]")
-    assert "needs new CAs" in restore(old, "node-1").finish(2)
+    assert "needs a new id" in restore(old, "node-1").finish(2)
     nodes = old.up()
     nodes["node-1"].expect(WAITING)
     assert not any(map(old.healthy, nodes))
     lose(lab, nodes.values(), "data-[123]")
 
     new.run("setup").finish()
-    assert "restore on node 1" in restore(new, "node-2").finish(2)
+    assert "not the first initial member" in restore(new, "node-2").finish(2)
     assert restore(new, "node-1", "--until-sequence=999999").wait() != 0
+    assert re.search(r"last change is at 20\d\d-", restore(new, "node-1", "--until-time=2099-01-01").finish(2))
     restore(new, "node-1").finish()
-    assert "exists" in restore(new, "node-1").finish(2)
+    assert "is not empty" in restore(new, "node-1").finish(2)
     new.up()
     check_restored(new.cli)
 

@@ -121,6 +121,8 @@ def check_prometheus(fleet):
     server = fleet.lab.start(0, "prometheus", "--web.listen-address=127.0.0.1:9090", *flags)
     server.expect("ready to receive")
     wait_for(lambda: len(json.loads(get(fleet, "127.0.0.1:9090/api/v1/query?query=up==1"))["data"]["result"]) == 9)
+    hosts = json.loads(get(fleet, "127.0.0.1:9090/api/v1/label/host/values"))["data"]
+    assert hosts == [address(host) for host in (1, 2, 3, 4)]
     groups = json.loads(get(fleet, "127.0.0.1:9090/api/v1/rules"))["data"]["groups"]
     assert len(groups) == 8, "the nodes, six services and the rules that the services share"
     server.kill()

@@ -25,9 +25,10 @@ copy_keys() {
   done
 }
 
-# copy_node_keys NODE_KEYS VOLUME: leaves VOLUME with the keys of this node and no other.
+# copy_node_keys NODE_KEYS VOLUME: leaves VOLUME with the keys of this node and no other, linked as VOLUME/node.
 copy_node_keys() {
   copy_keys "$1/clients" "$2/${1##*/}/clients"
   copy_keys "$1/peers" "$2/${1##*/}/peers"
+  [[ $(readlink "$2/node") == "${1##*/}" ]] || ln -sfn "${1##*/}" "$2/node"
   find "$2" -maxdepth 1 -name 'node-*' ! -name "${1##*/}" -exec rm -r {} +
 }

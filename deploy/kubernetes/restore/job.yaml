@@ -22,14 +22,14 @@ spec:
       containers:
         - name: restore
           image: farthing
-          command: [/opt/farthing/node, restore-backup]
+          command: [farthing, backup, restore, --into-node]
           # The backup's directory or URL, then optionally --until-time=TIME or --until-sequence=SEQUENCE.
           args: [/backup/backups]
           # These must match farthing.yaml.
           env:
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: DOMAIN, value: farthing.$(NAMESPACE).svc.cluster.local}
-            - {name: KEYS_DIR, value: /certs}
+            - {name: FARTHING_NODE_CERTIFICATES, value: /certs/node}
             - {name: FARTHING_NODE_DIR, value: /data/node}
             - {name: FARTHING_NODE_CLIENT_ADDRESS, value: "0.0.0.0:4001"}
             - {name: FARTHING_NODE_PEER_ADDRESS, value: "0.0.0.0:4002"}
