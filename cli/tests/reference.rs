@@ -239,7 +239,7 @@ fn write_command(page: &mut String, command: &Command, path: &str, shared: &[Sha
     let about = command.get_long_about().or(command.get_about());
     let about = about.expect(path).to_string();
     let about = about.trim_end_matches('.');
-    write!(page, "\n{level} {path}\n\n{about}.\n").unwrap();
+    write!(page, "\n{level} `farthing {path}`\n\n{about}.\n").unwrap();
     if let Some(after) = command.get_after_long_help().or(command.get_after_help()) {
         write!(page, "\n{after}\n").unwrap();
     }
@@ -310,7 +310,11 @@ fn page() -> String {
 
     let mut page = format!("{INTRODUCTION}\n| Group | Commands |\n|---|---|\n");
     for (heading, names) in &sections {
-        let links = Vec::from_iter(names.iter().map(|name| link(name, name)));
+        let links = Vec::from_iter(
+            names
+                .iter()
+                .map(|name| link(name, &format!("farthing {name}"))),
+        );
         writeln!(page, "| {heading} | {} |", links.join(", ")).unwrap();
     }
     page += CONVENTIONS;
