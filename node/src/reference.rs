@@ -14,7 +14,11 @@ fn row(text: &str) -> String {
 /// `settings.md`.
 fn settings() -> String {
     let mut page = String::from(
-        "# Node settings\n\nGenerated from the source. Flags override environment variables, which override the TOML file.\nA dot in a key marks a TOML section. `farthing config check FILE` validates a file.\n\n| key | variable | default | description |\n|---|---|---|---|\n",
+        "# Node settings\n\nGenerated from the source. Flags override environment variables, which override the TOML file.\n\
+         A dot in a key marks a TOML section. `farthing config check FILE` validates a file.\n\n\
+         A setting's variable is `FARTHING_NODE_` and its key in upper case, with `_` for a dot: `log.dir` is `FARTHING_NODE_LOG_DIR`. \
+         The table names the exceptions.\n\n\
+         | key | default | description |\n|---|---|---|\n",
     );
     let text = "dir = 'd'\nnode_id = 1\ncluster_id = '01890a5d-ac96-774b-bcce-b302099a8057'\n\
                 client_address = '127.0.0.1:1'\npeer_address = '127.0.0.1:2'\ncertificates = 'c'";
@@ -24,18 +28,18 @@ fn settings() -> String {
             "dir" | "client_address" | "peer_address" | "certificates" | "members" => "required",
             "node_id" | "cluster_id" => "that of the certificate",
             "memory_bytes" => "half of the machine's memory or cgroup limit",
+            "admin_address" => "none",
             "worker_threads" => "half of the CPUs",
             "background_threads" => "half of the CPUs, at least 6",
             "admission_bytes" => "1/32 of `memory_bytes`, at most 64 MiB",
             "block_cache_bytes" => "1/16 of `memory_bytes`",
             _ => value.as_deref().unwrap_or(setting.without),
         };
-        let (key, about) = (setting.key, row(&setting.about));
-        let _ = writeln!(
-            page,
-            "| `{key}` | `{}` | {default} | {about} |",
-            variable(key)
-        );
+        let (key, mut about) = (setting.key, row(&setting.about));
+        if variable(key) != format!("FARTHING_NODE_{}", key.replace('.', "_").to_uppercase()) {
+            let _ = write!(about, ". Variable: `{}`", variable(key));
+        }
+        let _ = writeln!(page, "| `{key}` | {default} | {about} |");
     }
     page
 }
@@ -45,7 +49,8 @@ fn calls(protos: &Path) -> std::io::Result<String> {
     let mut page = String::from(
         "# gRPC API\n\nGenerated from the node's access rules and `proto/proto/farthing/v1`, which documents each message.\nThe SDKs make these calls for you.\n\n\
          Most applications need only `Billing.OpenAccounts`, `CreateTransactions`, `GetAccounts` and `GetTransactions`, and `Wallets.GetWallet`.\n\
-         `Transfers.CreateTransfers` and `Packed` are the [fast path](../coding/choosing-an-api.md#the-fast-path).\n",
+         `Transfers.CreateTransfers` and `Packed` are the [fast path](../coding/choosing-an-api.md#the-fast-path).\n\n\
+         Every service is in the package `farthing.v1`.\n\n| call | requires | description |\n|---|---|---|\n",
     );
     let files = std::fs::read_dir(protos)?;
     let mut files: Vec<_> = files
@@ -61,17 +66,14 @@ fn calls(protos: &Path) -> std::io::Result<String> {
                 continue;
             }
             if let Some(name) = line.strip_prefix("service ") {
-                let name = name.trim_end_matches(" {").to_owned();
-                let head = "| call | requires | description |\n|---|---|---|\n";
-                let _ = write!(page, "\n## farthing.v1.{name}\n\n{head}");
-                service = Some(name);
+                service = Some(name.trim_end_matches(" {").to_owned());
             } else if let (Some(call), Some(service)) = (line.strip_prefix("rpc "), &service) {
                 let name = call.split('(').next().unwrap_or_default();
                 let needs = needed(&format!("/farthing.v1.{service}/{name}"));
                 let is_stream = call.contains("(stream ");
                 let streams = if is_stream { " (stream)" } else { "" };
                 let about = row(&about.join(" "));
-                let _ = writeln!(page, "| `{name}`{streams} | {needs} | {about} |");
+                let _ = writeln!(page, "| `{service}.{name}`{streams} | {needs} | {about} |");
             } else if line == "}" {
                 service = None;
             }

@@ -138,9 +138,9 @@ fn a_scraper_sees_what_happens_and_a_probe_whether_clients_are_served() {
 /// The page about metrics tells those that there are.
 fn reference(node: &str, edge: &str) {
     let text = format!(
-        "# Metrics\n\nMade from what a node tells at `/metrics` of its `admin_address`, and an edge at that of its `--metrics`; \
-         `REWRITE_GOLDEN=1 make test ONLY=metrics` writes it anew.\n\nThe form is OpenMetrics \
-         1.0. Counters end in `_total`; times are in seconds, sizes in bytes.\n\n{}\n## Edges\n\n{}",
+        "# Metrics\n\n<!-- Generated. Regenerate with `REWRITE_GOLDEN=1 make test ONLY=metrics`. -->\n\n\
+         A node serves `/metrics` at its `admin_address`, and an edge or another service at its `--metrics` address. \
+         The format is OpenMetrics 1.0. Counters end in `_total`. Times are in seconds, and sizes in bytes.\n\n## Nodes\n\n{}\n## Edges\n\n{}",
         table(node),
         table(edge)
     );
