@@ -81,7 +81,7 @@ pub(super) struct Create {
     /// Decline transfers that would make its credits exceed its debits.
     #[arg(long)]
     credits_must_not_exceed_debits: bool,
-    /// Record the balances after every transfer.
+    /// Set the `history` flag. It has no effect, because every account keeps its balance history.
     #[arg(long)]
     history: bool,
     /// Create the account closed.

@@ -55,7 +55,6 @@ mod probe;
 mod prompt;
 mod rails;
 mod reconcile;
-pub mod reference;
 mod refund;
 mod report;
 mod resources;

@@ -26,7 +26,7 @@ use farthing_ledger::{AMOUNT_MAX, AccountId, Transfer, TransferFlags, TransferId
 pub(super) enum TransferCommand {
     /// Create a plain transfer, whose id makes a retry safe.
     ///
-    /// A plain transfer spends no granted credit. To charge a wallet, use `farthing transaction create` or `farthing hold`.
+    /// To charge a wallet, use `farthing transaction create` or `farthing hold`.
     Create(Box<Create>),
     /// Create linked plain transfers: all or none.
     Chain(Chain),

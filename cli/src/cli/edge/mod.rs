@@ -83,6 +83,7 @@ pub(super) struct Label {
 #[derive(Debug, Args)]
 pub(super) struct Narrow {
     /// Payment token from `farthing edge allow`.
+    #[arg(value_name = "TOKEN")]
     right: String,
     /// Maximum amount per payment, in minor units.
     #[arg(long, value_name = "UNITS")]

@@ -101,20 +101,8 @@ impl Language {
     }
 }
 
-/// Words that only a prompt has.
-pub(in crate::cli) fn own_words() -> Vec<Command> {
-    let mut root = built();
-    let everyday = Everyday::augment_subcommands(Command::new(""));
-    let subcommands: Vec<Command> = root.get_subcommands_mut().map(|sub| sub.clone()).collect();
-    subcommands
-        .into_iter()
-        .filter(|sub| {
-            sub.get_name() != "help" && everyday.find_subcommand(sub.get_name()).is_none()
-        })
-        .collect()
-}
-
 /// The tree of commands of a prompt that was begun without options.
+#[cfg(test)]
 pub(super) fn built() -> Command {
     let alone = Globals::augment_args(Command::new("farthing"));
     let matches = alone.get_matches_from(["farthing"]);

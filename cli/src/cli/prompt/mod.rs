@@ -23,8 +23,6 @@ use crate::output;
 use editor::{Editor, Typed};
 use language::{Language, Said};
 
-pub(super) use language::own_words;
-
 /// Names of commands that completion treats apart.
 const WATCH: &str = "watch";
 const EXPLAIN: &str = "explain";
