@@ -1,12 +1,13 @@
 //! The console, asked as a browser asks.
 
+use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use farthing_test_bank::files::{FileBank, formats};
 use farthing_testkit::Process;
-use serde_json::Value;
 
 use super::support::Cluster;
 
@@ -60,6 +61,45 @@ impl Console {
         assert!(answer.starts_with("HTTP/1.1 200"), "{path}: {answer}");
         answer
     }
+
+    /// The page's markup in Chromium, after any redirect. Only CI must have Chromium, so without one it is the plain response.
+    fn browse(&self, path: &str) -> String {
+        let (_, key) = self.cookie.split_once('=').unwrap();
+        let address = format!("http://{}{path}?key={key}", self.address);
+        let profile = tempfile::tempdir().unwrap();
+        let dumped = Command::new("chromium-headless-shell")
+            .args(["--no-sandbox", "--disable-gpu", "--dump-dom", &address])
+            .arg(format!("--user-data-dir={}", profile.path().display()))
+            .output();
+        match dumped {
+            Ok(output) => String::from_utf8(output.stdout).unwrap(),
+            Err(_) => self.page(path),
+        }
+    }
+
+    fn location(&self, path: &str) -> String {
+        let answer = ask(&self.address, path, &self.cookie);
+        let location = answer
+            .lines()
+            .find_map(|line| line.strip_prefix("location: "));
+        location
+            .unwrap_or_else(|| panic!("{path}: {answer}"))
+            .to_owned()
+    }
+}
+
+fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+    let begun = Instant::now();
+    loop {
+        if let Some(found) = look() {
+            return found;
+        }
+        assert!(
+            begun.elapsed() < Duration::from_secs(60),
+            "timed out: {what}"
+        );
+        std::thread::sleep(Duration::from_millis(100));
+    }
 }
 
 #[test]
@@ -80,13 +120,13 @@ fn the_console_shows_what_there_is_to_whoever_has_its_key() {
     let console = Console::open(&cluster, &[]);
 
     for cookie in ["", "farthing=1"] {
-        for path in ["/", "/accounts", "/live", "/events/live?from=1", "/?key=0"] {
+        for path in ["/", "/accounts", "/cluster", "/nowhere", "/?key=0"] {
             let answer = ask(&console.address, path, cookie);
             assert!(answer.starts_with("HTTP/1.1 401"), "{path}: {answer}");
             assert!(!answer.contains("12.50"), "{answer}");
         }
     }
-    assert!(console.page("/").contains("Nodes"));
+    assert!(console.page("/cluster").contains("Nodes"));
     let accounts = console.page("/accounts?ledger=&code=20");
     let id = "00000000-0000-0000-0000-000000000002";
     assert!(
@@ -97,13 +137,16 @@ fn the_console_shows_what_there_is_to_whoever_has_its_key() {
     let account = console.page(&format!("/accounts/{id}"));
     assert!(
         account.contains("12.50 USD")
-            && account.contains("/transfers/00000000-0000-0000-0000-000000000007")
+            && account.contains("/payments/00000000-0000-0000-0000-000000000007")
     );
     assert!(console.page("/transfers/7").contains("12.50 USD"));
     assert!(console.page("/transfers?ledger=840").contains("12.50 USD"));
-    assert!(console.page("/events").contains("transfer created"));
-    let found = ask(&console.address, "/find?id=7", &console.cookie);
-    assert!(found.contains("location: /transfers/00000000"), "{found}");
+    assert!(console.page("/events").contains("Transaction created"));
+    assert!(
+        console
+            .location("/find?id=7")
+            .starts_with("/payments/00000000")
+    );
     let missing = ask(&console.address, "/accounts/9", &console.cookie);
     assert!(missing.starts_with("HTTP/1.1 404"), "{missing}");
 }
@@ -116,26 +159,19 @@ fn what_was_counted_stays_while_no_node_answers() {
         "account", "create", "--id", "1", "--ledger", "840", "--code", "10",
     ]);
     let console = Console::open(&cluster, &[]);
-    let wait_for = |wanted: fn(&Value) -> bool| {
-        let begun = Instant::now();
-        loop {
-            let answer = console.page("/history");
-            let (_, looks) = answer.split_once("\r\n\r\n").unwrap();
-            let looks: Vec<Value> = serde_json::from_str(looks).unwrap();
-            if let Some(look) = looks.last().filter(|look| wanted(look)) {
-                return look.clone();
-            }
-            assert!(begun.elapsed() < Duration::from_secs(30), "{looks:?}");
-            std::thread::sleep(Duration::from_millis(100));
-        }
-    };
-    wait_for(|look| look["accounts"] == 1);
-    cluster.ok(["cluster", "kill", "all"]);
-    let silent = wait_for(|look| {
-        let mut nodes = look["nodes"].as_array().unwrap().iter();
-        nodes.all(|node| node["role"] == "no answer")
+    let one_account = "<dt>Accounts</dt><dd>1</dd>";
+    wait_for("the account", || {
+        console.page("/cluster").contains(one_account).then_some(())
     });
-    assert_eq!(silent["accounts"], 1);
+    cluster.ok(["cluster", "kill", "all"]);
+    let silent = wait_for("three silent nodes", || {
+        Some(console.page("/cluster"))
+            .filter(|page| page.matches("<td>no response</td>").count() == 3)
+    });
+    assert!(
+        silent.contains(one_account) && silent.contains("The cluster is unavailable"),
+        "{silent}"
+    );
 }
 
 #[test]
@@ -148,20 +184,27 @@ fn pages_show_names_balances_and_hold_state() {
     let console = Console::open(&cluster, &[]);
     let page = console.page("/accounts/users:1");
     for part in [
-        "Account users:1",
+        "Wallet users:1",
         "75.00 USD",
-        "68.00 USD",
-        "hold open",
-        "hold captured",
+        "Can pay up to 68.00 USD now",
+        ">25.00 USD</a>",
+        ">7.00 USD</a>",
         "shop:sales",
         "&lt;b&gt;room",
     ] {
         assert!(page.contains(part), "{part} is missing: {page}");
     }
+    assert!(
+        !page.contains("30.00 USD"),
+        "the estimate is not the charge"
+    );
     assert!(console.page("/accounts").contains("-100.00 USD"));
     assert!(console.page("/transfers/2").contains("25.00 USD"));
-    let found = ask(&console.address, "/find?id=users%3A1", &console.cookie);
-    assert!(found.contains("location: /accounts/"), "{found}");
+    assert!(
+        console
+            .location("/find?id=users%3A1")
+            .starts_with("/accounts/")
+    );
     let missing = ask(&console.address, "/find?id=users%3A2", &console.cookie);
     assert!(missing.starts_with("HTTP/1.1 404"), "{missing}");
 }
@@ -196,19 +239,19 @@ fn the_console_explains_a_wallets_transfers() {
     for (path, expected) in [
         (
             format!("/transfers/{charge}"),
-            [grant.as_str(), "<dd>agent</dd>"],
+            [grant.as_str(), "agent, key:1"],
         ),
         (
             format!("/transfers/{charge}"),
-            ["1,200 input_tokens", "<dd>key:1</dd>"],
+            ["1,200 input_tokens", "Show the payment"],
         ),
         (
-            format!("/transactions/{charge}"),
+            format!("/payments/{charge}"),
             ["1,200 input_tokens", "spender=key%3A1"],
         ),
         (
             format!("/accounts/{wallet}"),
-            ["50%, 80%", "2099-01-01T00:00:00"],
+            ["50%, 80%", "1 Jan 2099, 00:00:00 UTC"],
         ),
         (
             format!("/transfers/{top_up}"),
@@ -216,15 +259,104 @@ fn the_console_explains_a_wallets_transfers() {
         ),
         (
             format!("/accounts/{wallet}"),
-            [income.as_str(), "Low-balance alert below"],
+            [income.as_str(), "Below 1.00 USD: armed"],
         ),
     ] {
         let page = console.page(&path);
         assert!(expected.iter().all(|text| page.contains(text)), "{page}");
     }
-    let page = console.page("/spending?account=wallet&spender=key%3A1");
+    let page = console.page("/accounts/wallet/payments?spender=key%3A1");
     assert!(
         page.contains(&charge) && !page.contains(&unlabelled),
+        "{page}"
+    );
+}
+
+#[test]
+fn a_payouts_key_leads_to_the_status_that_the_bank_reported() {
+    let cluster = Cluster::start_nodes(1, &[]);
+    let [outbox, staging, inbox] = ["outbox", "staging", "inbox"].map(|name| {
+        let directory = cluster.path().join(name);
+        fs::create_dir(&directory).unwrap();
+        directory
+    });
+    let rails = cluster.path().join("rails.toml");
+    let rail = format!(
+        "[[rail]]\nname = 'sepa'\nadapter = 'sepa'\ncurrencies.EUR.amount_max = 1000000\n\
+         settings.debtor = {{ name = 'Example BV', account = '{}', bank = 'ABNANL2A' }}\n\
+         settings.files = {{ poll_ms = 100, outbox = {outbox:?}, staging = {staging:?}, inbox = {inbox:?} }}\n",
+        formats::ACCOUNT
+    );
+    fs::write(&rails, rail).unwrap();
+    cluster.open_ledger("978", "EUR");
+    cluster.ok("account create --ledger 978 company".split(' '));
+    cluster.ok("wallet create --ledger 978 providers:1".split(' '));
+    cluster.ok("transaction create --debit company --credit providers:1 --amount 5000".split(' '));
+    let mut worker = cluster.command_of(&["payout", "run", "--rails", rails.to_str().unwrap()]);
+    let _worker = worker
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()
+        .map(Process)
+        .unwrap();
+    let fund = "bank fund sepa --amount 5000 --from company --key funds";
+    wait_for("the bank account", || {
+        cluster.run(fund.split(' ')).status.success().then_some(())
+    });
+    let console = Console::open(&cluster, &[]);
+
+    // Creates a payout, and returns the file that the bank collects.
+    let send = |key: &str, account: &str| {
+        let create = format!(
+            "payout create --key {key} --from providers:1 --amount 1200 --to {key} --to-account {account}"
+        );
+        cluster.ok(create.split(' '));
+        let file = wait_for("a payment file", || fs::read_dir(&outbox).unwrap().next());
+        let path = file.unwrap().path();
+        let text = fs::read_to_string(&path).unwrap();
+        fs::remove_file(path).unwrap();
+        text
+    };
+    let mut reports = 0;
+    let mut deliver = |report: String| {
+        reports += 1;
+        let partial = inbox.join(".partial");
+        fs::write(&partial, report).unwrap();
+        fs::rename(partial, inbox.join(format!("report-{reports}.xml"))).unwrap();
+    };
+    let page_with = |key: &str, status: &str| {
+        let path = console.location(&format!("/find?id={key}"));
+        let heading = format!(">{status}</span></h1>");
+        wait_for(status, || {
+            console.page(&path).contains(&heading).then_some(())
+        });
+        let page = console.browse(&path);
+        assert!(
+            page.contains(&heading) && page.contains("<h1>1,200.00 EUR"),
+            "{page}"
+        );
+        page
+    };
+    let today = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() / 86_400;
+    let mut bank = FileBank::new(1, false, today as i64, 500_000);
+    bank.rejections = 0.0;
+
+    let file = send("ada", "DE89370400440532013000");
+    page_with("ada", "Sent to the bank");
+    bank.take(&file);
+    bank.notify();
+    std::iter::from_fn(|| bank.next_report()).for_each(&mut deliver);
+    page_with("ada", "Paid");
+    bank.give_back("ada");
+    bank.notify();
+    std::iter::from_fn(|| bank.next_report()).for_each(&mut deliver);
+    assert!(page_with("ada", "Returned").contains("MD07"));
+
+    let (file, orders) = formats::read(&send("bo", "BE68539007547034"));
+    deliver(formats::rejection(&file, &orders[0], "AC04"));
+    let page = page_with("bo", "Failed");
+    assert!(
+        page.contains("AC04") && page.contains("farthing payee resume providers:1 --payout"),
         "{page}"
     );
 }

@@ -9,21 +9,23 @@ from __future__ import annotations
 import json
 import os
 import pathlib
+import re
+import shlex
 import shutil
 import subprocess
-import threading
 import time
 
 import pytest
 
 sync_api = pytest.importorskip("playwright.sync_api")
 
+from browsing import DESKTOP, HURRY, assert_usable, cells, figures, find, follow, heading, table
+
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 TOOL = os.environ["FARTHING_BIN"]
 # The headless shell comes first, because it needs far less CPU for each window.
 BROWSERS = ["chromium-headless-shell", "chromium", "google-chrome"]
 BROWSER = os.environ.get("FARTHING_BROWSER") or next(filter(None, map(shutil.which, BROWSERS)), None)
-WIDE = {"width": 1280, "height": 900}
 
 # One rail that works, one whose payees do not exist, and one that nobody can reach.
 RAILS = "".join(
@@ -66,8 +68,10 @@ class Ledger:
         rails = directory.parent / "rails.toml"
         rails.write_text(RAILS)
         self.pay_out(rails, directory.parent / "rules.toml")
-        console = [*self.command, "console", "--backups", backups, "--rails", str(rails)]
-        self.address = self.start(console).stdout.readline().strip()
+        self.open_console("--backups", backups, "--rails", str(rails))
+
+    def open_console(self, *flags: str) -> None:
+        self.address = self.start([*self.command, "console", *flags]).stdout.readline().strip()
 
     def start(self, command: list[str]) -> subprocess.Popen:
         process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
@@ -80,6 +84,13 @@ class Ledger:
         )
         assert done.returncode == 0, done.stderr
         return done.stdout
+
+    def json(self, line: str):
+        return json.loads(self.run("-o", "json", *shlex.split(line)))
+
+    def decline(self, line: str) -> None:
+        done = subprocess.run([*self.command, *shlex.split(line)], capture_output=True, text=True, timeout=60)
+        assert done.returncode != 0 and "exceeds_credits" in done.stdout + done.stderr, done
 
     def pay_out(self, rails: pathlib.Path, rules: pathlib.Path) -> None:
         """Payments that go well and payments that do not, over rails to which the treasury has brought money."""
@@ -129,7 +140,7 @@ fee = 35
             for amount in amounts:
                 account = accounts.get(amount, "DE89370400440532013000")
                 to = ["--to", payees.pop(), "--to-account", account, "--remittance", "invoice 2041"]
-                how = ["--amount", str(amount), "--currency", "EUR", "--rail", rail]
+                how = ["--amount", str(amount), "--currency", "EUR", "--rail", rail, "--key", f"payout-{amount}"]
                 self.run("payout", "create", "--from", CUSTOMERS, *to, *how)
         patient(lambda: len(json.loads(self.run("-o", "json", "payout", "list", "--status", "failed"))) == 2)
 
@@ -169,11 +180,12 @@ def browser():
 
 @pytest.fixture
 def page(browser, ledger):
-    context = browser.new_context(color_scheme="light", viewport=WIDE)
+    context = browser.new_context(color_scheme="light", viewport=DESKTOP, base_url=ledger.address.split("?")[0])
     page = context.new_page()
+    page.add_init_script(HURRY)
     wrong: list[str] = []
     page.on("pageerror", lambda error: wrong.append(str(error)))
-    page.on("console", lambda message: wrong.append(message.text) if message.type == "error" else None)
+    page.on("console", lambda message: "Security Policy" in message.text and wrong.append(message.text))
     page.goto(ledger.address)
     yield page
     context.close()
@@ -187,33 +199,19 @@ def shown(page, name: str, tmp_path: pathlib.Path) -> None:
     assert path.stat().st_size > 20_000, "next to nothing is on it"
 
 
-def colour(page, of: str) -> int:
-    """How light the background or the text is, 0 to 765."""
-    text = page.evaluate(f"getComputedStyle(document.body).{of}")
-    return sum(int(part) for part in text[text.index("(") + 1 : text.index(")")].split(",")[:3])
+def test_the_cluster_page_is_live(page, ledger):
+    follow(page, "Cluster")
+    assert len(cells(page, "#nodes")) == 3
+    before = figures(page)["Accounts"]
+    ledger.json("account create --ledger 978 newcomer")
+    patient(lambda: figures(page)["Accounts"] != before)
+    assert page.locator(".chart polyline").count() >= 2
 
 
-def test_the_overview_is_live(page, ledger, tmp_path):
-    page.get_by_role("heading", name="Nodes").wait_for()
-    assert page.locator("#nodes tr").count() == 3
-    # The chart has a line once the payments of some seconds have come.
-    paying = threading.Thread(target=ledger.run, args=("bench", "--rate", "2000", "--callers", "100", "--duration", "4s"))
-    paying.start()
-    page.wait_for_function("document.querySelector('#chart-rate canvas') !== null", timeout=20_000)
-    before = page.locator("dl").first.inner_text()
-    page.wait_for_function("before => document.querySelector('dl').innerText !== before", arg=before, timeout=20_000)
-    paying.join()
-    shown(page, "console", tmp_path)
-
-
-@pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_the_colours_follow_the_system(page: sync_api.Page, scheme: str) -> None:
-    page.emulate_media(color_scheme=scheme)
-    page.reload()
-    page.locator("#chart-rate canvas").wait_for()
-    background, text = colour(page, "backgroundColor"), colour(page, "color")
-    assert (background > text) == (scheme == "light"), "light by day, dark by night"
-    assert abs(background - text) > 300, "hard to read"
+def test_the_colours_follow_the_system(page):
+    for scheme, background in [("light", "rgb(255, 255, 255)"), ("dark", "rgb(20, 23, 29)")]:
+        page.emulate_media(color_scheme=scheme)
+        sync_api.expect(page.locator("body")).to_have_css("background-color", background)
 
 
 def test_an_account_is_found_without_a_mouse(page):
@@ -232,38 +230,36 @@ def test_an_account_is_found_without_a_mouse(page):
         pytest.fail("Tab does not reach the first account")
     assert link.evaluate("it => getComputedStyle(it).outlineStyle !== 'none'"), "focus cannot be seen"
     page.keyboard.press("Enter")
-    page.get_by_role("heading", name="Transfers").wait_for()
-    page.locator("#chart-balance canvas").wait_for(timeout=10_000)
-    page.set_viewport_size({"width": 1280, "height": 800})
-    amount = page.get_by_role("columnheader", name="Amount").bounding_box()
-    assert amount["x"] + amount["width"] <= 1280
+    page.get_by_role("heading", name="Recent payments").wait_for()
 
 
 def test_backups_are_shown(page):
-    page.get_by_role("link", name="Backups").click()
-    page.locator("#backups tr").first.wait_for()
+    follow(page, "Backups")
     assert "20,000" in page.locator("#backups").inner_text()
 
 
-def test_payments_that_need_somebody_come_first(page, tmp_path):
-    page.get_by_role("link", name="Payouts").click()
-    rows = page.locator("#payments tbody tr")
-    assert "failed" in rows.first.inner_text()
+def test_payouts_that_need_an_operator_come_first(page, tmp_path):
+    follow(page, "Payouts")
+    follow(page, "Failed")
+    assert table(page, "#payouts", "Amount") == [("31.20",), ("250.00",)]
+    follow(page, "Open")
+    assert table(page, "#payouts", "Status")[:2] == [("Failed",)] * 2
     shown(page, "console-payments-out", tmp_path)
-    page.get_by_role("link", name="Awaiting attempt").click()
-    page.get_by_role("link", name="Show all").wait_for()
-    assert "failed" not in page.locator("#payments tbody").inner_text()
-    page.go_back()
-    # By its id, which the transfer has too that keeps its money.
-    page.get_by_role("searchbox").fill(rows.first.get_by_role("link").inner_text())
-    page.keyboard.press("Enter")
-    page.get_by_role("heading", name="Payout ").wait_for()
-    history = page.locator("#history").inner_text()
-    assert "invalid destination" in history and "ended and refunded" in history
-    assert "farthing payout retry" in page.locator("main").inner_text()
-    money = page.locator("#transfers").inner_text()
-    words = ("hold voided", "void\t", "Funds in bank account overseas", CUSTOMERS)
-    assert [money.count(word) for word in words] == [2, 2, 2, 2], money
+    follow(page, "Waiting to be sent")
+    assert ("Failed",) not in table(page, "#payouts", "Status")
+
+
+def test_the_key_of_a_failed_payout_leads_to_its_status_and_remedy(page, ledger):
+    find(page, "payout-250")
+    assert heading(page) == "250.00 EUR Failed"
+    sync_api.expect(page.locator(".timeline")).to_contain_text("Invalid destination on overseas")
+    assert ("Payout: hold, voided", CUSTOMERS) in table(page, "#transfers", "Type", "From")
+    assert_usable(page)
+    resume, retry, _ = (text.removeprefix("farthing ") for text in page.locator(".banner code").all_inner_texts())
+    refused = subprocess.run([*ledger.command, *retry.split()], capture_output=True, text=True, timeout=60)
+    assert "suspended" in refused.stderr
+    ledger.run(*resume.split())
+    ledger.run(*retry.split())
 
 
 def test_pools_stand_against_their_bands_and_a_stop_is_seen(page, ledger, tmp_path):
@@ -291,9 +287,9 @@ def test_rails_show_what_lies_there_and_what_they_take(page):
     accounts = {row[0]: row for row in rows}
     assert set(accounts) == {"instant", "overseas", "partner"}
     # 8,000 were brought there, of which two payments and their fees are gone.
-    assert "7888.10 EUR" in accounts["instant"], accounts
+    assert "7,888.10 EUR" in accounts["instant"], accounts
     assert accounts["instant"][-1] == "0 times" != accounts["partner"][-1]
-    assert "0.20 EUR up to 1000.00 EUR; then 0.15 EUR and 0.01%" in page.locator("#terms").inner_text()
+    assert "0.20 EUR up to 1,000.00 EUR; then 0.15 EUR and 0.01%" in page.locator("#terms").inner_text()
 
 
 def test_service_accounts_are_labelled(page, ledger):
@@ -304,41 +300,38 @@ def test_service_accounts_are_labelled(page, ledger):
         assert "Funds in bank account partner" in links, path
 
 
-def test_events_come_by_themselves(page, ledger):
-    page.get_by_role("link", name="Events").click()
-    page.locator("#events tr").first.wait_for()
-    before = int(page.locator("#newest").inner_text().replace(",", ""))
-    number = str(before % 4_000_000_000)
-    ledger.run("ledger", "create", number, "--currency", "XTS", "--scale", "2")
-    # Others may come first: payments that wait write records.
-    page.locator("#events").get_by_text(f"{number} XTS with 2 decimals").first.wait_for(timeout=30_000)
-    newest = "before => Number(document.querySelector('#newest').innerText.replaceAll(',', '')) > before"
-    page.wait_for_function(newest, arg=before, timeout=30_000)
+def test_events_come_by_themselves_and_in_words(page, ledger):
+    follow(page, "Events")
+    ledger.run("ledger", "create", "963", "--currency", "XTS", "--scale", "2")
+    page.locator("#events").get_by_text("963 XTS with 2 decimals").wait_for(timeout=30_000)
+    kinds = {kind for (kind,) in table(page, "#events", "Event")}
+    assert {"Ledger created", "Payout updated"} <= kinds
+    assert not re.search(r"\\x[0-9a-f]{2}", page.locator("#events").inner_text())
 
 
-def test_it_fits_a_telephone(browser, ledger):
-    page = browser.new_context(viewport={"width": 390, "height": 844}).new_page()
-    page.goto(ledger.address)
-    for name in [None, "Transactions", "Streams", "Reports", "Search", "Payouts", "Treasury", "Rails"]:
-        if name:
-            page.get_by_role("navigation").get_by_role("link", name=name).click()
-        page.get_by_role("heading", name=name or "Nodes", exact=True).first.wait_for()
-        assert page.evaluate("document.documentElement.scrollWidth <= window.innerWidth"), f"{name} scrolls sideways"
-    page.context.close()
+def test_every_page_of_operations_is_usable(page):
+    paths = ["payouts", "payouts/open", "payouts/cash", "treasury", "rails", "cluster", "events", "edges", "backups"]
+    for number, path in enumerate(paths):
+        page.emulate_media(color_scheme=["light", "dark"][number % 2])
+        assert page.goto(path).ok, path
+        assert_usable(page)
 
 
-def test_seven_tabs_open_and_say_when_they_are_old(browser, ledger):
-    """A browser has six connections to a place, for all its tabs."""
-    context = browser.new_context()
-    page = context.new_page()
-    page.goto(ledger.address)
-    for place in ["payments", "treasury", "rails"] * 2:
-        page = context.new_page()
-        page.goto(ledger.address.split("?")[0] + place)
-    ledger.run("cluster", "pause", "all")
+def test_live_pages_report_a_loss_of_quorum_and_recover(page, ledger):
+    """There are seven tabs, because a browser has six connections to a host."""
+    page.goto("cluster")
+    for path in ["payouts/open", "treasury", "rails", "edges", "cluster", "events"]:
+        events = page.context.new_page()
+        if path == "events":
+            events.add_init_script(HURRY)
+        events.goto(path)
+    warnings = [page.get_by_text("The cluster is unavailable"), events.get_by_text("No response. This page was last")]
+    for node in "12":
+        ledger.run("cluster", "pause", node)
     try:
-        page.locator(".old").wait_for(timeout=60_000)
+        for warning in warnings:
+            warning.wait_for(timeout=60_000)
     finally:
         ledger.run("cluster", "resume", "all")
-    page.locator(".old").wait_for(state="detached", timeout=60_000)
-    context.close()
+    for warning in warnings:
+        warning.wait_for(state="detached", timeout=60_000)

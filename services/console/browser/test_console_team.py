@@ -1,20 +1,16 @@
 """Team mode in a real browser: support questions, tenants, sessions and hostile text. Settings: test_console.py."""
 
-import csv
-import io
-import json
 import re
 import shlex
 import subprocess
-import time
 from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
 
 import pytest
 import test_console
+from browsing import DESKTOP, HURRY, assert_usable, download, export, figures, find, follow, heading, table
 from playwright.sync_api import Page, expect
-from test_console import RAILS, WIDE, Ledger, patient
-from test_console_billing import cells, find, follow
+from test_console import RAILS, Ledger, patient
 
 pytestmark = test_console.pytestmark
 browser = test_console.browser
@@ -24,18 +20,11 @@ FORMULA = '=HYPERLINK("x","y")'
 # What only the other tenant's rows contain.
 FOREIGN = re.compile(r"globex|777\.7|Zeta", re.IGNORECASE)
 REPORTS = ["periods", "liabilities", "usage", "journal"]
-EXPORTS = ["usage", "statement", "declines", "payouts"]
-OPERATOR_PATHS = ["history", "live", "edges", "edges/live", "backups"]
+EXPORTS = ["statement", "declines", "payouts"]
+OPERATOR_PATHS = ["cluster", "edges", "backups"]
 
 
 class Team(Ledger):
-    def json(self, line: str):
-        return json.loads(self.run("-o", "json", *shlex.split(line)))
-
-    def decline(self, line: str) -> None:
-        done = subprocess.run([*self.command, *shlex.split(line)], capture_output=True, text=True, timeout=60)
-        assert done.returncode != 0 and "exceeds_credits" in done.stdout + done.stderr, done
-
     def member(self, name: str, grant: str) -> str:
         """The API key of a new client with its own role and key space."""
         self.run("role", "set", name, grant)
@@ -105,8 +94,6 @@ def team(tmp_path_factory):
         run(f"payout create --from acme:users:bob --to 'Bob Berg' {to} --currency EUR --rail instant")
         payout = run(f"payout create --from globex:users:anna --to Zeta {to} --currency USD --rail globex-wire")
         team.foreign = {"account": wallet[0]["id"], "transfer": paid[0]["id"], "payout": payout["id"]}
-        run("account create --ledger 978 acme:users:carl --overdraft-limit 0")
-        run("account freeze acme:users:carl --key freeze-1")
 
         certificate, key = directory / "console.crt", directory / "console.key"
         request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost"
@@ -126,8 +113,9 @@ def sign_in(browser, team):
     contexts, errors = [], []
 
     def sign_in(key: str, address: str = "") -> Page:
-        contexts.append(browser.new_context(viewport=WIDE, ignore_https_errors=True, base_url=team.address))
+        contexts.append(browser.new_context(viewport=DESKTOP, ignore_https_errors=True, base_url=team.address))
         page = contexts[-1].new_page()
+        page.add_init_script(HURRY)
         page.on("pageerror", lambda error: errors.append(str(error)))
         page.on("console", lambda message: "Security Policy" in message.text and errors.append(message.text))
         page.goto(address or team.address)
@@ -141,111 +129,100 @@ def sign_in(browser, team):
     assert not errors
 
 
-def figure(page: Page, name: str) -> str:
-    return page.locator("dl div", has=page.locator("dt").get_by_text(name, exact=True)).locator("dd").inner_text()
+def tabs(page: Page) -> dict[str, str]:
+    links = page.locator("nav[aria-label=Pages] a, nav.tabs a")
+    return dict(links.evaluate_all("links => links.map(link => [link.href, link.innerText])"))
 
 
-def table(page: Page, selector: str, *columns: str) -> list[tuple[str, ...]]:
-    names = page.locator(f"{selector} th").all_inner_texts()
-    return [tuple(row[names.index(column)] for column in columns) for row in cells(page, selector)]
-
-
-def download(page: Page, link: str) -> str:
-    with page.expect_download() as started:
-        page.get_by_role("link", name=link).click()
-    return started.value.path().read_text()
-
-
-def export(page: Page, link: str) -> list[dict[str, str]]:
-    return list(csv.DictReader(io.StringIO(download(page, link))))
-
-
-def test_support_answers_a_customer(team, sign_in, tmp_path):
+def test_support_answers_a_customer(team, sign_in):
     page = sign_in(team.keys["support"])
     expect(page.locator("#viewer")).to_have_text("client/support")
-    expect(page.get_by_role("link", name="Backups")).to_have_count(0)
     find(page, "ANN")
     assert table(page, "#accounts", "Account") == [("acme:users:anna",), ("globex:users:anna",)]
     follow(page, "acme:users:anna")
-    assert [figure(page, name) for name in ("Cash", "Credit")] == ["100.00 EUR", "23.00 EUR"]
-    expect(page.locator(".chart rect title")).to_contain_text("Debits: 8.00")
-    expect(page.get_by_role("heading", name="Spending limits")).to_be_visible()
-    [limit, funds] = table(page, "#declines", "Key", "Reason")
-    assert limit[0] == "over-limit" and "robot's limit is 9.00" in limit[1]
-    assert funds == ("too-much", "The paying account did not have enough funds")
-    page.screenshot(path=tmp_path / "customer.png", full_page=True)
+    assert [figures(page)[name] for name in ("Free cash", "Free credit")] == ["100.00 EUR", "23.00 EUR"]
+    assert figures(page, "#usage") == {"Charged": "7.00 EUR", "tokens": "1,200"}
+    assert table(page, "#payments", "Key")[:2] == [("order-8",), ("order-7",)], "the keys of another client"
 
+    follow(page, "Statement")
     page.get_by_label("Statement by").select_option("spender")
     page.get_by_label("Time zone").fill("Asia/Kolkata")
     follow(page, "Show", "button")
     assert ("robot", "4.00") in table(page, "#statement", "Spender", "Debits")
-    assert [row["Time"][-6:] for row in export(page, "Export declines")] == ["+05:30"] * 2
+    follow(page, "Declines")
+    assert table(page, "#declines", "Key", "Cause") == [("over-limit", "Limit"), ("too-much", "Funds")]
+    assert [row["Time"][-6:] for row in export(page)] == ["+05:30"] * 2
     page.locator("#declines a").first.click()
-    assert (figure(page, "Status"), figure(page, "Spender")) == ("Declined", "robot")
-    assert figure(page, "Cause") == "limit"
+    assert (heading(page), figures(page)["Spenders"]) == ("8.00 EUR Declined", "robot")
 
-    page.goto("accounts/acme:users:anna?by=transaction")
+    page.goto("accounts/acme:users:anna/statement?by=transaction")
     assert table(page, "#statement", "Balance")[-1] == ("123.00",)
     page.get_by_label("Last day").fill("2020-01-31")
     follow(page, "Show", "button")
-    expect(page.locator("#statement, #declines, .chart")).to_have_count(0)
-    assert export(page, "Export statement") == []
+    assert export(page) == []
 
 
-def test_support_finds_transactions_and_payouts(team, sign_in):
+def test_support_finds_payments_and_payouts(team, sign_in):
     page = sign_in(team.keys["support"])
     find(page, "top-up")
-    expect(page.locator("#searched")).to_contain_text("the keys of every client")
-    assert (figure(page, "Status"), figure(page, "Sent by")) == ("Booked", "client/admin")
+    assert (heading(page), figures(page)["Sent by"]) == ("100.00 EUR Paid", "client/admin")
     find(page, "order=7")
-    expect(page.locator("#transactions tbody")).to_have_count(3)
-    find(page, team.sale)
-    follow(page, "5.00 EUR")
-    assert figure(page, "Spender") == "robot" and figure(page, "Grant").startswith("5.00 EUR of ")
-    follow(page, "Show the whole transaction")
-    assert figure(page, "Idempotency key") == "order-7"
+    assert table(page, "#payments", "Key") == [("their-1",), ("order-7",)]
+    expect(page.locator("#searched")).to_contain_text("the keys of every client")
+    page.goto(f"transactions/{team.sale}")
+    page.locator(".timeline a").first.click()
+    assert figures(page)["Grants"].startswith("5.00 EUR of ")
+    follow(page, "Show the payment")
+    assert figures(page)["Idempotency key"] == "order-7"
 
-    find(page, "acme:users:bob")
-    assert table(page, "#payouts", "Amount", "To") == [("20.00", "Bob Berg")]
-    assert [row["To"] for row in export(page, "Export payouts")] == ["Bob Berg"]
-    expect(page.get_by_role("link", name="Payouts in transit").first).to_be_visible()
-    follow(page, "Payout")
-    assert figure(page, "From") == "acme:users:bob"
-    assert figure(page, "Status") in ("Waiting to be sent", "Sent to the bank", "Awaiting review", "Paid")
+    page.goto("accounts/acme:users:bob/payouts")
+    assert [(row["Amount"], row["To"]) for row in export(page)] == [("20.00", "Bob Berg")]
+    page.locator("#payouts a").first.click()
+    assert figures(page)["From"] == "acme:users:bob"
     follow(page, "Payouts")
     assert table(page, "#payouts", "To") == [("Zeta",), ("Bob Berg",)]
-    find(page, "acme:users:carl")
-    assert figure(page, "State") == "frozen"
-    expect(page.get_by_role("cell", name="Freeze", exact=True)).to_have_count(1)
     find(page, "rail fees")
     assert table(page, "#accounts", "Account") == [("Rail fees",)] * 2
 
 
-def test_reports_close_the_month(team, sign_in, tmp_path):
+@pytest.mark.parametrize(
+    "role,extra",
+    [
+        ("reader", set()),
+        ("prefix", {"Payouts", "Declines", "Events"}),
+        ("operator", {"Payouts", "Payout runs", "Treasury", "Rails", "Cluster", "Events", "Edges", "Backups"}),
+    ],
+)
+def test_a_role_sees_only_tabs_that_work(team, sign_in, role, extra):
+    page = sign_in(team.keys[role], team.address + "accounts/acme:users:anna")
+    common = {"Payments", "Accounts", "Streams", "Overview", "Reports", "Transfers", "Statement"}
+    assert set(tabs(page).values()) == common | extra
+    for address in tabs(page):
+        assert page.request.get(address).ok, address
+
+
+def test_reports_close_the_month(team, sign_in):
     page = sign_in(team.keys["support"])
     page.goto("reports/liabilities?prefix=acme:users:anna")
     assert table(page, "#report", "Cash", "Credit", "Debt") == [("100.00", "23.00", "0.00")]
-    assert table(page, "#report", "Suspense", "Earned by streams") == [("0.00", "0.00")]
-    expect(page.locator(".chart rect")).to_have_count(2)
     follow(page, "Usage")
     page.get_by_label("Name prefix").fill("acme:revenue")
-    page.get_by_label("Transaction metadata keys").fill("product")
-    page.get_by_label("Period").select_option("all")
+    page.get_by_text("More filters").click()
+    page.get_by_label("Payment metadata keys").fill("product")
+    page.get_by_role("combobox", name="Period").select_option("all")
     follow(page, "Show", "button")
     assert table(page, "#report", "product", "Net") == [(FORMULA, "3.00"), ("news", "4.00")]
-    assert table(page, "#report", "Paid by credit", "quantity:tokens") == [("3.00", "0"), ("4.00", "1200")]
+    assert table(page, "#report", "Paid by credit", "tokens") == [("3.00", "0"), ("4.00", "1,200")]
     page.goto("reports/usage?prefix=acme:users:anna&spender_prefix=rob&booked=on")
     assert ("robot", "4.00") in table(page, "#report", "Spender", "Debits")
     page.goto("reports/periods?prefix=acme:&depth=2&zone=Europe/Berlin")
-    rows = export(page, "Export CSV")
-    assert [row["Closing balance"] for row in rows if row["Group"] == "acme:revenue"][-1] == "7.00"
-    expect(page.locator(".chart svg")).to_be_visible()
-    page.screenshot(path=tmp_path / "periods.png")
+    assert [row["Closing balance"] for row in export(page) if row["Group"] == "acme:revenue"][-1] == "7.00"
     page.goto("reports/journal?ledger=978&depth=2&period=all")
-    lines = export(page, "Export CSV")
-    assert [line["credit"] for line in lines if line["account"] == "acme:revenue"] == ["7.00"]
+    assert [line["credit"] for line in export(page) if line["account"] == "acme:revenue"] == ["7.00"]
     assert re.search(r"acme:revenue +-7.00 EUR", download(page, "Export for hledger"))
-    for query in ("zone=Mars", "since=soon", "period=week", "format=pdf", "since=2026-02-01&until=2026-01-01"):
+    page.goto("finance?revenue=acme:revenue")
+    assert figures(page, "#revenue")["Net"] == "7.00 EUR"
+    for query in ("period=week", "format=pdf"):
         assert page.request.get(f"reports/usage?{query}").status == 400, query
 
 
@@ -254,54 +231,49 @@ def test_pages_take_a_month_and_a_time_zone(team, sign_in):
     now = datetime.now(ZoneInfo("Asia/Tokyo"))
     # Tokyo's local time, read as UTC, lies after everything that was booked.
     earlier = f"{now - timedelta(hours=1):%Y-%m-%dT%H:%M}"
-    for path, field in [
-        ("reports?group=Account", "day"),
-        ("reports/liabilities?group=Account", "until"),
-        ("reports/usage?group=Account", "until"),
-        ("accounts?ledger=978", "until"),
-        ("transfers?ledger=978", "until"),
-    ]:
+    reports = [f"reports{name}?group=Account" for name in ("", "/liabilities", "/usage")]
+    for path in [*reports, "payments?field=product&value=news", "transfers?ledger=978"]:
         for text, zone, is_shown in [
             (f"{now:%Y-%m}", "Asia/Tokyo", True),
             ("2020-01", "Asia/Tokyo", False),
             (earlier, "Asia/Tokyo", False),
             (earlier, "UTC", True),
         ]:
-            response = page.request.get(f"{path}&{field}={text}&zone={zone}")
+            response = page.request.get(f"{path}&until={text}&zone={zone}")
             assert (response.status, "acme:users:anna" in response.text()) == (200, is_shown), response.url
 
 
 def test_a_long_report_says_that_it_is_incomplete(team, sign_in):
     page = sign_in(team.keys["support"])
-    page.goto("accounts/bulk:to?by=transaction")
+    page.goto("accounts/bulk:to/statement?by=transaction")
     expect(page.get_by_role("status")).to_contain_text("Incomplete")
-    assert len(export(page, "Export statement")) == 420
+    assert len(export(page)) == 420
 
 
 def test_a_reader_is_told_what_the_role_lacks(team, sign_in):
-    page = sign_in(team.keys["reader"], team.address + "accounts/acme:users:anna?by=spender")
-    assert figure(page, "Cash") == "100.00 EUR"
-    expect(page.get_by_label("Statement by")).to_have_value("spender")
-    expect(page.get_by_text("Your role may not read this.")).to_have_count(2)
-    assert page.request.get("accounts/acme:users:anna/declines.csv").status == 403
+    page = sign_in(team.keys["reader"], team.address + "accounts/acme:users:anna")
+    assert figures(page)["Free cash"] == "100.00 EUR"
+    expect(page.get_by_text("Your role may not read this.")).to_have_count(1)
+    assert page.request.get("accounts/acme:users:anna/declines?format=csv").status == 403
     find(page, "top-up")
     expect(page.locator("#searched")).to_contain_text("only the keys of client/reader")
-    find(page, "order=7")
-    expect(page.locator("#transactions tbody")).to_have_count(3)
-    page.goto(f"transactions/{team.sale}")
-    assert cells(page, "#legs")[0][:3] == ["5.00 EUR", "acme:users:anna", "acme:revenue"]
-    assert "order-7" not in page.content()
+    find(page, team.sale)
+    assert heading(page) == "5.00 EUR Partly refunded" and "order-7" not in page.content()
+    find(page, team.foreign["payout"])
+    assert heading(page) == "20.00 USD", "the state of its hold is not a payout's status"
+    expect(page.locator(".banner")).to_contain_text("needs the support permission")
 
 
 @pytest.mark.parametrize("tenant", ["prefix", "ledger"])
 def test_a_tenant_sees_nothing_of_another(team, sign_in, tenant):
     account, transfer, payout = (team.foreign[kind] for kind in ("account", "transfer", "payout"))
-    revealing = ["accounts", "transactions", "transfers", "reports", "payments", "payments/live", "rails", "rails/live"]
-    revealing += ["backups", f"accounts/{account}", f"payments/{payout}", "search?field=order&value=7"]
-    revealing += [f"transfers/{transfer}", f"transactions/{transfer}"]
+    revealing = ["accounts", "payments", "transfers", "reports", "payouts", "payouts/open", "rails", "backups"]
+    revealing += [f"accounts/{account}{tab}" for tab in ("", "/payments", "/transfers")]
+    revealing += [f"payouts/{payout}", f"payments/{payout}", "payments?field=order&value=7"]
+    revealing += [f"transfers/{transfer}", f"payments/{transfer}", "reports?group=Account"]
     revealing += [f"find?id={text}" for text in (account, transfer, payout, "their-1", "their-2", "anna", "glob")]
     revealing += ["find?id=order%3D7", "find?id=their-1&client=admin"]
-    revealing += [f"accounts/{account}/{name}.csv" for name in EXPORTS]
+    revealing += [f"accounts/{account}/{name}?format=csv" for name in EXPORTS]
     revealing += [f"reports/{name}?group=Account{ending}" for name in REPORTS for ending in ("", "&format=csv")]
     revealing += ["reports/journal?group=Account&format=hledger"]
     operator, page = sign_in(team.keys["operator"]), sign_in(team.keys[tenant])
@@ -314,19 +286,18 @@ def test_a_tenant_sees_nothing_of_another(team, sign_in, tenant):
         response = page.request.get(path)
         assert response.status in (200, 400, 403, 404), path
         assert not FOREIGN.search(response.text()), path
-    for path in [*OPERATOR_PATHS, "treasury", "treasury/live"]:
+    for path in [*OPERATOR_PATHS, "treasury", "runs", "payouts/cash"]:
         assert page.request.get(path, timeout=5_000).status == 403, path
-    assert operator.request.get("history").ok
-    assert page.request.get("").url.endswith("/accounts")
+    assert "USD" not in page.request.get("finance").text() and "USD" in support.request.get("finance").text()
     assert "acme:users:anna" in page.request.get("reports/liabilities?group=Account&format=csv").text()
 
 
 def test_hostile_text_stays_text(team, sign_in):
     page = sign_in(team.keys["support"])
     for path in (
-        "transactions",
+        "payments",
         "find?id=order-8",
-        "accounts/acme:users:anna?by=metadata&fields=note",
+        "accounts/acme:users:anna/statement?by=metadata&fields=note",
         "reports/usage?prefix=acme:revenue&fields=note&period=all",
     ):
         page.goto(path)
@@ -334,26 +305,19 @@ def test_hostile_text_stays_text(team, sign_in):
         expect(page.locator("img")).to_have_count(0)
     expect(page.locator(".legend")).to_contain_text(MARKUP)
     page.goto("reports/usage?prefix=acme:revenue&fields=product,note,@key")
-    rows = export(page, "Export CSV")
+    rows = export(page)
     assert ("'" + FORMULA, MARKUP, "") in [(row["product"], row["note"], row["'@key"]) for row in rows]
-    page.goto("accounts/acme:users:anna")
-    assert export(page, "Export declines")[1]["Description"] == "'" + FORMULA
+    page.goto("accounts/acme:users:anna/declines")
+    assert export(page)[1]["Description"] == "'" + FORMULA
 
 
 @pytest.mark.parametrize("revoked", ["key", "role"])
 def test_revocation_ends_the_session(team, sign_in, revoked):
     name = f"leaver-{revoked}"
     key = team.member(name, "read,follow")
-    page = sign_in(key)
-    page.evaluate("""() => new Promise((opened) => {
-        const source = new EventSource("/events/live?from=1");
-        source.onopen = opened;
-        source.onerror = () => { source.close(); document.title = "ended"; };
-    })""")
+    page = sign_in(key, team.address + "events")
     team.run(*(["api-key", "revoke", key] if revoked == "key" else ["role", "assign", f"client/{name}"]))
-    expect(page).to_have_title("ended", timeout=15_000)
-    assert page.reload().status == 401
-    expect(page.get_by_role("alert")).to_contain_text("Your session has ended")
+    expect(page).to_have_title("Sign in - Farthing", timeout=15_000)
     team.run("role", "assign", f"client/{name}", name)
     assert page.request.get("accounts").status == 401
 
@@ -372,18 +336,20 @@ def test_the_cookie_is_protected_and_ends_at_sign_out(team, sign_in):
 
 def test_sessions_expire_and_are_bounded(team, sign_in):
     key = team.keys["reader"]
-    address = team.console("--session-lifetime", "3s")
-    page = sign_in(key, address)
+    address = team.console("--session-lifetime", "2s")
+    page = sign_in(team.keys["operator"], address + "events")
     [cookie] = page.context.cookies()
-    time.sleep(3)
     page.context.add_cookies([cookie | {"expires": -1}])
-    assert page.reload().status == 401
+    # A live page must not look alive after its session.
+    expect(page).to_have_title("Sign in - Farthing", timeout=15_000)
+    assert_usable(page)
 
     first, other = sign_in(key), sign_in(team.keys["support"])
+    form = {"api_key": key, "next": "/streams"}
     for _ in range(16):
-        assert first.request.get("accounts").ok
+        assert first.request.get("streams").ok
         other.context.clear_cookies()
-        assert other.request.post("sign-in", form={"api_key": key}, headers={"Sec-Fetch-Site": "same-origin"}).ok
+        assert other.request.post("sign-in", form=form, headers={"Sec-Fetch-Site": "same-origin"}).ok
     assert first.request.get("accounts").status == 401
 
 

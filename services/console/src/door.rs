@@ -7,15 +7,20 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::html;
+use tokio::sync::OnceCell;
 
 use super::pages::layout::bare_document;
 use super::shared::Shared;
+use super::viewer::{VIEWER, Viewer};
 
 /// Pages load nothing from elsewhere and are shown in no frame.
-const POLICY: &str = "default-src 'self'; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'";
+const POLICY: &str =
+    "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'";
 
 pub(super) struct Door {
     shared: Arc<Shared>,
+    /// Read for the first page, so that the console starts without a quorum.
+    viewer: OnceCell<Arc<Viewer>>,
     key: String,
     cookie_name: String,
 }
@@ -24,6 +29,7 @@ impl Door {
     pub(super) fn new(shared: Shared, key: String, port: u16) -> Self {
         Self {
             shared: Arc::new(shared),
+            viewer: OnceCell::new(),
             key,
             // Browsers share cookies between ports, and two consoles may be open.
             cookie_name: format!("farthing-{port}"),
@@ -49,7 +55,9 @@ pub(super) async fn pass(
         ([(header::SET_COOKIE, cookie)], to).into_response()
     } else if cookies(request.headers(), &door.cookie_name).any(|value| value == door.key) {
         request.extensions_mut().insert(Arc::clone(&door.shared));
-        next.run(request).await
+        let read = async || Arc::new(Viewer::of_owner(door.shared.client()).await);
+        let viewer = Arc::clone(door.viewer.get_or_init(read).await);
+        VIEWER.scope(viewer, next.run(request)).await
     } else {
         let body = bare_document(
             "Access key required",

@@ -1,7 +1,7 @@
-//! A read-only web console: accounts, transactions, reports, payouts, the treasury, events and nodes.
+//! A read-only web console: payments, accounts, payouts, reports, the treasury, events and nodes.
 //!
 //! It is an ordinary client of the cluster, and the nodes decide what it may read. Pages are rendered here and are complete without
-//! scripts, which only draw and refresh them. It does not know how a node works or where a cluster comes from. Start reading at
+//! scripts, which only refresh them. It does not know how a node works or where a cluster comes from. Start reading at
 //! [`serve`] for one user, and at [`TeamConsole`] for a team.
 
 mod banks;
@@ -12,6 +12,7 @@ mod operations;
 mod pages;
 pub mod payments;
 mod shared;
+mod sums;
 mod team;
 mod text;
 mod treasury;
@@ -70,7 +71,7 @@ pub async fn serve(
     let port = listener.local_addr()?.port();
     let (operations, _sampling) = Operations::start(&client, beside);
     let door = Door::new(Shared::of_owner(client, operations), key, port);
-    let pages = pages().layer(from_fn_with_state(Arc::new(door), door::pass));
+    let pages = pages::router().layer(from_fn_with_state(Arc::new(door), door::pass));
     axum::serve(listener, finish(pages))
         .with_graceful_shutdown(stop)
         .await
@@ -81,38 +82,4 @@ fn finish(router: Router) -> Router {
     router
         .layer(map_response(door::protect))
         .route("/assets/{name}", get(pages::asset))
-}
-
-/// Each needs the viewer's [`Shared`], which only a layer that has checked the viewer provides.
-fn pages() -> Router {
-    Router::new()
-        .route("/", get(pages::overview::page))
-        .route("/history", get(pages::overview::history))
-        .route("/live", get(pages::overview::live))
-        .route("/accounts", get(pages::accounts::list))
-        .route("/accounts/{id}", get(pages::accounts::one))
-        .route("/accounts/{id}/{file}", get(pages::customer::export))
-        .route("/transfers", get(pages::transfers::list))
-        .route("/transfers/{id}", get(pages::transfers::one))
-        .route("/transactions", get(pages::transactions::list))
-        .route("/transactions/{id}", get(pages::transaction::page))
-        .route("/spending", get(pages::spending::page))
-        .route("/streams", get(pages::streams::list))
-        .route("/streams/{id}", get(pages::streams::one))
-        .route("/reports", get(pages::reports::page))
-        .route("/reports/{name}", get(pages::books::page))
-        .route("/search", get(pages::search::page))
-        .route("/payments", get(pages::payments::list))
-        .route("/payments/live", get(pages::payments::live))
-        .route("/payments/{id}", get(pages::payment::page))
-        .route("/treasury", get(pages::treasury::page))
-        .route("/treasury/live", get(pages::treasury::live))
-        .route("/rails", get(pages::rails::page))
-        .route("/rails/live", get(pages::rails::live))
-        .route("/events", get(pages::events::page))
-        .route("/events/live", get(pages::events::live))
-        .route("/edges", get(pages::edges::page))
-        .route("/edges/live", get(pages::edges::live))
-        .route("/backups", get(pages::backups::page))
-        .route("/find", get(pages::find::page))
 }

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
 use farthing_client::Client;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
 use crate::Beside;
@@ -23,8 +23,7 @@ pub(super) struct Operations {
     pub(super) beside: Beside,
     pub(super) exports: Semaphore,
     looks: Mutex<VecDeque<Arc<Look>>>,
-    newest: watch::Sender<Arc<Look>>,
-    edges: watch::Sender<Arc<Vec<EdgeLook>>>,
+    edges: Mutex<Vec<EdgeLook>>,
 }
 
 impl Operations {
@@ -34,8 +33,7 @@ impl Operations {
             beside,
             exports: Semaphore::new(EXPORTS_MAX),
             looks: Mutex::default(),
-            newest: watch::Sender::new(Arc::default()),
-            edges: watch::Sender::new(Arc::default()),
+            edges: Mutex::default(),
         });
         let mut tasks = JoinSet::new();
         tasks.spawn(crate::watch::keep(client.clone(), Arc::clone(&operations)));
@@ -44,31 +42,24 @@ impl Operations {
     }
 
     pub(super) fn saw_edges(&self, edges: Vec<EdgeLook>) {
-        self.edges.send_replace(Arc::new(edges));
+        *lock(&self.edges) = edges;
     }
 
     /// The latest sample of each edge, in their order.
-    pub(super) fn newest_edges(&self) -> watch::Receiver<Arc<Vec<EdgeLook>>> {
-        self.edges.subscribe()
+    pub(super) fn newest_edges(&self) -> Vec<EdgeLook> {
+        lock(&self.edges).clone()
     }
 
     pub(super) fn saw(&self, look: Look) {
-        let look = Arc::new(look);
         let mut looks = lock(&self.looks);
         if looks.len() == LOOKS_MAX {
             looks.pop_front();
         }
-        looks.push_back(Arc::clone(&look));
-        drop(looks);
-        self.newest.send_replace(look);
+        looks.push_back(Arc::new(look));
     }
 
     /// The samples of the nodes, oldest first.
     pub(super) fn looks(&self) -> Vec<Arc<Look>> {
         lock(&self.looks).iter().map(Arc::clone).collect()
-    }
-
-    pub(super) fn newest(&self) -> watch::Receiver<Arc<Look>> {
-        self.newest.subscribe()
     }
 }

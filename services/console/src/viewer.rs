@@ -3,40 +3,80 @@
 //! The nodes do not list a caller's permissions, so the console tries a read that needs each.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use farthing_client::billing::ListDeclinesRequest;
 use farthing_client::{Client, Error, Reason, RecordKey, format_id};
+use farthing_rails::workflow::schedule::Schedules;
 use farthing_rails::workflow::workflow_key;
 
 /// A reserved namespace that no service uses. Reading its records needs `operate`.
 const OPERATOR_NAMESPACE: u32 = 999;
 
 tokio::task_local! {
-    /// The viewer of the current request in team mode. It only shapes the header, and grants nothing.
+    /// The viewer of the current request. It only chooses the tabs, and grants nothing.
     pub(super) static VIEWER: Arc<Viewer>;
 }
 
 /// A person's principal, and their permissions when they signed in.
 pub(super) struct Viewer {
+    /// Empty in single-user mode.
     pub(super) principal: String,
+    pub(super) may_read: bool,
+    pub(super) may_support: bool,
+    pub(super) may_see_payouts: bool,
+    pub(super) may_see_runs: bool,
     pub(super) may_operate: bool,
     pub(super) may_settle: bool,
     pub(super) may_follow: bool,
 }
 
 impl Viewer {
-    pub(super) async fn read(client: &Client, principal: String) -> Self {
-        let payout = Vec::from_iter(workflow_key(1));
+    pub(super) async fn of_member(client: &Client, principal: String) -> Self {
+        let (billing, schedules) = (client.billing(), Schedules::new(client));
+        let (unused_id, workflow) = (format_id(u128::MAX - 1), Vec::from_iter(workflow_key(1)));
+        let declines = ListDeclinesRequest {
+            account: unused_id.clone(),
+            ..Default::default()
+        };
+        let (read, support, payouts, runs, operate, settle, follow) = tokio::join!(
+            check_read(client),
+            billing.page(declines),
+            billing.find_payout(&unused_id),
+            schedules.list(),
+            check_operate(client),
+            client.lookup_records(&workflow),
+            client.checkpoint(),
+        );
         Self {
             principal,
-            may_operate: !is_denied(&check_operate(client).await),
-            may_settle: !is_denied(&client.lookup_records(&payout).await),
-            may_follow: !is_denied(&client.checkpoint().await),
+            may_read: !is_denied(&read),
+            may_support: !is_denied(&support),
+            may_see_payouts: !is_denied(&payouts),
+            may_see_runs: !is_denied(&runs),
+            may_operate: !is_denied(&operate),
+            may_settle: !is_denied(&settle),
+            may_follow: !is_denied(&follow),
         }
     }
 
-    /// `None` in single-user mode, and before sign-in.
+    /// The console's own identity. The Cluster page must open during an outage, so an unanswered check shows its tab.
+    pub(super) async fn of_owner(client: &Client) -> Self {
+        let client = client.with_deadline(Duration::from_secs(2));
+        Self {
+            may_operate: true,
+            ..Box::pin(Self::of_member(&client, String::new())).await
+        }
+    }
+
+    /// `None` before sign-in.
     pub(super) fn current() -> Option<Arc<Self>> {
         VIEWER.try_with(Arc::clone).ok()
+    }
+
+    /// Whether the current viewer has this permission.
+    pub(super) fn has(permission: fn(&Self) -> bool) -> bool {
+        Self::current().as_deref().is_some_and(permission)
     }
 }
 

@@ -1,10 +1,9 @@
 //! Looks at all nodes every second, for whoever has the console open.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use farthing_client::{AccountId, Client, Role, StatusReply};
-use serde::Serialize;
 
 use super::operations::Operations;
 use super::viewer::is_denied;
@@ -14,11 +13,11 @@ const PAUSE: Duration = Duration::from_secs(1);
 const PAUSE_AFTER_DENIAL: Duration = Duration::from_secs(3_600);
 
 /// A node as it was seen.
-#[derive(Debug, Clone, Default, PartialEq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct Node {
     pub(super) id: u64,
     pub(super) address: String,
-    /// `leader`, `follower` and the like; `no answer` when there was none.
+    /// `leader`, `follower` and the like; `no response` when there was none.
     pub(super) role: &'static str,
     /// Entries that the furthest log has and it has not applied.
     pub(super) behind: u64,
@@ -30,15 +29,15 @@ pub(super) struct Node {
 }
 
 /// The cluster at one moment.
-#[derive(Debug, Clone, Default, PartialEq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct Look {
-    pub(super) at_ms: u64,
     pub(super) transfers: u64,
     pub(super) accounts: u64,
     pub(super) transfers_per_s: u64,
     /// How long a linearizable lookup took; none when it failed.
     pub(super) read_ms: Option<f64>,
-    pub(super) leader: Option<u64>,
+    /// No node leads, or the lookup got no response.
+    pub(super) is_unavailable: bool,
     pub(super) nodes: Vec<Node>,
 }
 
@@ -68,12 +67,13 @@ pub(super) async fn keep(client: Client, operations: Arc<Operations>) {
 async fn look(client: &Client, next_read: &mut Instant) -> Look {
     let client = client.with_deadline(PAUSE);
     let begun = Instant::now();
-    let mut read_ms = None;
+    let (mut read_ms, mut has_failed) = (None, false);
     if begun >= *next_read {
         let read = client.lookup_accounts(&[AccountId(1)]).await;
         if is_denied(&read) {
             *next_read = begun + PAUSE_AFTER_DENIAL;
         }
+        has_failed = read.is_err() && !is_denied(&read);
         read_ms = read.ok().map(|_| begun.elapsed().as_secs_f64() * 1e3);
     }
     let statuses = client.statuses().await;
@@ -92,21 +92,14 @@ async fn look(client: &Client, next_read: &mut Instant) -> Look {
             Ok(status) => node(status, last),
             Err(_) => Node {
                 address: address.clone(),
-                role: "no answer",
+                role: "no response",
                 ..Node::default()
             },
         })
         .collect();
     nodes.sort_by(|a, b| (a.id == 0, a.id, &a.address).cmp(&(b.id == 0, b.id, &b.address)));
-    let since = SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .unwrap_or_default();
-    // A deposed leader that has not heard of it says so in an older term.
-    let leader = answers()
-        .filter(|status| status.role() == Role::Leader)
-        .max_by_key(|status| status.term);
+    let has_leader = answers().any(|status| status.role() == Role::Leader);
     Look {
-        at_ms: u64::try_from(since.as_millis()).unwrap_or(u64::MAX),
         transfers: answers()
             .map(|status| status.transfer_count)
             .max()
@@ -117,7 +110,7 @@ async fn look(client: &Client, next_read: &mut Instant) -> Look {
             .unwrap_or(0),
         transfers_per_s: 0,
         read_ms,
-        leader: leader.map(|status| status.node_id),
+        is_unavailable: has_failed || !has_leader,
         nodes,
     }
 }

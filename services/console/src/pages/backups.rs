@@ -2,13 +2,25 @@
 
 use axum::Extension;
 use farthing_backup::{Catalog, Place};
+use farthing_support::time::Zone;
 use maud::{Markup, html};
 
-use super::super::text::{bytes, count, moment};
-use super::{Console, Failed, document};
+use super::layout::document;
+use super::parts::head;
+use super::{Console, Failed};
+use crate::text::{bytes, count, moment};
+
+const COLUMNS: [&str; 6] = [
+    "Created",
+    "Accounts",
+    "Transfers",
+    "Size",
+    "From change",
+    "To change",
+];
 
 /// The page.
-pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
+pub(super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
     let contents = match &shared.operations().await?.beside.backups {
         None => html! {
             p { "No destination is configured: " code { "farthing console --backups PLACE" } " lists its backups." }
@@ -32,20 +44,16 @@ async fn list(place: &Place) -> Markup {
         @match newest {
             None => p.alarm role="alert" { "There is nothing to restore." },
             Some(part) if part.timestamp != 0 => p {
-                "Everything up to " time datetime=(moment(part.timestamp)) { (moment(part.timestamp)) } " can be restored."
+                "Everything up to " (moment(part.timestamp)) " can be restored."
             },
             Some(_) => {},
         }
-        div.wide { table {
-            thead { tr {
-                @for name in ["Created", "Accounts", "Transfers", "Size", "From change", "To change"] {
-                    th scope="col" { (name) }
-                }
-            } }
+        div.wide tabindex="0" { table {
+            (head(&COLUMNS, &COLUMNS[1..]))
             tbody #backups {
                 @for base in catalog.bases.iter().rev() {
                     tr {
-                        td { (base.made_at) }
+                        td { (Zone::UTC.span(&base.made_at).map_or_else(|_| base.made_at.clone(), |time| moment(time.start))) }
                         td.number { (count(base.account_count)) }
                         td.number { (count(base.transfer_count)) }
                         td.number { (bytes(base.length())) }

@@ -1,156 +1,193 @@
 //! The reports for the month end: periods, liabilities, usage and the journal.
 
 use axum::Extension;
-use axum::extract::{Path, Query, RawQuery};
-use axum::response::{IntoResponse as _, Response};
+use axum::extract::Path;
+use axum::response::Response;
 use farthing_client::billing::{
     Billing, ListJournalRequest, ListLiabilitiesRequest, ListPeriodsRequest, ListUsageRequest,
-    ReportAccounts,
+    PeriodRow, ReportAccounts,
 };
 use futures::TryStreamExt as _;
 use maud::{Markup, html};
-use serde::Deserialize;
 
+use super::budget::{Budget, End};
 use super::chart::{self, Point};
-use super::dates::Dates;
-use super::reports::{self, GROUPINGS, optional};
-use super::sheet::{Budget, End, Sheet, download};
-use super::usage::{group, metadata_keys, periods_sheet, usage_sheet};
-use super::{Console, Failed, document, select};
+use super::dates::{Dates, as_of_fields, range_fields};
+use super::filter::Filter;
+use super::links::first_of;
+use super::sheet::{Cell, Kind, Sheet, download};
+use super::usage::{group, metadata_keys, usage_sheet};
+use super::{Console, Failed, NO_PAGE, reports};
+use crate::shared::Shared;
+use crate::sums::difference;
+use crate::text::words;
 
-const PERIODS: [&str; 4] = ["day", "month", "hour", "all"];
 const JOURNAL_BYTES_MAX: usize = 32 << 20;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum Book {
     Periods,
     Liabilities,
     Usage,
     Journal,
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct Form {
-    since: String,
-    until: String,
-    zone: String,
-    period: String,
-    group: String,
-    depth: String,
-    prefix: String,
-    ledger: String,
-    account_field: String,
-    fields: String,
-    spender: String,
-    spender_prefix: String,
-    booked: String,
-    opening: String,
-    /// `csv`, or `hledger` for the journal; empty for the page.
-    format: String,
-}
-
 /// A report with its checked parameters.
-struct Report {
+struct Report<'a> {
+    book: Book,
     billing: Billing,
-    form: Form,
+    filter: &'a Filter,
     dates: Dates,
     accounts: ReportAccounts,
 }
 
-pub(crate) async fn page(
+pub(super) async fn page(
     Extension(shared): Console,
     Path(name): Path<String>,
-    RawQuery(query): RawQuery,
-    Query(mut form): Query<Form>,
+    filter: Filter,
 ) -> Result<Response, Failed> {
-    let (kind, title, file_name) = match name.as_str() {
-        "periods" => (Kind::Periods, "Periods", "periods.csv"),
-        "liabilities" => (Kind::Liabilities, "Liabilities", "liabilities.csv"),
-        "usage" => (Kind::Usage, "Usage", "usage.csv"),
-        "journal" => (Kind::Journal, "Journal", "journal.csv"),
-        _ => return Err(Failed::NotFound("Report not found.")),
+    let (book, file_name) = match name.as_str() {
+        "periods" => (Book::Periods, "periods.csv"),
+        "liabilities" => (Book::Liabilities, "liabilities.csv"),
+        "usage" => (Book::Usage, "usage.csv"),
+        "journal" => (Book::Journal, "journal.csv"),
+        _ => return Err(NO_PAGE),
     };
-    if form.period.is_empty() {
-        form.period = PERIODS[usize::from(kind == Kind::Journal)].to_owned();
-    }
-    let report = Report {
-        billing: shared.client().billing(),
-        dates: Dates::parse(&form.since, &form.until, &form.zone)?.for_report(shared.now()),
-        accounts: ReportAccounts {
-            name_prefix: form.prefix.trim().to_owned(),
-            ledger: optional(&form.ledger, "The ledger must be a number.")?.unwrap_or(0),
-            group_by: reports::grouping(&form.group)?.into(),
-            name_depth: optional(&form.depth, "The name depth must be a number.")?.unwrap_or(0),
-            account_key: form.account_field.trim().to_owned(),
-            ..Default::default()
-        },
-        form,
-    };
-    if !report.form.format.is_empty() {
-        let _turn = shared.export_turn().await;
-        return match (kind, report.form.format.as_str()) {
-            (Kind::Journal, "csv") => report.journal_file(file_name).await,
-            (Kind::Journal, "hledger") => report.journal_file("farthing.journal").await,
-            (_, "csv") => report.read(kind, Budget::EXPORT).await?.0.csv(file_name),
-            _ => Err(Failed::Invalid(
-                "The format must be csv, or hledger for the journal.",
-            )),
-        };
-    }
-    let (sheet, chart) = match report.read(kind, Budget::REPORT).await {
-        Err(Failed::Client(error)) if error.is_archived() => {
-            let contents =
-                html! { (reports::tabs()) (report.form(kind)) (super::section(Err(error))) };
-            return Ok(document(title, &contents).into_response());
+    let report = Report::new(&shared, book, &filter);
+    let results = match (report, filter.get("format")) {
+        (Err(failed), _) => Err(failed),
+        (Ok(report), "") => report.html().await,
+        (Ok(report), format) => {
+            let _turn = shared.export_turn().await;
+            match report.export(format, file_name).await {
+                Ok(file) => return Ok(file),
+                Err(failed) => Err(failed),
+            }
         }
-        read => read?,
     };
-    let query = query.unwrap_or_default();
-    let contents = html! {
-        (reports::tabs())
-        (report.form(kind))
-        p {
-            (explanation(kind)) " "
-            a href={ "?" (query) "&format=csv" } { "Export CSV" }
-            @if kind == Kind::Journal { " " a href={ "?" (query) "&format=hledger" } { "Export for hledger" } }
-        }
-        (chart)
-        (sheet.html("report"))
-    };
-    Ok(document(title, &contents).into_response())
+    Ok(reports::frame(
+        &words(&name),
+        &filter,
+        shared.now(),
+        book.fields(&filter),
+        results,
+    ))
 }
 
-fn explanation(kind: Kind) -> &'static str {
-    match kind {
-        Kind::Periods => "Posted amounts, including refunds. A balance is credits minus debits.",
-        Kind::Liabilities => {
-            "Without a name prefix, this covers the wallets, streams and suspense accounts. One account's debt does not reduce another's cash."
+/// A period's credits minus its debits, in a chart.
+pub(super) fn net_change(row: &PeriodRow) -> [Point; 1] {
+    [Point {
+        ledger: row.ledger,
+        currency: row.currency.clone(),
+        bar: first_of(&[&row.period, &row.group]).to_owned(),
+        series: first_of(&[&row.group, "Total"]).to_owned(),
+        amount: difference(&row.credits, &row.debits),
+    }]
+}
+
+impl Book {
+    /// The first is the default.
+    fn periods(self) -> [&'static str; 4] {
+        match self {
+            Self::Journal => ["month", "day", "hour", "all"],
+            _ => ["day", "month", "hour", "all"],
         }
-        Kind::Usage => {
-            "Amounts and quantities are net of refunds. A charge counts at its time of use, unless the report is by booking time."
+    }
+
+    fn explanation(self) -> &'static str {
+        match self {
+            Self::Periods => {
+                "Posted amounts, including refunds. A balance is credits minus debits."
+            }
+            Self::Liabilities => {
+                "Without a name prefix, this covers the wallets, streams and suspense accounts. One account's debt does not reduce another's cash."
+            }
+            Self::Usage => {
+                "Amounts and quantities are net of refunds. A charge counts at its time of use, unless the report is by booking time."
+            }
+            Self::Journal => {
+                "One balanced entry for each period and ledger. Debts and rounding have their own lines."
+            }
         }
-        Kind::Journal => {
-            "One balanced entry for each period and ledger. Debts and rounding have their own lines."
+    }
+
+    /// The common and the rare fields of its form.
+    fn fields(self, filter: &Filter) -> (Markup, Vec<(&'static str, Markup)>) {
+        let mut rare = vec![
+            filter.rare("One account", "account", ""),
+            filter.rare("Account metadata key", "account_field", ""),
+        ];
+        match self {
+            Self::Liabilities => return (as_of_fields(filter), rare),
+            Self::Periods => {}
+            Self::Usage => rare.extend([
+                filter.rare("Payment metadata keys", "fields", "product, region"),
+                filter.rare("Spender prefix", "spender_prefix", "key:"),
+                ("spender", filter.checkbox("By spender", "spender")),
+                ("booked", filter.checkbox("By booking time", "booked")),
+            ]),
+            Self::Journal => rare.push(("opening", filter.checkbox("Opening balances", "opening"))),
         }
+        (
+            html! { (range_fields(filter)) (filter.select("Period", "period", &self.periods())) },
+            rare,
+        )
     }
 }
 
-impl Report {
+impl<'a> Report<'a> {
+    fn new(shared: &Shared, book: Book, filter: &'a Filter) -> Result<Self, Failed> {
+        Ok(Self {
+            book,
+            billing: shared.client().billing(),
+            filter,
+            dates: match book {
+                Book::Liabilities => Dates::as_of(filter)?,
+                _ => Dates::for_report(filter, shared.now())?,
+            },
+            accounts: reports::accounts(filter)?,
+        })
+    }
+
     fn period(&self) -> &str {
-        match self.form.period.as_str() {
+        match self.filter.get("period") {
+            "" => self.book.periods()[0],
             "all" => "",
             period => period,
         }
     }
 
+    async fn html(&self) -> Result<Markup, Failed> {
+        let (sheet, chart) = self.read(Budget::REPORT).await?;
+        Ok(html! {
+            p.note {
+                (self.dates.describe()) " " (self.book.explanation()) " "
+                (self.filter.export("csv", "Export CSV"))
+                @if self.book == Book::Journal { " " (self.filter.export("hledger", "Export for hledger")) }
+            }
+            (chart)
+            (sheet.html("report"))
+        })
+    }
+
+    async fn export(&self, format: &str, file_name: &'static str) -> Result<Response, Failed> {
+        match (self.book, format) {
+            (Book::Journal, "csv") => self.journal_file(file_name).await,
+            (Book::Journal, "hledger") => self.journal_file("farthing.journal").await,
+            (_, "csv") => self.read(Budget::EXPORT).await?.0.csv(file_name),
+            _ => Err(Failed::Invalid(
+                "The format must be csv, or hledger for the journal.",
+            )),
+        }
+    }
+
     /// The table and its chart.
-    async fn read(&self, kind: Kind, budget: Budget) -> Result<(Sheet, Markup), Failed> {
-        match kind {
-            Kind::Periods => self.periods(budget).await,
-            Kind::Liabilities => self.liabilities(budget).await,
-            Kind::Usage => self.usage(budget).await,
-            Kind::Journal => self.journal(budget).await,
+    async fn read(&self, budget: Budget) -> Result<(Sheet, Markup), Failed> {
+        match self.book {
+            Book::Periods => self.periods(budget).await,
+            Book::Liabilities => self.liabilities(budget).await,
+            Book::Usage => self.usage(budget).await,
+            Book::Journal => self.journal(budget).await,
         }
     }
 
@@ -161,109 +198,108 @@ impl Report {
             ..Default::default()
         };
         let rows = budget.read(self.billing.stream(request)).await?;
-        let chart = chart::bars("Closing balances", &rows, |row| {
-            [Point {
-                ledger: row.ledger,
-                currency: row.currency.clone(),
-                bar: first_of(&row.period, &row.group),
-                series: first_of(&row.group, "Total"),
-                amount: row.closing_balance.clone(),
-            }]
-        });
-        Ok((periods_sheet(&rows), chart))
+        let balance = if self.period().is_empty() {
+            Kind::Sum
+        } else {
+            Kind::Number
+        };
+        let sheet = rows
+            .sheet()
+            .column("Period", Kind::Text, |row| Cell::period(&row.period))
+            .column("Group", Kind::Text, |row| {
+                group(&row.group, &row.account_id)
+            })
+            .column("Ledger", Kind::Unit, |row| row.ledger.to_string())
+            .column("Currency", Kind::Unit, |row| &row.currency)
+            .column("Opening balance", balance, |row| &row.opening_balance)
+            .column("Debits", Kind::Sum, |row| &row.debits)
+            .column("Credits", Kind::Sum, |row| &row.credits)
+            .column("Closing balance", balance, |row| &row.closing_balance);
+        Ok((
+            sheet.build(),
+            chart::bars("Credits minus debits", &[], &rows, net_change),
+        ))
     }
 
     async fn liabilities(&self, budget: Budget) -> Result<(Sheet, Markup), Failed> {
-        let range = self.dates.range("");
-        let request = ListLiabilitiesRequest {
-            accounts: Some(self.accounts.clone()),
-            as_of: range.until,
-            time_zone: range.time_zone,
-            ..Default::default()
-        };
+        let request = liabilities_request(self.accounts.clone(), &self.dates);
         let rows = budget.read(self.billing.stream(request)).await?;
-        let chart = chart::bars("Cash, credit and debt", &rows, |row| {
-            let parts = [
-                ("Cash", row.cash.clone()),
-                ("Credit", row.credit.clone()),
-                ("Expired credit", row.expired_credit.clone()),
-                ("Suspense", row.suspense.clone()),
-                ("Earned by streams", row.earned_by_streams.clone()),
-                ("Debt", format!("-{}", row.debt)),
-            ];
-            parts.map(|(series, amount)| Point {
-                ledger: row.ledger,
-                currency: row.currency.clone(),
-                bar: first_of(&row.group, "Total"),
-                series: series.to_owned(),
-                amount,
-            })
-        });
         let sheet = rows
             .sheet()
-            .text("Group", |row| group(&row.group, &row.account_id))
-            .number("Ledger", |row| row.ledger.to_string())
-            .text("Currency", |row| &row.currency)
-            .number("Accounts", |row| row.account_count.to_string())
-            .number("Cash", |row| &row.cash)
-            .number("Credit", |row| &row.credit)
-            .number("Expired credit", |row| &row.expired_credit)
-            .number("Suspense", |row| &row.suspense)
-            .number("Earned by streams", |row| &row.earned_by_streams)
-            .number("Debt", |row| &row.debt)
-            .number("Balance", |row| &row.balance);
-        Ok((sheet.build(), chart))
+            .column("Group", Kind::Text, |row| {
+                group(&row.group, &row.account_id)
+            })
+            .column("Ledger", Kind::Unit, |row| row.ledger.to_string())
+            .column("Currency", Kind::Unit, |row| &row.currency)
+            .column("Accounts", Kind::Sum, |row| row.account_count.to_string())
+            .column("Cash", Kind::Sum, |row| &row.cash)
+            .column("Credit", Kind::Sum, |row| &row.credit)
+            .column("Expired credit", Kind::OptionalSum, |row| {
+                &row.expired_credit
+            })
+            .column("Suspense", Kind::OptionalSum, |row| &row.suspense)
+            .column("Earned by streams", Kind::OptionalSum, |row| {
+                &row.earned_by_streams
+            })
+            .column("Debt", Kind::Sum, |row| &row.debt)
+            .column("Balance", Kind::Sum, |row| &row.balance);
+        Ok((sheet.build(), html! {}))
     }
 
     async fn usage(&self, budget: Budget) -> Result<(Sheet, Markup), Failed> {
-        let keys = metadata_keys(&self.form.fields);
+        let keys = metadata_keys(self.filter);
         let request = ListUsageRequest {
             accounts: Some(self.accounts.clone()),
             range: Some(self.dates.range(self.period())),
-            by_spender: !self.form.spender.is_empty(),
-            spender_prefix: self.form.spender_prefix.trim().to_owned(),
-            by_booking_time: !self.form.booked.is_empty(),
+            by_spender: self.filter.has("spender"),
+            spender_prefix: self.filter.get("spender_prefix").to_owned(),
+            by_booking_time: self.filter.has("booked"),
             metadata_keys: keys.clone(),
             ..Default::default()
         };
         let rows = budget.read(self.billing.stream(request)).await?;
-        let chart = chart::bars("Credits minus debits", &rows, |row| {
+        let chart = chart::bars("Credits minus debits", &[], &rows, |row| {
             let parts = [&row.group, &row.label, &row.spender].into_iter();
             let parts = parts.chain(row.metadata.values()).map(String::as_str);
             let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
-            let series = first_of(&parts.join(", "), "Total");
+            let series = first_of(&[&parts.join(", "), "Total"]).to_owned();
             [Point {
                 ledger: row.ledger,
                 currency: row.currency.clone(),
-                bar: first_of(&row.period, &series),
+                bar: first_of(&[&row.period, &series]).to_owned(),
                 series,
                 amount: row.net.clone(),
             }]
         });
-        Ok((usage_sheet(&rows, &keys, self.dates.zone), chart))
+        Ok((
+            usage_sheet(&rows, &keys, self.dates.zone, self.filter.has("account")),
+            chart,
+        ))
     }
 
     fn journal_request(&self) -> ListJournalRequest {
         ListJournalRequest {
             accounts: Some(self.accounts.clone()),
             range: Some(self.dates.range(self.period())),
-            include_opening: !self.form.opening.is_empty(),
-            format: self.form.format.clone(),
+            include_opening: self.filter.has("opening"),
+            format: self.filter.get("format").to_owned(),
             ..Default::default()
         }
     }
 
     async fn journal(&self, budget: Budget) -> Result<(Sheet, Markup), Failed> {
-        let lines = self.billing.stream(self.journal_request());
-        let lines = budget.read(lines).await?;
+        let lines = budget
+            .read(self.billing.stream(self.journal_request()))
+            .await?;
         let sheet = lines
             .sheet()
-            .text("Entry", |line| &line.entry)
-            .text("Date", |line| &line.date)
-            .text("Account", |line| &line.account)
-            .text("Currency", |line| &line.currency)
-            .number("Debit", |line| &line.debit)
-            .number("Credit", |line| &line.credit);
+            .column("Entry", Kind::Text, |line| &line.entry)
+            .column("Date", Kind::Text, |line| Cell::period(&line.date))
+            .column("Account", Kind::Text, |line| &line.account)
+            .column("Ledger", Kind::Unit, |line| line.ledger.to_string())
+            .column("Currency", Kind::Unit, |line| &line.currency)
+            .column("Debit", Kind::Sum, |line| &line.debit)
+            .column("Credit", Kind::Sum, |line| &line.credit);
         Ok((sheet.build(), html! {}))
     }
 
@@ -281,33 +317,18 @@ impl Report {
         }
         Ok(download(file_name, parts.rows.concat()))
     }
-
-    fn form(&self, kind: Kind) -> Markup {
-        let form = &self.form;
-        html! { form.filter {
-            @if kind == Kind::Liabilities { (self.dates.as_of_fields("until")) } @else {
-                (self.dates.range_fields())
-                (select("Period", "period", &PERIODS, &form.period))
-            }
-            (select("Group by", "group", &GROUPINGS.map(|(name, _)| name), &form.group))
-            label { "Name depth " input type="number" name="depth" min="1" placeholder="1" value=(form.depth); }
-            label { "Name prefix " input name="prefix" size="12" value=(form.prefix); }
-            label { "Ledger " input type="number" name="ledger" min="1" value=(form.ledger); }
-            label { "Account metadata key " input name="account_field" size="10" value=(form.account_field); }
-            @if kind == Kind::Usage {
-                label { "Transaction metadata keys " input name="fields" size="14" placeholder="product, region" value=(form.fields); }
-                label { input type="checkbox" name="spender" checked[!form.spender.is_empty()]; " By spender" }
-                label { "Spender prefix " input name="spender_prefix" size="8" placeholder="key:" value=(form.spender_prefix); }
-                label { input type="checkbox" name="booked" checked[!form.booked.is_empty()]; " By booking time" }
-            }
-            @if kind == Kind::Journal {
-                label { input type="checkbox" name="opening" checked[!form.opening.is_empty()]; " Opening balances" }
-            }
-            button { "Show" }
-        } }
-    }
 }
 
-fn first_of(text: &str, fallback: &str) -> String {
-    if text.is_empty() { fallback } else { text }.to_owned()
+/// The liabilities at the end of the range.
+pub(super) fn liabilities_request(
+    accounts: ReportAccounts,
+    dates: &Dates,
+) -> ListLiabilitiesRequest {
+    let range = dates.range("");
+    ListLiabilitiesRequest {
+        accounts: Some(accounts),
+        as_of: range.until,
+        time_zone: range.time_zone,
+        ..Default::default()
+    }
 }

@@ -1,23 +1,21 @@
-//! Stacked bar charts in inline SVG. They use floats, so the exact amounts are in the table beside them.
+//! Charts in inline SVG. They use floats, so the exact amounts are in the figures beside them.
 
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::sheet::{End, Rows};
+use super::budget::{End, Rows};
+use crate::text::{number, period};
 
-const WIDTH: f64 = 900.0;
-const HEIGHT: f64 = 200.0;
-/// Space for the labels of the axes.
-const LEFT: f64 = 80.0;
-const MARGIN: f64 = 20.0;
-const BAR_WIDTH_MAX: f64 = 60.0;
+/// Of the plot's width, in percent.
+const BAR_WIDTH_MAX: f64 = 8.0;
 const BARS_MAX: usize = 750;
 const LEDGERS_MAX: usize = 8;
 /// The style sheet has this many colours. Smaller series share the last.
 const SERIES_MAX: usize = 6;
-const LABELS_MAX: usize = 8;
-const LABEL_CHARS_MAX: usize = 16;
+/// As many as fit on a phone.
+const LABELS_MAX: usize = 4;
+const LABEL_CHARS_MAX: usize = 14;
 
 /// An amount within one bar.
 pub(super) struct Point {
@@ -34,9 +32,11 @@ impl Point {
     }
 }
 
-/// One chart for each ledger. An incomplete report has none, because a bar would show part of a sum.
+/// One chart for each ledger. An incomplete report has none, because a bar would show part of a sum. Each of the
+/// `periods` has a bar, also if it has no row.
 pub(super) fn bars<T, P: IntoIterator<Item = Point>>(
     caption: &str,
+    periods: &[String],
     rows: &Rows<T>,
     points: impl Fn(&T) -> P,
 ) -> Markup {
@@ -49,7 +49,8 @@ pub(super) fn bars<T, P: IntoIterator<Item = Point>>(
     ledgers.retain(|_, points| points.iter().any(|point| point.value() != 0.0));
     html! {
         @for (ledger, points) in ledgers.iter().take(LEDGERS_MAX) {
-            (figure(&format!("{caption} ({}, ledger {ledger})", points[0].currency), points))
+            @let unit = match ledgers.len() { 1 => points[0].currency.clone(), _ => format!("{}, ledger {ledger}", points[0].currency) };
+            (figure(&format!("{caption} ({unit})"), periods, points))
         }
         @if ledgers.len() > LEDGERS_MAX { p { "Choose a ledger to see the other charts." } }
     }
@@ -67,8 +68,17 @@ fn ranked(points: &[Point]) -> Vec<&str> {
 }
 
 /// The sum of each series in each bar, in the order of the report.
-fn stacks<'a>(points: &'a [Point], series: &[&str]) -> Vec<(&'a str, [f64; SERIES_MAX])> {
-    let (mut bars, mut positions) = (Vec::new(), BTreeMap::new());
+fn stacks<'a>(
+    periods: &'a [String],
+    points: &'a [Point],
+    series: &[&str],
+) -> Vec<(&'a str, [f64; SERIES_MAX])> {
+    let mut bars = Vec::from_iter(
+        periods
+            .iter()
+            .map(|name| (name.as_str(), [0.0; SERIES_MAX])),
+    );
+    let mut positions: BTreeMap<&String, usize> = periods.iter().zip(0..).collect();
     for point in points {
         let position = *positions.entry(&point.bar).or_insert_with(|| {
             bars.push((point.bar.as_str(), [0.0; SERIES_MAX]));
@@ -80,13 +90,13 @@ fn stacks<'a>(points: &'a [Point], series: &[&str]) -> Vec<(&'a str, [f64; SERIE
     bars
 }
 
-fn figure(caption: &str, points: &[Point]) -> Markup {
+fn figure(caption: &str, periods: &[String], points: &[Point]) -> Markup {
     let mut series = ranked(points);
     if series.len() > SERIES_MAX {
         series.truncate(SERIES_MAX - 1);
         series.push("All others");
     }
-    let bars = stacks(points, &series);
+    let bars = stacks(periods, points, &series);
     if bars.len() > BARS_MAX {
         return html! { p { "There are too many bars for a chart. Choose longer periods or fewer groups." } };
     }
@@ -97,38 +107,60 @@ fn figure(caption: &str, points: &[Point]) -> Markup {
         heights.fold(0.0, side)
     };
     let (low, high) = (extent(f64::min), extent(f64::max));
-    let y = |value: f64| MARGIN + (high - value) / (high - low).max(f64::MIN_POSITIVE) * HEIGHT;
-    let step = (WIDTH - LEFT - MARGIN) / bars.len() as f64;
-    let width = (step * 0.8).min(BAR_WIDTH_MAX);
+    let y = |value: f64| (high - value) / (high - low).max(f64::MIN_POSITIVE) * 100.0;
+    let step = 100.0 / bars.len() as f64;
+    let width = (step * 0.75).min(BAR_WIDTH_MAX);
     let decimals = points[0].amount.split('.').nth(1).map_or(0, str::len);
-    let amount = |value: f64| format!("{value:.decimals$}");
-    let round = |position: f64| format!("{position:.1}");
-    // A label too close to zero would cover the zero's.
-    let ticks = [high, low]
-        .into_iter()
-        .filter(|tick| (y(*tick) - y(0.0)).abs() > 12.0);
+    let amount = |value: f64| number(&format!("{value:.decimals$}"), 2);
+    let percent = |position: f64| format!("{position:.2}%");
+    let stride = bars.len().div_ceil(LABELS_MAX);
     html! { figure.chart {
         figcaption { (caption) }
-        svg viewBox={ "0 0 " (WIDTH) " " (HEIGHT + 2.5 * MARGIN) } role="img" aria-label=(caption) {
-            @for tick in ticks.chain([0.0]) {
-                line x1=(LEFT) x2=(WIDTH) y1=(round(y(tick))) y2=(round(y(tick))) {}
-                text x=(LEFT - 6.0) y=(round(y(tick) + 4.0)) text-anchor="end" { (amount(tick)) }
-            }
-            @for (number, (bar, values)) in bars.iter().enumerate() {
-                @let middle = LEFT + (number as f64 + 0.5) * step;
-                @for (colour, value) in values.iter().enumerate().filter(|(_, value)| **value != 0.0) {
-                    @let base: f64 = values[..colour].iter().filter(|other| other.signum() == value.signum()).sum();
-                    @let top = y(base.max(base + value));
-                    rect class={ "series-" (colour) } x=(round(middle - width / 2.0)) y=(round(top))
-                        width=(round(width)) height=(round((y(base.min(base + value)) - top).max(0.5))) {
-                        title { (bar) ", " (series.get(colour).unwrap_or(&"")) ": " (amount(*value)) }
+        div.plot {
+            div.axis { span { (amount(high)) } span { (amount(low)) } }
+            svg role="img" aria-label=(caption) {
+                @for tick in [high, 0.0, low] { line x1="0" x2="100%" y1=(percent(y(tick))) y2=(percent(y(tick))) {} }
+                @for (position, (bar, values)) in bars.iter().enumerate() {
+                    @let middle = (position as f64 + 0.5) * step;
+                    @for (colour, value) in values.iter().enumerate().filter(|(_, value)| **value != 0.0) {
+                        @let base: f64 = values[..colour].iter().filter(|other| other.signum() == value.signum()).sum();
+                        @let top = y(base.max(base + value));
+                        rect class={ "series-" (colour) } x=(percent(middle - width / 2.0)) y=(percent(top))
+                            width=(percent(width)) height=(percent((y(base.min(base + value)) - top).max(0.5))) {
+                            title { (period(bar)) ", " (series.get(colour).unwrap_or(&"")) ": " (amount(*value)) }
+                        }
                     }
-                }
-                @if number.is_multiple_of(bars.len().div_ceil(LABELS_MAX)) {
-                    text x=(round(middle)) y=(HEIGHT + 2.0 * MARGIN) text-anchor="middle" { (bar.chars().take(LABEL_CHARS_MAX).collect::<String>()) }
+                    @if position % stride == (stride - 1) / 2 {
+                        text x=(percent(middle)) y="100%" dy="16" text-anchor="middle" { (period(bar).chars().take(LABEL_CHARS_MAX).collect::<String>()) }
+                    }
                 }
             }
         }
-        ul.legend { @for (colour, name) in series.iter().enumerate() { li class={ "series-" (colour) } { (name) } } }
+        @if series.len() > 1 {
+            ul.legend { @for (colour, name) in series.iter().enumerate() { li class={ "series-" (colour) } { (name) } } }
+        }
+    } }
+}
+
+/// Samples at equal intervals, oldest first. A missing sample interrupts the line.
+pub(super) fn line(caption: &str, samples: &[Option<f64>]) -> Markup {
+    let high = samples
+        .iter()
+        .flatten()
+        .fold(1.0, |high, sample| sample.max(high))
+        .ceil();
+    let points = Vec::from_iter(samples.iter().enumerate().map(|(x, sample)| {
+        sample.map(|value| format!("{x},{:.1} ", (high - value) / high * 100.0))
+    }));
+    html! { figure.chart {
+        figcaption { (caption) }
+        div.plot {
+            div.axis { span { (number(&high.to_string(), 0)) } span { "0" } }
+            svg viewBox={ "0 0 " (samples.len().max(2) - 1) " 100" } preserveAspectRatio="none" role="img" aria-label=(caption) {
+                @for run in points.split(Option::is_none).filter(|run| !run.is_empty()) {
+                    polyline points=(run.iter().flatten().cloned().collect::<String>()) {}
+                }
+            }
+        }
     } }
 }

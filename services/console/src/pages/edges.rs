@@ -1,17 +1,14 @@
 //! Edges: how fast they decide, what they refuse, and what is reserved for them.
 
-use std::convert::Infallible;
-
 use axum::Extension;
-use axum::response::sse::{Event, KeepAlive, Sse};
 use farthing_client::edge::StatusReply;
-use futures::{Stream, stream};
 use maud::{Markup, html};
 
-use super::super::edges::{EdgeLook, accepted, refusals};
-use super::super::shared::Shared;
-use super::super::text::{count, money};
-use super::{Console, Failed, document};
+use super::layout::{document, live_document};
+use super::{Console, Failed};
+use crate::edges::{EdgeLook, accepted, refusals};
+use crate::shared::Shared;
+use crate::text::{count, money};
 
 /// Behind its name.
 const COLUMNS: [&str; 8] = [
@@ -26,7 +23,7 @@ const COLUMNS: [&str; 8] = [
 ];
 
 /// The page.
-pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
+pub(super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
     let operations = shared.operations().await?;
     if operations.beside.edges.is_empty() {
         return Ok(document(
@@ -36,11 +33,11 @@ pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup,
             },
         ));
     }
-    let newest = operations.newest_edges().borrow().clone();
-    Ok(document(
+    let newest = operations.newest_edges();
+    Ok(live_document(
         "Edges",
         &html! {
-            div.wide { table {
+            div.wide tabindex="0" { table {
                 thead { tr {
                     th scope="col" { "Edge" }
                     @for name in COLUMNS { th.number scope="col" { (name) } }
@@ -101,20 +98,4 @@ async fn rows(shared: &Shared, looks: &[EdgeLook]) -> Markup {
         }
         @if looks.is_empty() { tr { td colspan="9" { "No data yet." } } }
     }
-}
-
-/// What is seen from now on: the rows.
-pub(in super::super) async fn live(
-    Extension(shared): Console,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, Failed> {
-    let newest = shared.operations().await?.newest_edges();
-    let looks = stream::unfold((shared, newest), async |(shared, mut newest)| {
-        newest.changed().await.ok()?;
-        shared.operations().await.ok()?;
-        let looks = newest.borrow_and_update().clone();
-        let rows = rows(&shared, &looks).await.into_string();
-        let told = serde_json::json!({ "rows": rows }).to_string();
-        Some((Ok(Event::default().data(told)), (shared, newest)))
-    });
-    Ok(Sse::new(looks).keep_alive(KeepAlive::default()))
 }

@@ -1,28 +1,31 @@
 //! The search box: an id, a name or part of one, an idempotency key, or a metadata pair.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
 use std::time::Duration;
 
 use axum::Extension;
-use axum::extract::Query;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Redirect, Response};
+use farthing_client::Error;
 use farthing_client::billing::{
-    AccountView, Billing, FoundTransactions, ListAccountsRequest, PageRequest,
+    AccountView, Billing, ListAccountsRequest, ListTransfersRequest, PageRequest, PaymentView,
 };
-use farthing_client::{Error, TransferId};
 use farthing_ledger::billing::{KEY_BYTES_MAX, METADATA_KEY_BYTES_MAX};
+use farthing_support::time::Zone;
 use futures::TryStreamExt as _;
 use maud::{Markup, html};
-use serde::Deserialize;
 
-use super::details;
-use super::sheet::{Budget, End, Rows};
-use super::transactions::Search;
-use super::{Console, Failed, ROWS, document, payment, search, section, transaction};
-use crate::shared::Shared;
-use crate::text::{account_path, id};
+use super::budget::{Budget, End, Rows};
+use super::entry::{self, Entry};
+use super::filter::Filter;
+use super::layout::document;
+use super::links::account_id;
+use super::payment::{self, Located};
+use super::payments::{Found, PAYMENTS, no_declines};
+use super::transfers::Leg;
+use super::{Console, Failed, ROWS, account, accounts, id_of};
+use crate::text::id;
 
 /// No index covers the middle of a name, so that search scans.
 const NAMES: Budget = Budget {
@@ -30,124 +33,190 @@ const NAMES: Budget = Budget {
     rows: ROWS as usize,
 };
 
-#[derive(Deserialize)]
-pub(crate) struct Sought {
-    id: String,
-    /// Whose idempotency key; empty = all that the viewer may search.
-    #[serde(default)]
-    client: String,
+/// Everything that a text stands for.
+#[derive(Default)]
+struct Matches {
+    accounts: Vec<AccountView>,
+    entries: Vec<Entry>,
+    /// Without `support`, only its key finds a client's own decline.
+    decline: Option<PaymentView>,
+    /// Why there may be further matches, if there may.
+    omissions: Vec<Markup>,
+    /// What was searched.
+    notes: Vec<Markup>,
 }
 
-/// Redirects to whatever has this id or name, or else lists the matches.
-pub(crate) async fn page(
-    Extension(shared): Console,
-    Query(sought): Query<Sought>,
-) -> Result<Response, Failed> {
-    let (text, client) = (sought.id.trim(), sought.client.trim());
+/// Opens the only exact match, or else lists the matches.
+pub(super) async fn page(Extension(shared): Console, filter: Filter) -> Result<Response, Failed> {
+    let (billing, text) = (shared.client().billing(), filter.get("id"));
     if !(1..=1_024).contains(&text.len()) {
         return Err(Failed::Invalid("Search for 1 to 1,024 bytes."));
     }
-    if client.is_empty()
-        && let Some(path) = exact(&shared, text).await?
-    {
-        return Ok(Redirect::to(&path).into_response());
+    let mut matches = Matches::default();
+    match account::find(&billing, text).await {
+        Err(Failed::NotFound(_)) => {}
+        found => matches.accounts.push(found?),
     }
-    let billing = shared.client().billing();
-    let keyed = match text.len() <= KEY_BYTES_MAX {
-        true => {
-            let client = Some(client).filter(|client| !client.is_empty());
-            billing.find_by_key(text, client).await
+    if let Ok(sought) = id_of(text) {
+        match payment::locate(&billing, &id(sought)).await {
+            Ok(Some(Located::Payment(payment))) => {
+                matches.entries.push(Entry::of_payment(&payment))
+            }
+            Ok(Some(Located::Elsewhere(path))) if matches.accounts.is_empty() => {
+                return Ok(Redirect::to(&path).into_response());
+            }
+            found => matches.tolerate(found),
         }
-        false => Ok(FoundTransactions::default()),
-    };
-    let has_no_key = keyed
-        .as_ref()
-        .is_ok_and(|found| found.transactions.is_empty());
+    }
+    if text.len() <= KEY_BYTES_MAX {
+        let client = Some(filter.get("client")).filter(|client| !client.is_empty());
+        let found = matches.add_key(&billing, text, client).await;
+        matches.tolerate(found);
+    }
     let pair = text
         .split_once('=')
         .filter(|(field, _)| (1..=METADATA_KEY_BYTES_MAX).contains(&field.len()));
-    let (others, has_no_others) = match pair {
-        Some((field, value)) => {
-            let search = Search {
-                field: field.to_owned(),
-                value: value.to_owned(),
-                ..Search::default()
-            };
-            (section(search::results(&shared, &search).await), false)
+    if let Some((field, value)) = pair {
+        let found = matches.add_pair(&billing, field, value).await;
+        matches.tolerate(found);
+    }
+    match (
+        &matches.accounts[..],
+        &matches.entries[..],
+        &matches.decline,
+    ) {
+        ([], [], _) if pair.is_none() => matches.add_names(&billing, text).await?,
+        _ if !matches.omissions.is_empty() => {}
+        ([], [_], Some(decline)) => {
+            return Ok(payment::render(&billing, decline).await.into_response());
         }
-        None => {
-            let found = named(&billing, text).await?;
-            let is_empty = found.rows.is_empty() && found.end == End::Complete;
-            (names(&found), is_empty)
+        ([], [entry], None) => return Ok(Redirect::to(&entry.path).into_response()),
+        ([view], [], _) => {
+            return Ok(Redirect::to(&format!("/accounts/{}", account_id(view))).into_response());
         }
-    };
-    let is_missing = has_no_key && has_no_others;
-    let found = match keyed {
-        Ok(found) => Ok(keys(&billing, &found).await),
-        Err(error) => Err(error),
-    };
-    let keys = html! {
-        h2 { "Idempotency key" }
-        (section(found))
-        form.filter action="/find" {
-            input type="hidden" name="id" value=(text);
-            label { "Only the keys of " input name="client" size="14" placeholder="client/shop" value=(client); }
-            button { "Look up" }
-        }
-    };
-    let contents = html! {
-        @if is_missing { p { "Nothing has this name, id or key among what your role may read." } }
-        @if has_no_key { (others) (keys) } @else { (keys) (others) }
-    };
-    let status = match is_missing {
-        true => StatusCode::NOT_FOUND,
-        false => StatusCode::OK,
-    };
-    Ok((status, document(&format!("Results for {text}"), &contents)).into_response())
+        _ => {}
+    }
+    Ok(matches.page(&filter))
 }
 
-/// The page of the account, payout, transfer or declined transaction with this id or name.
-async fn exact(shared: &Shared, text: &str) -> Result<Option<String>, Failed> {
-    let (client, billing) = (shared.client(), shared.client().billing());
-    let sought = match details::resolve(client, text).await {
-        Err(Failed::NotFound(_)) => return Ok(None),
-        found => found?,
-    };
-    let accounts = client.lookup_accounts(&[sought]).await?;
-    if accounts.iter().any(Option::is_some) {
-        return Ok(Some(account_path(sought)));
+impl Matches {
+    /// One search can be denied or reach an archive while another finds the answer.
+    fn tolerate<T>(&mut self, result: Result<T, Error>) {
+        self.notes
+            .extend(result.err().map(|error| Failed::Client(error).message()));
     }
-    // A payout's first hold has the payout's id, and says less. A viewer who may not see payouts gets the hold.
-    let reference = id(sought.0);
-    if let Ok(Some(_)) = billing.find_payout(&reference).await {
-        return Ok(Some(payment::path(sought.0)));
-    }
-    if let Ok(Some(_)) = payment::find(shared, sought.0).await {
-        return Ok(Some(payment::path(sought.0)));
-    }
-    let transaction = billing.find_transaction(&reference).await?;
-    if transaction.is_some_and(|found| found.legs.len() != 1 || !found.key.is_empty()) {
-        return Ok(Some(format!("/transactions/{reference}")));
-    }
-    let transfers = client.lookup_transfers(&[TransferId(sought.0)]).await?;
-    let is_transfer = transfers.iter().any(Option::is_some);
-    Ok(is_transfer.then(|| format!("/transfers/{reference}")))
-}
 
-async fn keys(billing: &Billing, found: &FoundTransactions) -> Markup {
-    let mut shown = Vec::new();
-    for view in &found.transactions {
-        shown.push((&view.id, transaction::contents(billing, view).await));
+    async fn add_key(
+        &mut self,
+        billing: &Billing,
+        key: &str,
+        client: Option<&str>,
+    ) -> Result<(), Error> {
+        let (transactions, found) = tokio::try_join!(
+            billing.find_by_key(key, client),
+            billing.payments_by_key(key, client)
+        )?;
+        let legs = transactions
+            .transactions
+            .into_iter()
+            .flat_map(|transaction| transaction.legs);
+        let mut payouts = BTreeSet::new();
+        for leg in legs.filter_map(Leg::of) {
+            if leg.view.payout_id.is_empty() {
+                self.entries
+                    .extend(found.payments.is_empty().then(|| Entry::of_transfer(&leg)));
+            } else if payouts.insert(leg.view.payout_id.clone()) {
+                self.entries.push(Entry::of_payout(billing, &leg).await?);
+            }
+        }
+        // A payout's first hold has the payout's id.
+        for payment in found
+            .payments
+            .into_iter()
+            .filter(|payment| !payouts.contains(&payment.id))
+        {
+            self.entries.push(Entry::of_payment(&payment));
+            if payment.decline.is_some() {
+                self.decline = Some(payment);
+            }
+        }
+        self.notes
+            .push(html! { p #searched .note { (found.searched) } });
+        Ok(())
     }
-    html! {
-        p #searched {
-            @if found.transactions.is_empty() { "No transaction with this key was found. " }
-            (found.searched)
+
+    async fn add_pair(&mut self, billing: &Billing, field: &str, value: &str) -> Result<(), Error> {
+        let metadata = BTreeMap::from([(field.to_owned(), value.to_owned())]);
+        let accounts = ListAccountsRequest {
+            metadata: metadata.clone(),
+            page: Some(PageRequest {
+                size: ROWS,
+                ..Default::default()
+            }),
+            ..Default::default()
+        };
+        let transfers = ListTransfersRequest {
+            metadata,
+            ..Default::default()
+        };
+        let (accounts, payments) = tokio::try_join!(
+            billing.page(accounts),
+            Found::read(billing, &transfers, PAYMENTS, "")
+        )?;
+        let lists = [
+            ("accounts", !accounts.next_page_token.is_empty()),
+            ("payments", payments.next.is_some()),
+        ];
+        for (name, _) in lists.into_iter().filter(|(_, has_more)| *has_more) {
+            let list =
+                Filter::default().link(&format!("/{name}"), &[("field", field), ("value", value)]);
+            self.omissions
+                .push(html! { a href=(list) { "List all " (name) " with this pair" } });
         }
-        @for (id, contents) in shown {
-            h3 { a href={ "/transactions/" (id) } { "Transaction " (id) } }
-            (contents)
-        }
+        self.accounts.extend(accounts.accounts);
+        self.entries.extend(payments.entries);
+        self.notes.push(no_declines());
+        self.notes.extend(
+            payments
+                .archived
+                .map(|error| super::failed::archived("Any older payments are archived.", &error)),
+        );
+        Ok(())
+    }
+
+    async fn add_names(&mut self, billing: &Billing, text: &str) -> Result<(), Error> {
+        let found = named(billing, text).await?;
+        self.accounts = found.rows;
+        self.omissions.extend(match found.end {
+            End::Complete => None,
+            End::TooManyRows => Some(html! { "More accounts match. Type more of the name." }),
+            End::OutOfTime => Some(
+                html! { "Not every account was searched in time. Type the start of the name." },
+            ),
+        });
+        Ok(())
+    }
+
+    fn page(&self, filter: &Filter) -> Response {
+        let text = filter.get("id");
+        let is_missing =
+            self.accounts.is_empty() && self.entries.is_empty() && self.omissions.is_empty();
+        let client = html! { input type="hidden" name="id" value=(text); (filter.input("Only the keys of", "client", "client/shop")) };
+        let contents = html! {
+            @if is_missing { p { "Nothing that your role may read has this name, key, id or metadata." } }
+            @for omission in &self.omissions { p.banner.pending role="status" { (omission) } }
+            @if !self.accounts.is_empty() { h2 { "Accounts" } (accounts::table(&self.accounts)) }
+            @if !self.entries.is_empty() { h2 { "Payments" } (entry::table(&self.entries, Zone::UTC)) }
+            h2 { "What was searched" }
+            @for note in &self.notes { (note) }
+            (filter.form(&client, &[]))
+        };
+        let status = if is_missing {
+            StatusCode::NOT_FOUND
+        } else {
+            StatusCode::OK
+        };
+        (status, document(&format!("Results for {text}"), &contents)).into_response()
     }
 }
 
@@ -182,16 +251,4 @@ async fn named(billing: &Billing, text: &str) -> Result<Rows<AccountView>, Error
         rows: unique.into_values().collect(),
         end,
     })
-}
-
-fn names(found: &Rows<AccountView>) -> Markup {
-    html! {
-        @if !found.rows.is_empty() || found.end != End::Complete { h2 { "Accounts" } }
-        @match found.end {
-            End::Complete => {},
-            End::TooManyRows => p.banner role="status" { "More accounts match. Type more of the name." },
-            End::OutOfTime => p.banner role="status" { "Not every account was searched in time. Type the start of the name." },
-        }
-        @if !found.rows.is_empty() { (search::accounts_table(&found.rows)) }
-    }
 }

@@ -1,194 +1,207 @@
-//! One payment out of the ledger: where it stands, what went wrong and what was done differently, and its money.
+//! One payment: its status, its amounts and its timeline. Every figure is the node's.
 
 use axum::Extension;
 use axum::extract::Path;
-use farthing_client::{Error, TransferFilter};
-use farthing_rails::workflow::heal::Adjustment;
-use farthing_rails::workflow::{Attempt, Desk, Note, Phase, Workflow, workflow_key};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use farthing_client::Error;
+use farthing_client::billing::{Billing, HoldState, PaymentStep, PaymentView};
 use farthing_support::time::Zone;
+use futures::future::try_join_all;
 use maud::{Markup, html};
 
-use super::super::payments::{Need, need};
-use super::super::shared::Shared;
-use super::super::text::{id, minor, moment};
-use super::details::Names;
-use super::payments::{next, stands};
-use super::transfers::Newest;
-use super::{Console, Failed, ROWS, document, id_of, payouts};
-use crate::viewer::is_denied;
+use super::entry::{self, Entry, main_amount};
+use super::failed::section;
+use super::filter::Filter;
+use super::layout::entity_document;
+use super::links::account_link;
+use super::parts::{facts, figures, head, metadata, quantities, tone, unless_zero};
+use super::transfers::Leg;
+use super::{Console, Failed, declines, id_of};
+use crate::text::{amount, id, moment, words};
 
-/// The path of a payment's page.
-pub(super) fn path(payment: u128) -> String {
-    format!("/payments/{}", id(payment))
+/// What an id leads to.
+pub(super) enum Located {
+    Payment(Box<PaymentView>),
+    /// The path of a payout, or of a transfer that is no part of a payment.
+    Elsewhere(String),
 }
 
-/// A payment by its id.
-pub(super) async fn find(shared: &Shared, id: u128) -> Result<Option<Workflow>, Error> {
-    let Some(key) = workflow_key(id) else {
-        return Ok(None);
+/// By the id of any transfer, a decline or a payout.
+pub(super) async fn locate(billing: &Billing, id: &str) -> Result<Option<Located>, Error> {
+    let payout = |id: &str| Ok(Some(Located::Elsewhere(format!("/payouts/{id}"))));
+    let transfer = match billing.transfer(id).await {
+        // A payout outlives its first hold, which has its id.
+        Err(error) if error.is_archived() => {
+            return match billing.find_payout(id).await {
+                Ok(Some(_)) => payout(id),
+                _ => Err(error),
+            };
+        }
+        found => found?,
     };
-    let found = shared.client().lookup_records(&[key]).await?;
-    let record = found.into_iter().flatten().next();
-    Ok(record.and_then(|record| Workflow::from_bytes(&record.value)))
+    if let Some(view) = transfer.as_ref().filter(|view| !view.payout_id.is_empty()) {
+        return payout(&view.payout_id);
+    }
+    let payment = match billing.payment(id).await {
+        Err(error) if error.is_archived() && transfer.is_some() => None,
+        found => found?,
+    };
+    Ok(match payment {
+        Some(payment) => Some(Located::Payment(Box::new(payment))),
+        None => transfer.map(|_| Located::Elsewhere(format!("/transfers/{id}"))),
+    })
 }
 
-/// The page. The attempts and what to do next need `settle`.
-pub(in super::super) async fn page(
+pub(super) async fn page(
     Extension(shared): Console,
     Path(sought): Path<String>,
-) -> Result<Markup, Failed> {
-    let sought = id_of(&sought)?;
-    let client = shared.client();
-    let workflow = find(&shared, sought).await;
-    let (ledger, summary) = if is_denied(&workflow) {
-        let payout = client.billing().find_payout(&id(sought)).await?;
-        let payout = payout.ok_or(Failed::NotFound("Payout not found."))?;
-        (payout.ledger, payouts::figures(&payout))
-    } else {
-        let workflow = workflow?.ok_or(Failed::NotFound("Payout not found."))?;
-        let payer = workflow.payment.account;
-        let payer = Names::read(&shared, [payer].into()).await?.link(payer);
-        let created_at = Desk::new(client).created_at(sought).await.ok();
-        let summary = html! {
-            (advice(&workflow, shared.now()))
-            (figures(&workflow, &payer, created_at, shared.now()))
-            h2 { "Failures" }
-            (history(&workflow))
-        };
-        (workflow.payment.ledger, summary)
-    };
-    let filter = TransferFilter {
-        user_data_128: Some(sought),
-        ledger: Some(ledger),
-        ..TransferFilter::default()
-    };
-    let mut page = Newest::read(&shared, &filter, "").await?;
-    // A payout's first hold has the payout's id, so nothing is older.
-    if page.rows.iter().any(|(row, _)| row.id.0 == sought) {
-        page.archived = None;
-    }
-    let ledgers = shared.ledgers([ledger]).await?;
-    Ok(document(
-        &format!("Payout {}", id(sought)),
-        &html! {
-            (summary)
-            h2 { "Transfers" }
-            div #transfers { (page.table(&ledgers, None, Zone::UTC)) }
-            @if page.next.is_some() { p { "Showing the newest " (ROWS) "." } }
-        },
-    ))
-}
-
-/// What somebody can do about it.
-fn advice(workflow: &Workflow, now: u64) -> Markup {
-    let command = |verb: &str| html! { code { "farthing payout " (verb) " " (id(workflow.id)) } };
-    html! {
-        @match need(workflow, now) {
-            None => {},
-            Some(Need::Review) => p.banner role="status" {
-                "Awaiting review until " (moment(workflow.deadline())) ". " (command("retry")) " retries it, "
-                (command("cancel")) " refunds it."
-            },
-            Some(Need::Failed) => p.banner role="status" {
-                "The payout failed and was refunded. " (command("retry")) " retries it, "
-                (command("dismiss")) " dismisses it."
-            },
-            Some(Need::Stuck) => p.banner role="status" {
-                "The payout is stuck. Either no " code { "farthing payout run" } " is running, or the ledger declines the next step because an account was closed or a transfer below was resolved manually."
-            },
+) -> Result<Response, Failed> {
+    let (billing, sought) = (shared.client().billing(), id(id_of(&sought)?));
+    Ok(match locate(&billing, &sought).await? {
+        None => return Err(Failed::NotFound("Payment not found.")),
+        Some(Located::Elsewhere(path)) => Redirect::to(&path).into_response(),
+        Some(Located::Payment(payment)) if payment.id != sought => {
+            Redirect::to(&format!("/payments/{}", payment.id)).into_response()
         }
-    }
+        Some(Located::Payment(payment)) => render(&billing, &payment).await.into_response(),
+    })
 }
 
-fn figures(workflow: &Workflow, payer: &Markup, created_at: Option<u64>, now: u64) -> Markup {
-    let payment = &workflow.payment;
-    let (digits, currency) = (payment.currency.digits(), payment.currency.as_str());
-    let money = |amount: u64| minor(i64::try_from(amount).unwrap_or(i64::MAX), digits, currency);
-    let to = &payment.creditor;
-    let ended = match workflow.phase {
-        Phase::Paid { at, .. }
-        | Phase::Failed { at, .. }
-        | Phase::Cancelled { at }
-        | Phase::Returned { at } => Some(at),
-        _ => None,
-    };
-    let next = next(workflow, now);
-    html! {
-        dl.figures {
-            div { dt { "Amount" } dd { (money(payment.amount)) } }
-            div { dt { "Status" } dd { (stands(workflow, now)) } }
-            @if !next.is_empty() { div { dt { "Next" } dd { (next) } } }
-            div { dt { "To" } dd { (to.name) br; small { (to.account) @if !to.bank.is_empty() { ", " (to.bank) } } } }
-            @if !payment.remittance.is_empty() { div { dt { "Reference" } dd { (payment.remittance) } } }
-            div { dt { "From" } dd { (payer) } }
-            @if let Some(at) = created_at { div { dt { "Started" } dd { (moment(at)) } } }
-            @match ended {
-                Some(at) => div { dt { "Ended" } dd { (moment(at)) } },
-                None => div { dt { "Retry deadline" } dd { (moment(workflow.deadline())) } },
+pub(super) async fn render(billing: &Billing, payment: &PaymentView) -> Markup {
+    // It only adds labels and related payments, so the page does without it.
+    let transaction = billing.find_transaction(&payment.id).await.ok().flatten();
+    let legs = transaction
+        .unwrap_or_default()
+        .legs
+        .into_iter()
+        .filter_map(Leg::of);
+    let (own, others): (Vec<Leg>, Vec<Leg>) = legs.partition(|leg| leg.id() == payment.id);
+    let related = section(related(billing, payment, &others).await);
+    let contents = html! {
+        @match &payment.decline {
+            Some(decline) => p.banner.bad role="status" { (declines::reason(decline)) " Nothing was booked. " (declines::remedy(decline)) },
+            None => (amounts(payment)),
+        }
+        div.columns {
+            div {
+                h2 { "Timeline" }
+                ol.timeline { @for step in &payment.timeline { (self::step(step, &payment.currency)) } }
+                (shares(payment))
             }
-            div { dt { "Attempts" } dd { (workflow.attempts) } }
-            @if let Some(attempt) = attempt(workflow) { (order(attempt, &money(attempt.fee))) }
+            div {
+                h2 { "Details" }
+                (details(payment, own.first()))
+                (metadata(&payment.metadata, "/payments"))
+            }
         }
-        @if let Phase::Divided { parts } = &workflow.phase {
-            p { "Split into: " @for part in parts { a href=(path(*part)) { (id(*part)) } " " } }
+        (related)
+    };
+    entity_document("Payment", &main_amount(payment), &payment.status, &contents)
+}
+
+fn amounts(payment: &PaymentView) -> Markup {
+    let optional = |text: &str| unless_zero(text, &payment.currency);
+    figures(&[
+        ("Held", &optional(&payment.held)),
+        ("Charged", &amount(&payment.charged, &payment.currency)),
+        ("Shared", &optional(&payment.shared)),
+        ("Refunded", &amount(&payment.refunded, &payment.currency)),
+        ("Paid by credit", &optional(&payment.paid_by_credit)),
+        ("Shortfall", &optional(&payment.shortfall)),
+        ("Debt", &optional(&payment.debt)),
+    ])
+}
+
+fn step(step: &PaymentStep, currency: &str) -> Markup {
+    html! { li class=(tone(&step.kind)) {
+        strong { (words(&step.kind)) " " (amount(&step.amount, currency)) }
+        @if !step.description.is_empty() { div { (step.description) } }
+        small {
+            @if step.transfer_id.is_empty() { (moment(step.timestamp)) }
+            @else { a href={ "/transfers/" (step.transfer_id) } { (moment(step.timestamp)) } }
+            @if !step.key.is_empty() { ", key " code { (step.key) } }
+            @if !step.client.is_empty() { ", by " (step.client) }
         }
-        @if !workflow.avoid.is_empty() {
-            p { "Temporarily excluded: " @for (rail, until) in &workflow.avoid { (rail) " until " (moment(*until)) ". " } }
-        }
-    }
-}
-
-/// The order that may be, or was, carried out.
-fn order(attempt: &Attempt, fee: &str) -> Markup {
-    html! {
-        div { dt { "Rail" } dd { (attempt.rail) } }
-        div { dt { "Fee" } dd { (fee) } }
-        div { dt { "Order" } dd { (id(attempt.order)) br; small { "sent " (moment(attempt.at)) ", valid until " (moment(attempt.valid_until)) } } }
-        @if attempt.asked > 0 { div { dt { "Polled" } dd { (attempt.asked) " times" } } }
-    }
-}
-
-/// The order that is with a rail, or that paid.
-fn attempt(workflow: &Workflow) -> Option<&Attempt> {
-    match &workflow.phase {
-        Phase::Sent(attempt) | Phase::Paid { attempt, .. } => Some(attempt),
-        _ => None,
-    }
-}
-
-fn history(workflow: &Workflow) -> Markup {
-    html! {
-        @if workflow.history.is_empty() { p { "None." } }
-        @else { div.wide { table {
-            thead { tr {
-                @for name in ["Time", "Rail", "Failure", "Rail message", "Recovery action"] {
-                    th scope="col" { (name) }
-                }
-            } }
-            tbody #history { @for note in &workflow.history { (failure(note)) } }
-        } } }
-    }
-}
-
-fn failure(note: &Note) -> Markup {
-    html! { tr {
-        td { (moment(note.at)) }
-        td { @if note.rail.is_empty() { "none" } @else { (note.rail) } }
-        td { (note.class.name().replace('_', " ")) @if !note.code.is_empty() { " " small { (note.code) } } }
-        td { (note.message) }
-        td { (done(note.then)) }
     } }
 }
 
-fn done(then: Adjustment) -> &'static str {
-    match then {
-        Adjustment::Wait => "retried after a delay",
-        Adjustment::Switch => "switched rails",
-        Adjustment::Patience => "increased the timeout",
-        Adjustment::NextWindow => "waited until the rail opened",
-        Adjustment::Split => "split into smaller payouts",
-        Adjustment::TopUp => "funded the rail first",
-        Adjustment::Review => "sent for review",
-        Adjustment::Stop => "ended and refunded",
-    }
+/// `first` is the payment's charge or hold.
+fn details(payment: &PaymentView, first: Option<&Leg>) -> Markup {
+    let time = |ns: u64| if ns == 0 { String::new() } else { moment(ns) };
+    let hold = first.and_then(|leg| leg.view.hold.as_ref());
+    let expires_at = hold
+        .filter(|hold| hold.state() == HoldState::Open)
+        .map_or(0, |hold| hold.expires_at);
+    let spending = format!("/accounts/{}/payments", payment.payer_id);
+    let spenders = html! { @for label in &payment.spenders {
+        div { a href=(Filter::default().link(&spending, &[("spender", label)])) { (label) } }
+    } };
+    facts(&[
+        ("Type", &first.map_or("", |leg| leg.view.label.as_str())),
+        (
+            "From",
+            &first.map_or_else(
+                || account_link(&payment.payer_id, &payment.payer_name),
+                Leg::debit_link,
+            ),
+        ),
+        (
+            "To",
+            &first.map_or_else(
+                || account_link(&payment.payee_id, &payment.payee_name),
+                Leg::credit_link,
+            ),
+        ),
+        ("Description", &payment.description),
+        (
+            "Cause",
+            &payment
+                .decline
+                .as_ref()
+                .map(|decline| words(&decline.cause))
+                .unwrap_or_default(),
+        ),
+        (
+            "Status code",
+            &payment
+                .decline
+                .as_ref()
+                .map_or("", |decline| decline.status.as_str()),
+        ),
+        ("Hold expires", &time(expires_at)),
+        ("Quantities", &quantities(&payment.quantities)),
+        ("Time of use", &time(payment.used_at)),
+        ("Spenders", &spenders),
+        ("Idempotency key", &payment.key),
+        ("Sent by", &payment.client),
+        ("Id", &payment.id),
+    ])
+}
+
+fn shares(payment: &PaymentView) -> Markup {
+    html! { @if !payment.shares.is_empty() {
+        h2 { "Shares" }
+        div.wide tabindex="0" { table #shares {
+            (head(&["To", "Amount", "Taken back"], &["Amount", "Taken back"]))
+            tbody { @for share in &payment.shares { tr {
+                td.text { (account_link(&share.account_id, &share.account_name)) }
+                td.number { (amount(&share.amount, &payment.currency)) }
+                td.number { (amount(&share.refunded, &payment.currency)) }
+            } } }
+        } }
+    } }
+}
+
+/// The other payments that the same transaction booked.
+async fn related(billing: &Billing, payment: &PaymentView, legs: &[Leg]) -> Result<Markup, Error> {
+    let legs = legs.iter().filter(|leg| leg.view.share_of.is_empty());
+    let entries = try_join_all(legs.map(|leg| Entry::read(billing, leg))).await?;
+    let entries = entries
+        .into_iter()
+        .flatten()
+        .filter(|entry| !entry.path.ends_with(&payment.id));
+    let entries = Vec::from_iter(entries);
+    Ok(
+        html! { @if !entries.is_empty() { h2 { "In the same transaction" } (entry::table(&entries, Zone::UTC)) } },
+    )
 }

@@ -1,208 +1,198 @@
-//! Payments out of the ledger that are open, those that need somebody first.
+//! Payments, newest first.
+//!
+//! The nodes list transfers. A list takes the first transfer of each payment that its filter selects, and looks that payment up.
+
+use std::collections::BTreeSet;
 
 use axum::Extension;
-use axum::extract::Query;
-use farthing_rails::workflow::{Phase, Workflow};
+use axum::response::Response;
+use farthing_client::Error;
+use farthing_client::billing::{Billing, LegKind, ListTransfersRequest};
+use farthing_support::time::Zone;
+use futures::future::try_join_all;
 use maud::{Markup, html};
-use serde::Deserialize;
 
-use super::super::payments::{Need, Open, need};
-use super::super::shared::Shared;
-use super::super::text::{count, id, minor, span};
-use super::payment::path;
-use super::{Console, Failed, ROWS, document, payouts};
-use crate::viewer::is_denied;
+use super::dates::{Dates, Unset, range_fields, ranges};
+use super::entry::{self, Entry};
+use super::failed::with_form;
+use super::filter::Filter;
+use super::layout::document;
+use super::links::first_of;
+use super::transfers::{Leg, Newest, ending};
+use super::{Console, Failed};
 
-/// How payments stand, as the page groups them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(in super::super) enum Group {
-    Review,
-    Failed,
-    Stuck,
-    Ready,
-    Sent,
-    Paid,
+/// Each takes a lookup.
+pub(super) const PAYMENTS: usize = 25;
+/// A metered call is a hold, a settlement and perhaps a share.
+const TRANSFERS_PER_PAYMENT: usize = 4;
+/// Pages of transfers that one page of payments reads.
+const READS_MAX: usize = 4;
+
+/// One page of payments.
+#[derive(Default)]
+pub(super) struct Found {
+    pub(super) entries: Vec<Entry>,
+    pub(super) next: Option<Position>,
+    pub(super) archived: Option<Error>,
 }
 
-impl Group {
-    const ALL: [Group; 6] = [
-        Group::Review,
-        Group::Failed,
-        Group::Stuck,
-        Group::Ready,
-        Group::Sent,
-        Group::Paid,
-    ];
-
-    fn of(workflow: &Workflow, now: u64) -> Self {
-        match (need(workflow, now), &workflow.phase) {
-            (Some(Need::Review), _) => Group::Review,
-            (Some(Need::Failed), _) => Group::Failed,
-            (Some(Need::Stuck), _) => Group::Stuck,
-            (None, Phase::Sent(_)) => Group::Sent,
-            (None, Phase::Ready { .. }) => Group::Ready,
-            // What else is open was paid, and may come back.
-            (None, _) => Group::Paid,
-        }
-    }
-
-    /// Its name in addresses, and in words.
-    fn names(self) -> (&'static str, &'static str) {
-        match self {
-            Group::Review => ("review", "Awaiting review"),
-            Group::Failed => ("failed", "Failed"),
-            Group::Stuck => ("stuck", "Stuck"),
-            Group::Ready => ("ready", "Awaiting attempt"),
-            Group::Sent => ("sent", "Submitted"),
-            Group::Paid => ("paid", "Paid, returnable"),
-        }
-    }
-
-    fn needs_somebody(self) -> bool {
-        self <= Group::Stuck
-    }
+/// Where a list continues.
+pub(super) enum Position {
+    /// With the transfers before this time, in ns.
+    Before(u64),
+    /// With this page of the same request.
+    Page(String),
 }
 
-#[derive(Deserialize)]
-pub(in super::super) struct Narrowed {
-    only: Option<Group>,
-    #[serde(default)]
-    page: String,
-}
-
-/// The open payouts for a viewer with `settle`, and otherwise all that the viewer may see.
-pub(in super::super) async fn list(
-    Extension(shared): Console,
-    Query(narrowed): Query<Narrowed>,
-) -> Result<Markup, Failed> {
-    if is_denied(&shared.open().await) {
-        let list = payouts::list(&shared.client().billing(), &narrowed.page).await?;
-        return Ok(document("Payouts", &list));
-    }
-    let live = match narrowed.only {
-        Some(group) => format!("/payments/live?only={}", group.names().0),
-        None => "/payments/live".to_owned(),
-    };
-    let contents = contents(&shared, narrowed.only).await?;
-    let cash = super::cash::section(&shared).await;
-    Ok(document(
-        "Payouts",
-        &html! { div #payments data-live=(live) { (contents) } (cash) },
-    ))
-}
-
-/// Its contents alone, for the page to renew them.
-pub(in super::super) async fn live(
-    Extension(shared): Console,
-    Query(narrowed): Query<Narrowed>,
-) -> Result<Markup, Failed> {
-    contents(&shared, narrowed.only).await
-}
-
-async fn contents(shared: &Shared, only: Option<Group>) -> Result<Markup, Failed> {
-    let (open, now) = (shared.open().await?, shared.now());
-    let mut rows: Vec<(Group, &Workflow)> = open
-        .payments
-        .iter()
-        .map(|workflow| (Group::of(workflow, now), workflow))
-        .collect();
-    // Within a group they stay in the order in which they are due.
-    rows.sort_by_key(|(group, _)| *group);
-    let figures = Group::ALL.map(|group| {
-        let found = rows.iter().filter(|(of, _)| *of == group).count();
-        (group, found as u64)
-    });
-    rows.retain(|(group, _)| only.is_none_or(|only| only == *group));
-    let shown = rows.len().min(2 * ROWS as usize);
-    Ok(html! {
-        dl.figures.many {
-            @for (group, found) in figures {
-                @let (name, words) = group.names();
-                div.alarm[group.needs_somebody() && found > 0] {
-                    dt { a href=(format!("/payments?only={name}")) { (words) } }
-                    dd { (count(found)) }
-                }
+impl Found {
+    pub(super) async fn read(
+        billing: &Billing,
+        request: &ListTransfersRequest,
+        size: usize,
+        token: &str,
+    ) -> Result<Self, Error> {
+        let (mut found, mut firsts, mut token) = (Self::default(), Vec::new(), token.to_owned());
+        for _ in 0..READS_MAX {
+            let page = Newest::read(
+                billing,
+                request,
+                (size * TRANSFERS_PER_PAYMENT) as u32,
+                &token,
+            )
+            .await?;
+            firsts.extend(first_legs(billing, request, page.legs).await?);
+            (found.next, found.archived) = (page.next.clone().map(Position::Page), page.archived);
+            match page.next {
+                Some(next) if firsts.len() < size => token = next,
+                _ => break,
             }
         }
-        (unread(&open))
-        @if only.is_some() { p { a href="/payments" { "Show all" } } }
-        @if rows.is_empty() { p { "No results." } }
-        @else { div.wide { table {
-            thead { tr {
-                th scope="col" { "Payout" }
-                th scope="col" { "Status" }
-                th.number scope="col" { "Amount" }
-                th scope="col" { "To" }
-                th.number scope="col" { "Attempts" }
-                th scope="col" { "Next" }
-                th scope="col" { "Last failure" }
-            } }
-            tbody { @for (group, workflow) in &rows[..shown] { (row(*group, workflow, now)) } }
-        } } }
-        @if shown < rows.len() { p { "And " (count((rows.len() - shown) as u64)) " more." } }
+        if firsts.len() > size {
+            firsts.truncate(size);
+            found.next = firsts
+                .last()
+                .map(|leg| Position::Before(leg.transfer.timestamp));
+            found.archived = None;
+        }
+        let entries = try_join_all(firsts.iter().map(|leg| Entry::read(billing, leg))).await?;
+        let mut paths = BTreeSet::new();
+        found.entries = entries.into_iter().flatten().collect();
+        found
+            .entries
+            .retain(|entry| paths.insert(entry.path.clone()));
+        Ok(found)
+    }
+
+    pub(super) fn table(&self, zone: Zone) -> Markup {
+        html! {
+            (entry::table(&self.entries, zone))
+            (ending(self.entries.is_empty(), self.next.is_some(), self.archived.as_ref()))
+        }
+    }
+}
+
+/// The transfer that this one settles, voids, refunds or is a share of; empty if there is none.
+fn parent(leg: &Leg) -> &str {
+    first_of(&[&leg.view.share_of, &leg.view.original_id])
+}
+
+/// Leaves out the transfers whose payment is listed for an earlier one, and the holds that Farthing uses for other purposes.
+async fn first_legs(
+    billing: &Billing,
+    request: &ListTransfersRequest,
+    mut legs: Vec<Leg>,
+) -> Result<Vec<Leg>, Error> {
+    legs.retain(|leg| match leg.view.payout_id.as_str() {
+        "" => {
+            leg.view.label.is_empty() || !matches!(leg.view.kind(), LegKind::Hold | LegKind::Void)
+        }
+        payout => payout == leg.id(),
+    });
+    let mut selected: BTreeSet<String> = legs.iter().map(Leg::id).collect();
+    let unknown = legs
+        .iter()
+        .map(parent)
+        .filter(|id| !id.is_empty() && !selected.contains(*id));
+    let unknown = Vec::from_iter(unknown);
+    if !unknown.is_empty() {
+        let parents = match billing.transfers(&unknown).await {
+            Err(error) if error.is_archived() => Vec::new(),
+            found => found?,
+        };
+        let account = request
+            .filter
+            .as_ref()
+            .map_or("", |filter| &filter.account_id);
+        for view in parents.into_iter().flatten() {
+            let Some(transfer) = view.transfer else {
+                continue;
+            };
+            let has_pairs = request
+                .metadata
+                .iter()
+                .all(|(key, value)| view.metadata.get(key) == Some(value));
+            if has_pairs
+                && ["", &transfer.debit_account_id, &transfer.credit_account_id].contains(&account)
+            {
+                selected.insert(transfer.id);
+            }
+        }
+    }
+    legs.retain(|leg| !selected.contains(parent(leg)));
+    Ok(legs)
+}
+
+pub(super) async fn page(Extension(shared): Console, filter: Filter) -> Response {
+    let results = list(&shared.client().billing(), "", &filter).await;
+    with_form(results, |results| {
+        document(
+            "Payments",
+            &html! { (form(&filter, shared.now(), false)) (results) },
+        )
     })
 }
 
-fn unread(open: &Open) -> Markup {
-    html! {
-        @if open.unread() > 0 {
-            p { (count(open.count)) " payouts are open. Those due first and last were read; " (count(open.unread())) " in between were not." }
+pub(super) fn form(filter: &Filter, now: u64, has_account: bool) -> Markup {
+    let mut rare = vec![
+        filter.rare("Metadata key", "field", ""),
+        filter.rare("Exact value", "value", ""),
+    ];
+    rare.extend(has_account.then(|| filter.rare("Spender", "spender", "")));
+    html! { (ranges(filter, now, Unset::AllTime)) (filter.form(&range_fields(filter), &rare)) }
+}
+
+/// `account` is an id, or empty for all accounts.
+pub(super) async fn list(
+    billing: &Billing,
+    account: &str,
+    filter: &Filter,
+) -> Result<Markup, Failed> {
+    let dates = Dates::of(filter)?;
+    let mut transfers = dates.transfers(account);
+    if let before @ 2.. = filter.number::<u64>("before", "This link to a later page is damaged.")? {
+        transfers.timestamp_max = before - 1;
+    }
+    let request = ListTransfersRequest {
+        filter: Some(transfers),
+        metadata: filter.metadata(),
+        spender: filter.get("spender").to_owned(),
+        ..Default::default()
+    };
+    let found = Found::read(billing, &request, PAYMENTS, filter.get("page")).await?;
+    let next = found.next.as_ref().map(|position| match position {
+        Position::Before(time) => filter.link("", &[("before", &time.to_string())]),
+        Position::Page(token) => {
+            filter.link("", &[("before", filter.get("before")), ("page", token)])
         }
-    }
+    });
+    Ok(html! {
+        (found.table(dates.zone))
+        @if let Some(next) = next { p { a rel="next" href=(next) { "Next page" } } }
+        @if filter.has("field") { (no_declines()) }
+    })
 }
 
-fn row(group: Group, workflow: &Workflow, now: u64) -> Markup {
-    let payment = &workflow.payment;
-    let amount = i64::try_from(payment.amount).unwrap_or(i64::MAX);
-    let last = workflow.history.last();
-    html! {
-        tr {
-            td { a href=(path(workflow.id)) { (id(workflow.id)) } }
-            td.alarm[group.needs_somebody()] { (stands(workflow, now)) }
-            td.number { (minor(amount, payment.currency.digits(), payment.currency.as_str())) }
-            td { (payment.creditor.name) }
-            td.number { (workflow.attempts) }
-            td { (next(workflow, now)) }
-            td { @if let Some(note) = last { (note.class.name().replace('_', " ")) @if !note.rail.is_empty() { " (" (note.rail) ")" } } }
-        }
-    }
-}
-
-/// Where a payment stands, in a few words.
-pub(super) fn stands(workflow: &Workflow, now: u64) -> String {
-    let stuck = match need(workflow, now) {
-        Some(Need::Stuck) => "stuck: ",
-        _ => "",
-    };
-    let phase = match &workflow.phase {
-        Phase::Ready {
-            rail: Some(rail), ..
-        } => format!("waiting for {rail}"),
-        Phase::Ready { rail: None, .. } => "awaiting attempt".to_owned(),
-        Phase::Sent(attempt) if attempt.accepted => format!("submitted to {}", attempt.rail),
-        Phase::Sent(attempt) => format!("sent by {}", attempt.rail),
-        Phase::Review => "awaiting review".to_owned(),
-        Phase::Paid { attempt, .. } => format!("paid by {}", attempt.rail),
-        Phase::Divided { parts } => format!("split into {} payouts", parts.len()),
-        Phase::Failed { .. } => "failed".to_owned(),
-        Phase::Cancelled { .. } => "cancelled".to_owned(),
-        Phase::Returned { .. } => "returned".to_owned(),
-    };
-    format!("{stuck}{phase}")
-}
-
-/// When something is done about it.
-pub(super) fn next(workflow: &Workflow, now: u64) -> String {
-    let what = match workflow.phase {
-        Phase::Review => "ends",
-        Phase::Failed { .. } => "leaves this list",
-        Phase::Sent(_) | Phase::Paid { .. } => "poll",
-        _ => "attempt",
-    };
-    match workflow.due() {
-        None => String::new(),
-        Some(due) if due > now => format!("{what} in {}", span(due - now)),
-        Some(due) => format!("{} late", span(now - due)),
-    }
+/// Why a search by metadata lists no declines.
+pub(super) fn no_declines() -> Markup {
+    html! { p.note { "A decline does not store its metadata. Find it by its key, or on the page of the paying account." } }
 }

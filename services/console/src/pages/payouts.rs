@@ -1,50 +1,98 @@
-//! Payouts as the nodes describe them to support staff. The workers' own records need `settle`.
+//! Lists of payouts, as the nodes describe them to support staff.
 
 use std::future::ready;
 
+use axum::Extension;
+use axum::response::Response;
+use farthing_client::Error;
 use farthing_client::billing::{Billing, ListPayoutsRequest, PageRequest, PayoutView};
-use farthing_client::{AccountId, Error, parse_id};
 use farthing_support::time::Zone;
+use farthing_views::payout_amount;
 use futures::TryStreamExt as _;
 use maud::{Markup, html};
 
+use super::budget::{Budget, End, Rows};
 use super::dates::Dates;
-use super::details::{account_link, amount};
-use super::sheet::{Budget, Cell, End, Rows, Sheet};
-use super::{ROWS, more, next_page, no_results};
-use crate::text::{moment, moment_in};
+use super::failed::with_form;
+use super::filter::Filter;
+use super::layout::{self, document};
+use super::links::account_link;
+use super::parts::{badge, no_results, status_words};
+use super::sheet::{Cell, Kind, Sheet};
+use super::{Console, Failed, ROWS, next_page};
+use crate::text::words;
+use crate::viewer::Viewer;
 
-fn status(payout: &PayoutView) -> &str {
-    match payout.status.as_str() {
-        "ready" => "Waiting to be sent",
-        "sent" => "Sent to the bank",
-        "review" => "Awaiting review",
-        "paid" => "Paid",
-        "failed" => "Failed and refunded",
-        "cancelled" => "Cancelled and refunded",
-        "returned" => "Returned by the bank",
-        "divided" => "Split into smaller payouts",
-        other => other,
-    }
+const STATUSES: [&str; 7] = [
+    "ready",
+    "sent",
+    "review",
+    "paid",
+    "failed",
+    "returned",
+    "cancelled",
+];
+
+/// The other tabs read the workers' own records, which need `settle`.
+pub(super) fn tabs(current: &str) -> Markup {
+    let tabs = [
+        ("All", "/payouts"),
+        ("Open", "/payouts/open"),
+        ("Proof of cash", "/payouts/cash"),
+    ];
+    html! { @if Viewer::has(|viewer| viewer.may_settle) { (layout::tabs("Payouts", &tabs, current, &Filter::default())) } }
+}
+
+pub(super) async fn page(Extension(shared): Console, filter: Filter) -> Response {
+    let statuses = html! { nav.ranges aria-label="Statuses" { @for status in [""].into_iter().chain(STATUSES) {
+        a href=(filter.link("", &[("status", status)])) aria-current=[(filter.get("status") == status).then_some("true")] {
+            @if status.is_empty() { "Any status" } @else { (status_words(status)) }
+        }
+    } } };
+    let results = list(&shared.client().billing(), &filter).await;
+    with_form(results, |results| {
+        document("Payouts", &html! { (tabs("All")) (statuses) (results) })
+    })
+}
+
+async fn list(billing: &Billing, filter: &Filter) -> Result<Markup, Failed> {
+    let request = ListPayoutsRequest {
+        status: filter.get("status").to_owned(),
+        ..newest_first("", ROWS, filter.get("page"))
+    };
+    let page = billing.page(request).await?;
+    let next = next_page(page.next_page_token);
+    let payouts = Rows {
+        rows: page.payouts,
+        end: End::Complete,
+    };
+    Ok(html! {
+        @if payouts.rows.is_empty() { (no_results(next.is_some())) } @else { (sheet(&payouts, Zone::UTC).html("payouts")) }
+        (filter.more(next))
+    })
 }
 
 fn sheet(payouts: &Rows<PayoutView>, zone: Zone) -> Sheet {
     payouts
         .sheet()
-        .text("Started", |payout| {
-            let time = moment_in(payout.timestamp, zone);
-            Cell::link(&time, format!("/payments/{}", payout.id))
+        .column("Started", Kind::Text, |payout| {
+            Cell::time(payout.timestamp, zone, &format!("/payouts/{}", payout.id))
         })
-        .text("Status", |payout| status(payout).to_owned())
-        .number("Amount", |payout| {
-            amount(&payout.amount, payout.scale, "").trim().to_owned()
+        .column("Status", Kind::Text, |payout| {
+            Cell::shown(&status_words(&payout.status), badge(&payout.status))
         })
-        .text("Currency", |payout| &payout.currency)
-        .text("From", |payout| &payout.debit_account_name)
-        .text("To", |payout| &payout.payee_name)
-        .text("Reference", |payout| &payout.remittance)
-        .text("Last failure", |payout| {
-            payout.last_failure.replace('_', " ")
+        .column("Amount", Kind::Number, |payout| payout_amount(payout).0)
+        .column("Currency", Kind::Unit, |payout| &payout.currency)
+        .column("From", Kind::Text, |payout| {
+            Cell::shown(
+                &payout.debit_account_name,
+                account_link(&payout.debit_account_id, &payout.debit_account_name),
+            )
+        })
+        .column("To", Kind::Text, |payout| &payout.payee_name)
+        .column("Reference", Kind::Text, |payout| &payout.remittance)
+        .column("Last failure", Kind::Text, |payout| {
+            words(&payout.last_failure)
         })
         .build()
 }
@@ -68,47 +116,9 @@ pub(super) async fn of_account(
     dates: &Dates,
     budget: Budget,
 ) -> Result<Sheet, Error> {
-    let (start, end) = (dates.start(), dates.end().unwrap_or(u64::MAX));
     let payouts = billing
         .stream(newest_first(account, budget.rows as u32 + 1, ""))
-        .try_take_while(move |payout| ready(Ok(payout.timestamp >= start)))
-        .try_filter(move |payout| ready(payout.timestamp <= end));
+        .try_take_while(|payout| ready(Ok(payout.timestamp >= dates.start())))
+        .try_filter(|payout| ready(dates.contains(payout.timestamp)));
     Ok(sheet(&budget.read(payouts).await?, dates.zone))
-}
-
-/// One page of the payouts that the viewer may see.
-pub(super) async fn list(billing: &Billing, token: &str) -> Result<Markup, Error> {
-    let page = billing.page(newest_first("", ROWS, token)).await?;
-    let next = next_page(page.next_page_token);
-    let payouts = Rows {
-        rows: page.payouts,
-        end: End::Complete,
-    };
-    Ok(html! {
-        @if payouts.rows.is_empty() { (no_results(next.is_some())) } @else { (sheet(&payouts, Zone::UTC).html("payouts")) }
-        (more("/payments", &[], next))
-    })
-}
-
-pub(super) fn figures(payout: &PayoutView) -> Markup {
-    let payer = AccountId(parse_id(&payout.debit_account_id).unwrap_or_default());
-    let optional = [
-        ("Reference", payout.remittance.clone()),
-        ("Rail", payout.rail.clone()),
-        ("Last failure", payout.last_failure.replace('_', " ")),
-    ];
-    html! {
-        dl.figures {
-            div { dt { "Amount" } dd { (amount(&payout.amount, payout.scale, &payout.currency)) } }
-            div { dt { "Status" } dd { (status(payout)) } }
-            div { dt { "To" } dd { (payout.payee_name) br; small { (payout.payee_account) } } }
-            div { dt { "From" } dd { (account_link(payer, &payout.debit_account_name)) } }
-            div { dt { "Started" } dd { (moment(payout.timestamp)) } }
-            div { dt { "Attempts" } dd { (payout.attempts) } }
-            @for (name, text) in &optional { @if !text.is_empty() { div { dt { (name) } dd { (text) } } } }
-        }
-        @if !payout.part_ids.is_empty() {
-            p { "Split into: " @for (number, part) in payout.part_ids.iter().enumerate() { a href={ "/payments/" (part) } { "Part " (number + 1) } " " } }
-        }
-    }
 }

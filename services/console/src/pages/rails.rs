@@ -13,28 +13,21 @@ use farthing_rails::workflow::books::{
 use farthing_rails::workflow::{Phase, Workflow};
 use maud::{Markup, html};
 
-use super::super::banks::Banks;
-use super::super::payments::Open;
-use super::super::shared::Shared;
-use super::super::text::{account_path, count, minor, moment, money, short_id};
-use super::{Console, Failed, document};
+use super::layout::live_document;
+use super::{Console, Failed};
+use crate::banks::Banks;
+use crate::payments::Open;
+use crate::shared::Shared;
+use crate::text::{account_path, count, minor, moment, money, short_id};
 
 /// Accounts at rails that are shown.
 const ACCOUNTS_MAX: u32 = 200;
 const HOUR_NS: u64 = 3_600_000_000_000;
 
 /// The page.
-pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
-    let contents = contents(&shared).await?;
-    Ok(document(
-        "Rails",
-        &html! { div #rails data-live="/rails/live" { (contents) } },
-    ))
-}
-
-/// Its contents alone, for the page to renew them.
-pub(in super::super) async fn live(Extension(shared): Console) -> Result<Markup, Failed> {
-    contents(&shared).await
+pub(super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
+    let seen = shared.rails_seen().get(async || look(&shared).await).await;
+    Ok(live_document("Rails", &seen?))
 }
 
 /// What open payments say of a rail.
@@ -88,11 +81,6 @@ fn names<'a>(banks: &'a Banks, open: &'a Open) -> BTreeSet<&'a str> {
         .names()
         .chain(open.payments.iter().flat_map(of))
         .collect()
-}
-
-async fn contents(shared: &Shared) -> Result<Markup, Failed> {
-    let seen = shared.rails_seen().get(async || look(shared).await).await;
-    Ok(seen?)
 }
 
 async fn look(shared: &Shared) -> Result<Markup, Error> {
@@ -157,7 +145,7 @@ async fn look(shared: &Shared) -> Result<Markup, Error> {
     };
     Ok(html! {
         @if rows.is_empty() { p { "No rail has an account yet: " code { "farthing payout run" } " creates them." } }
-        @else { div.wide { table {
+        @else { div.wide tabindex="0" { table {
             thead { tr {
                 th scope="col" { "Bank account" }
                 th scope="col" { "Rails" }
@@ -217,7 +205,7 @@ fn terms(registry: &Registry, now: u64) -> Markup {
             p { "No rails are configured: " code { "farthing console --rails FILE" } " shows their hours, limits and fees." }
         };
     }
-    html! { div.wide { table {
+    html! { div.wide tabindex="0" { table {
         thead { tr {
             th scope="col" { "Rail" }
             th scope="col" { "Now" }

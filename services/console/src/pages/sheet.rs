@@ -1,96 +1,50 @@
-//! Tables that a page shows and exports as CSV, and the limits on reading their rows.
+//! Tables that a page shows with totals, and exports as CSV.
 
-use std::time::Duration;
+use std::collections::BTreeMap;
 
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
-use farthing_client::Error;
+use chrono::SecondsFormat;
 use farthing_support::cell;
-use futures::{Stream, StreamExt as _};
+use farthing_support::time::Zone;
+use farthing_views::is_zero;
 use maud::{Markup, html};
-use tokio::time::{Instant, timeout_at};
 
 use super::Failed;
+use super::budget::{End, Rows};
+use super::parts::incomplete;
+use crate::sums::sum;
+use crate::text::{moment_in, number, period, significant_decimals};
 
-/// How long to read, and how many rows.
-#[derive(Clone, Copy)]
-pub(super) struct Budget {
-    pub(super) time: Duration,
-    pub(super) rows: usize,
-}
-
-impl Budget {
-    /// A page that shows one report.
-    pub(super) const REPORT: Self = Self::new(10, 2_000);
-    /// A section of an account's page.
-    pub(super) const SECTION: Self = Self::new(3, 400);
-    /// A list of the newest rows.
-    pub(super) const RECENT: Self = Self::new(3, super::ROWS as usize);
-    /// Proxies commonly time out after a minute.
-    pub(super) const EXPORT: Self = Self::new(50, 50_000);
-
-    const fn new(seconds: u64, rows: usize) -> Self {
-        Self {
-            time: Duration::from_secs(seconds),
-            rows,
-        }
-    }
-
-    /// Reads rows until they end or the budget does.
-    pub(super) async fn read<T>(
-        self,
-        rows: impl Stream<Item = Result<T, Error>>,
-    ) -> Result<Rows<T>, Error> {
-        let deadline = Instant::now() + self.time;
-        let (mut stream, mut rows) = (std::pin::pin!(rows), Vec::new());
-        let end = loop {
-            match timeout_at(deadline, stream.next()).await {
-                Err(_) => break End::OutOfTime,
-                Ok(None) => break End::Complete,
-                Ok(Some(row)) => match row? {
-                    _ if rows.len() == self.rows => break End::TooManyRows,
-                    row => rows.push(row),
-                },
-            }
-        };
-        Ok(Rows { rows, end })
-    }
-}
-
-/// Why reading stopped.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum End {
-    Complete,
-    OutOfTime,
-    TooManyRows,
-}
-
-pub(super) struct Rows<T> {
-    pub(super) rows: Vec<T>,
-    pub(super) end: End,
-}
-
-/// A cell's text, and the path that it links to, if any.
+/// A cell's exact text, which an export has, and how a page shows it if that differs.
+#[derive(Default)]
 pub(super) struct Cell {
     text: String,
-    link: String,
+    shown: Option<Markup>,
 }
 
 impl Cell {
-    pub(super) fn link(text: &str, link: String) -> Self {
+    pub(super) fn shown(text: &str, shown: Markup) -> Self {
         Self {
             text: text.to_owned(),
-            link,
+            shown: Some(shown),
         }
+    }
+
+    pub(super) fn period(name: &str) -> Self {
+        Self::shown(name, html! { (period(name)) })
+    }
+
+    /// A time that links to a page.
+    pub(super) fn time(ns: u64, zone: Zone, path: &str) -> Self {
+        let exact = zone.local(ns).to_rfc3339_opts(SecondsFormat::Millis, true);
+        Self::shown(&exact, html! { a href=(path) { (moment_in(ns, zone)) } })
     }
 }
 
 impl From<String> for Cell {
     fn from(text: String) -> Self {
-        Self {
-            text,
-            link: String::new(),
-        }
+        Self { text, shown: None }
     }
 }
 
@@ -100,10 +54,55 @@ impl From<&String> for Cell {
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Text,
+    /// The ledger or currency. Rows that agree in these have one total.
+    Unit,
+    /// A number that has no meaningful total, such as a running balance.
+    Number,
+    Sum,
+    /// A sum that a page leaves out if it is zero in every row.
+    OptionalSum,
+}
+
 struct Column {
     name: String,
-    is_number: bool,
+    kind: Kind,
     cells: Vec<Cell>,
+}
+
+impl Column {
+    fn is_number(&self) -> bool {
+        !matches!(self.kind, Kind::Text | Kind::Unit)
+    }
+
+    fn is_shown(&self) -> bool {
+        self.cells.iter().any(|cell| match self.kind {
+            Kind::OptionalSum => !is_zero(&cell.text),
+            _ => !cell.text.is_empty(),
+        })
+    }
+
+    /// The same for all its cells, so that their points line up.
+    fn decimals(&self) -> usize {
+        let needed = self
+            .cells
+            .iter()
+            .map(|cell| significant_decimals(&cell.text));
+        needed.fold(2, usize::max)
+    }
+
+    fn total(&self, rows: &[usize]) -> String {
+        match self.kind {
+            Kind::Text | Kind::Number => String::new(),
+            Kind::Unit => self.cells[rows[0]].text.clone(),
+            Kind::Sum | Kind::OptionalSum => {
+                let total = sum(rows.iter().map(|row| &self.cells[*row].text));
+                number(&total, self.decimals())
+            }
+        }
+    }
 }
 
 /// A table, built one column at a time.
@@ -132,34 +131,27 @@ impl<T> Rows<T> {
 }
 
 impl<'a, T> Builder<'a, T> {
-    fn column<C: Into<Cell>>(
-        mut self,
+    pub(super) fn column<C: Into<Cell>>(
+        self,
         name: &str,
-        is_number: bool,
+        kind: Kind,
         cell: impl Fn(&'a T) -> C,
     ) -> Self {
-        self.sheet.columns.push(Column {
-            name: name.to_owned(),
-            is_number,
-            cells: self.rows.iter().map(|row| cell(row).into()).collect(),
-        });
-        self
-    }
-
-    pub(super) fn text<C: Into<Cell>>(self, name: &str, cell: impl Fn(&'a T) -> C) -> Self {
-        self.column(name, false, cell)
-    }
-
-    pub(super) fn number<C: Into<Cell>>(self, name: &str, cell: impl Fn(&'a T) -> C) -> Self {
-        self.column(name, true, cell)
+        let cells = self.rows.iter().map(cell);
+        self.cells(name, kind, cells)
     }
 
     /// `cells` has one for each row.
-    pub(super) fn numbers(mut self, name: String, cells: Vec<String>) -> Self {
+    pub(super) fn cells(
+        mut self,
+        name: &str,
+        kind: Kind,
+        cells: impl IntoIterator<Item: Into<Cell>>,
+    ) -> Self {
         self.sheet.columns.push(Column {
-            name,
-            is_number: true,
-            cells: cells.into_iter().map(Cell::from).collect(),
+            name: name.to_owned(),
+            kind,
+            cells: cells.into_iter().map(Into::into).collect(),
         });
         self
     }
@@ -170,28 +162,49 @@ impl<'a, T> Builder<'a, T> {
 }
 
 impl Sheet {
+    /// The rows of each total. An incomplete table has none, nor has one in which they would only repeat the rows.
+    fn totalled_rows(&self) -> Vec<Vec<usize>> {
+        let mut totals = BTreeMap::<Vec<&str>, Vec<usize>>::new();
+        for row in 0..self.row_count {
+            let units = self
+                .columns
+                .iter()
+                .filter(|column| column.kind == Kind::Unit);
+            let unit = units.map(|column| column.cells[row].text.as_str());
+            totals.entry(unit.collect()).or_default().push(row);
+        }
+        let has_sums = self.columns.iter().any(|column| column.kind == Kind::Sum);
+        match has_sums && self.end == End::Complete && totals.len() < self.row_count {
+            true => totals.into_values().collect(),
+            false => Vec::new(),
+        }
+    }
+
     /// The table without its empty columns, and a warning if rows are missing.
     pub(super) fn html(&self, id: &str) -> Markup {
-        let is_used = |column: &&Column| column.cells.iter().any(|cell| !cell.text.is_empty());
-        let columns: Vec<&Column> = self.columns.iter().filter(is_used).collect();
+        let columns = self.columns.iter().filter(|column| column.is_shown());
+        let columns = Vec::from_iter(columns.map(|column| (column, column.decimals())));
         html! {
-            @if self.end != End::Complete {
-                p.banner role="status" {
-                    "Incomplete: "
-                    @if self.end == End::OutOfTime { "the time limit of this page was reached. " }
-                    @else { "this shows only the first " (self.row_count) " rows. " }
-                    "Each row is final, but further rows are missing. Choose fewer days, or export it."
-                }
-            } @else if self.row_count == 0 { p { "None." } }
+            @match self.end {
+                End::Complete => @if self.row_count == 0 { p.note { "None." } },
+                End::OutOfTime => (incomplete("The time limit of this page was reached. Each row is final. Choose fewer days, or export it.")),
+                End::TooManyRows => (incomplete(&format!("This shows only the first {} rows. Choose fewer days, or export it.", self.row_count))),
+            }
             @if self.row_count > 0 {
-                div.wide { table.sheet id=(id) {
-                    thead { tr { @for column in &columns { th.number[column.is_number] scope="col" { (column.name) } } } }
-                    tbody { @for row in 0..self.row_count { tr { @for column in &columns {
-                        @let Cell { text, link } = &column.cells[row];
-                        td.number[column.is_number].text[!column.is_number && text.len() > 30] {
-                            @if link.is_empty() || text.is_empty() { (text) } @else { a href=(link) { (text) } }
+                div.wide tabindex="0" { table id=(id) {
+                    thead { tr { @for (column, _) in &columns {
+                        th.number[column.is_number()] scope="col" { (column.name.trim_start_matches("quantity:")) }
+                    } } }
+                    tbody { @for row in 0..self.row_count { tr { @for (column, decimals) in &columns {
+                        @match &column.cells[row] {
+                            Cell { text, .. } if column.is_number() => td.number { (number(text, *decimals)) },
+                            Cell { text, shown } => td.text[text.len() > 40].long[text.len() > 40] { @if let Some(shown) = shown { (shown) } @else { (text) } },
                         }
                     } } } }
+                    tfoot { @for rows in self.totalled_rows() { tr {
+                        td { "Total" }
+                        @for (column, _) in columns.iter().skip(1) { td.number[column.is_number()] { (column.total(&rows)) } }
+                    } } }
                 } }
             }
         }
@@ -204,7 +217,7 @@ impl Sheet {
         }
         let mut text = cell::line(self.columns.iter().map(|column| cell::text(&column.name)));
         for row in 0..self.row_count {
-            let cells = self.columns.iter().map(|column| match column.is_number {
+            let cells = self.columns.iter().map(|column| match column.is_number() {
                 true => cell::number_or_text(&column.cells[row].text),
                 false => cell::text(&column.cells[row].text),
             });
@@ -231,9 +244,12 @@ pub(super) fn download(file_name: &'static str, text: String) -> Response {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
-    use futures::stream;
+    use std::time::Duration;
+
+    use futures::{StreamExt as _, stream};
 
     use super::*;
+    use crate::pages::budget::Budget;
 
     #[tokio::test]
     async fn a_slow_report_is_marked_incomplete_and_is_not_exported() {
@@ -243,7 +259,7 @@ mod tests {
         };
         let slow = stream::iter([Ok("first".to_owned())]).chain(stream::pending());
         let rows = budget.read(slow).await.unwrap();
-        let sheet = rows.sheet().text("Name", |name| name).build();
+        let sheet = rows.sheet().column("Name", Kind::Text, |name| name).build();
         let page = sheet.html("report").into_string();
         assert!(page.contains("time limit") && page.contains("first"));
         assert!(matches!(sheet.csv("report.csv"), Err(Failed::TooLarge)));

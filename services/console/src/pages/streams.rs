@@ -1,19 +1,21 @@
 //! Payment streams, and one of them with its transfers.
 
 use axum::Extension;
-use axum::extract::{Path, Query};
-use farthing_client::billing::StreamView;
+use axum::extract::Path;
+use farthing_client::billing::{ListTransfersRequest, StreamView, TransferFilter};
 use farthing_client::queries::QueryOptions;
-use farthing_client::{AccountFilter, AccountId, Client, Error, Order, TransferFilter, parse_id};
+use farthing_client::{AccountFilter, AccountId, Client, Error, Order, parse_id};
 use farthing_ledger::billing::STREAM_CODE;
 use farthing_support::time::Zone;
 use maud::{Markup, html};
 
-use super::accounts::Turn;
-use super::details::{Names, amount};
+use super::filter::Filter;
+use super::layout::{document, entity_document};
+use super::links::Names;
+use super::parts::{badge, facts, figures, head, no_results};
 use super::transfers::Newest;
-use super::{Console, Failed, ROWS, document, head, id_of, more, no_results};
-use crate::text::{id, moment, short_id};
+use super::{Console, Failed, ROWS, id_of};
+use crate::text::{id, moment, scaled, short_id};
 
 fn newest_first() -> QueryOptions {
     QueryOptions {
@@ -42,10 +44,7 @@ fn parties(stream: &StreamView) -> [AccountId; 2] {
     [&stream.payer_id, &stream.payee_id].map(|id| AccountId(parse_id(id).unwrap_or_default()))
 }
 
-pub(crate) async fn list(
-    Extension(shared): Console,
-    Query(turn): Query<Turn>,
-) -> Result<Markup, Failed> {
+pub(super) async fn list(Extension(shared): Console, filter: Filter) -> Result<Markup, Failed> {
     const COLUMNS: [&str; 9] = [
         "Stream",
         "State",
@@ -57,32 +56,36 @@ pub(crate) async fn list(
         "Remaining",
         "Runs dry",
     ];
-    let (streams, next) = streams(shared.client(), &turn.page).await?;
-    let names = Names::read(&shared, streams.iter().flat_map(parties).collect()).await?;
+    let (streams, next) = streams(shared.client(), filter.get("page")).await?;
+    let names = Names::read(
+        &shared.client().billing(),
+        streams.iter().flat_map(parties).collect(),
+    )
+    .await?;
     let contents = html! {
         @if streams.is_empty() { (no_results(next.is_some())) } @else {
-            div.wide { table #streams {
+            div.wide tabindex="0" { table #streams {
                 (head(&COLUMNS, &COLUMNS[4..8]))
                 tbody { @for stream in &streams { tr {
                     td { a href={ "/streams/" (stream.id) } { (short_id(parse_id(&stream.id).unwrap_or_default())) } }
-                    td.alarm[stream.state == "dry"] { (stream.state) }
+                    td { (badge(&stream.state)) }
                     @for party in parties(stream) { td.text { (names.link(party)) } }
                     @for figure in [&stream.rate, &stream.paid, &stream.due, &stream.remaining] {
-                        td.number { (amount(figure, stream.scale, &stream.currency)) }
+                        td.number { (scaled(figure, stream.scale, &stream.currency)) }
                     }
                     td { (stream.runs_dry_at.map(moment).unwrap_or_default()) }
                 } } }
             } }
         }
-        (more("/streams", &[], next))
+        (filter.more(next))
     };
     Ok(document("Streams", &contents))
 }
 
-pub(crate) async fn one(
+pub(super) async fn one(
     Extension(shared): Console,
     Path(sought): Path<String>,
-    Query(turn): Query<Turn>,
+    filter: Filter,
 ) -> Result<Markup, Failed> {
     let (client, escrow) = (shared.client(), AccountId(id_of(&sought)?));
     let stream = client
@@ -91,34 +94,42 @@ pub(crate) async fn one(
         .await?
         .ok_or(Failed::NotFound("Stream not found."))?;
     let [payer, payee] = parties(&stream);
-    let names = Names::read(&shared, [payer, payee].into()).await?;
-    let filter = TransferFilter {
-        account_id: Some(escrow),
-        ..TransferFilter::default()
+    let billing = client.billing();
+    let names = Names::read(&billing, [payer, payee].into()).await?;
+    let request = ListTransfersRequest {
+        filter: Some(TransferFilter {
+            account_id: stream.id.clone(),
+            ..Default::default()
+        }),
+        ..Default::default()
     };
-    let page = Newest::read(&shared, &filter, &turn.page).await?;
-    let ledgers = shared.ledgers([stream.ledger]).await?;
-    let figures = [
-        ("Per second", &stream.rate),
-        ("Funded", &stream.funded),
-        ("Paid", &stream.paid),
-        ("Due", &stream.due),
-        ("Remaining", &stream.remaining),
-        ("Refunded", &stream.refunded),
-        ("Arrears", &stream.arrears),
-    ];
+    let transfers = Newest::read(&billing, &request, ROWS, filter.get("page")).await?;
+    let money = |text: &str| scaled(text, stream.scale, &stream.currency);
     let contents = html! {
-        p { "As of " (moment(stream.as_of)) "." }
-        dl.figures {
-            div { dt { "State" } dd { (stream.state) } }
-            div { dt { "Payer" } dd { (names.link(payer)) } }
-            div { dt { "Payee" } dd { (names.link(payee)) } }
-            @for (name, figure) in figures { div { dt { (name) } dd { (amount(figure, stream.scale, &stream.currency)) } } }
-            @if let Some(time) = stream.runs_dry_at { div { dt { "Runs dry" } dd { (moment(time)) } } }
-        }
+        (figures(&[
+            ("Per second", &money(&stream.rate)),
+            ("Funded", &money(&stream.funded)),
+            ("Paid", &money(&stream.paid)),
+            ("Due", &money(&stream.due)),
+            ("Remaining", &money(&stream.remaining)),
+            ("Refunded", &money(&stream.refunded)),
+            ("Arrears", &money(&stream.arrears)),
+        ]))
+        (facts(&[
+            ("Payer", &names.link(payer)),
+            ("Payee", &names.link(payee)),
+            ("Runs dry", &stream.runs_dry_at.map(moment).unwrap_or_default()),
+            ("As of", &moment(stream.as_of)),
+            ("Id", &stream.id),
+        ]))
         h2 { "Transfers" }
-        (page.table(&ledgers, None, Zone::UTC))
-        (more(&format!("/streams/{}", stream.id), &[], page.next))
+        (transfers.table(Zone::UTC))
+        (filter.more(transfers.next))
     };
-    Ok(document(&format!("Stream {}", stream.id), &contents))
+    Ok(entity_document(
+        "Stream",
+        &short_id(escrow.0),
+        &stream.state,
+        &contents,
+    ))
 }

@@ -1,54 +1,88 @@
-//! Transfers, and one of them.
-
-use std::collections::BTreeMap;
+//! The journal: transfers, newest first.
 
 use axum::Extension;
-use axum::extract::{Path, Query};
-use farthing_client::billing::{HoldState, LegKind, ListTransfersRequest, TransferView};
-use farthing_client::queries::{QueryOptions, read};
-use farthing_client::{
-    AccountId, Error, Ledger, Order, Transfer, TransferFilter, TransferFlags, TransferId, convert,
+use axum::response::Response;
+use farthing_client::billing::{
+    Billing, HoldState, LegKind, ListTransfersRequest, PageRequest, TransferFilter, TransferView,
 };
+use farthing_client::{Error, Transfer, convert};
 use farthing_support::time::Zone;
-use farthing_views::is_zero;
+use farthing_views::Decimal;
 use maud::{Markup, html};
 
-use super::super::text::{id, moment, moment_in, money};
-use super::details::{self, account_link, amount};
-use super::{Asked, Console, Failed, ROWS, document, head, id_of, older_rows_archived};
-use crate::shared::Shared;
+use super::dates::{Dates, Unset, range_fields, ranges};
+use super::failed::{archived, with_form};
+use super::filter::Filter;
+use super::layout::document;
+use super::links::{account_link, first_of};
+use super::parts::{head, no_results};
+use super::{Console, Failed, ROWS, next_page};
+use crate::text::{amount, id, moment_in};
 
-/// Transfers, newest first.
-pub(in super::super) async fn list(
-    Extension(shared): Console,
-    Query(asked): Query<Asked>,
-) -> Result<Markup, Failed> {
-    let dates = asked.dates()?;
-    let filter = TransferFilter {
-        timestamp_min: dates.start(),
-        timestamp_max: dates.end(),
-        ledger: asked.ledger(),
-        code: asked.code(),
-        ..TransferFilter::default()
-    };
-    let found = Newest::read(&shared, &filter, &asked.page).await?;
-    let ledgers = found.rows.iter().map(|(transfer, _)| transfer.ledger);
-    let ledgers = shared.ledgers(ledgers.collect::<Vec<_>>()).await?;
-    let more = asked.more("/transfers", found.next.clone());
-    Ok(document(
-        "Transfers",
-        &html! {
-            (asked.form(&dates))
-            (found.table(&ledgers, None, dates.zone))
-            (more)
-        },
-    ))
+/// A transfer with its details.
+#[derive(Clone)]
+pub(super) struct Leg {
+    pub(super) transfer: Transfer,
+    pub(super) view: TransferView,
+}
+
+impl Leg {
+    pub(super) fn of(view: TransferView) -> Option<Self> {
+        let transfer =
+            convert::transfer::stored_from_wire(view.transfer.as_ref()?, view.scale as u8).ok()?;
+        Some(Self { transfer, view })
+    }
+
+    pub(super) fn id(&self) -> String {
+        id(self.transfer.id.0)
+    }
+
+    pub(super) fn amount(&self) -> String {
+        let text = Decimal::of_units(self.transfer.amount, self.view.scale as u8);
+        amount(&text.0, &self.view.currency)
+    }
+
+    pub(super) fn debit_link(&self) -> Markup {
+        let name = first_of(&[
+            &self.view.debit_account_name,
+            &self.view.debit_account_label,
+        ]);
+        account_link(&id(self.transfer.debit_account_id.0), name)
+    }
+
+    pub(super) fn credit_link(&self) -> Markup {
+        let name = first_of(&[
+            &self.view.credit_account_name,
+            &self.view.credit_account_label,
+        ]);
+        account_link(&id(self.transfer.credit_account_id.0), name)
+    }
+
+    /// What Farthing booked it for, and which part of a payment it is.
+    pub(super) fn kind(&self) -> String {
+        let hold = self.view.hold.as_ref().map(|hold| hold.state());
+        let part = match (hold, self.view.kind()) {
+            (Some(HoldState::Posted), _) => "Hold, captured",
+            (Some(HoldState::Voided), _) => "Hold, voided",
+            (Some(HoldState::Expired), _) => "Hold, expired",
+            (_, LegKind::Hold) => "Hold, open",
+            (_, LegKind::Capture) => "Capture",
+            (_, LegKind::Void) => "Void",
+            (_, LegKind::Refund) => "Refund",
+            _ if !self.view.share_of.is_empty() => "Share",
+            _ => "",
+        };
+        match (self.view.label.as_str(), part) {
+            (label, "") | ("", label) => first_of(&[label, "Transfer"]).to_owned(),
+            (label, part) => format!("{label}: {}", part.to_lowercase()),
+        }
+    }
 }
 
 /// One page of transfers, newest first.
 #[derive(Default)]
 pub(super) struct Newest {
-    pub(super) rows: Vec<(Transfer, TransferView)>,
+    pub(super) legs: Vec<Leg>,
     pub(super) next: Option<String>,
     /// Set if the list continues in an archive.
     pub(super) archived: Option<Error>,
@@ -56,33 +90,20 @@ pub(super) struct Newest {
 
 impl Newest {
     pub(super) async fn read(
-        shared: &Shared,
-        filter: &TransferFilter,
+        billing: &Billing,
+        request: &ListTransfersRequest,
+        size: u32,
         token: &str,
     ) -> Result<Self, Error> {
-        Self::spent_under(shared, filter, "", token).await
-    }
-
-    /// An empty label selects all.
-    pub(super) async fn spent_under(
-        shared: &Shared,
-        filter: &TransferFilter,
-        spender: &str,
-        token: &str,
-    ) -> Result<Self, Error> {
-        let options = QueryOptions {
-            order: Order::Reversed,
-            page_size: ROWS,
-            ..QueryOptions::default()
-        };
-        let billing = shared.client().billing();
         let request = |token: &str| ListTransfersRequest {
-            filter: Some(convert::query::transfers_to_wire(filter)),
-            spender: spender.to_owned(),
-            page: Some(options.page(token)),
-            ..Default::default()
+            page: Some(PageRequest {
+                size,
+                token: token.to_owned(),
+                reversed: true,
+            }),
+            ..request.clone()
         };
-        let views = match billing.page(request(token)).await {
+        let page = match billing.page(request(token)).await {
             Err(error) if error.is_archived() => {
                 return Ok(Self {
                     archived: Some(error),
@@ -91,151 +112,84 @@ impl Newest {
             }
             page => page?,
         };
-        let page = read::transfers(&views)?;
+        let next = next_page(page.next_page_token);
         // A page ends early where the retained history does.
-        let archived = match &page.next {
-            Some(next) if page.rows.len() < ROWS as usize => {
-                let following = billing.page(request(next)).await;
-                following.err().filter(Error::is_archived)
-            }
+        let archived = match &next {
+            Some(next) if page.transfers.len() < size as usize => billing
+                .page(request(next))
+                .await
+                .err()
+                .filter(Error::is_archived),
             _ => None,
         };
-        let views = views.transfers.into_iter().map(details::labelled);
         Ok(Self {
-            rows: page.rows.into_iter().zip(views).collect(),
-            next: page.next.filter(|_| archived.is_none()),
+            legs: page.transfers.into_iter().filter_map(Leg::of).collect(),
+            next: next.filter(|_| archived.is_none()),
             archived,
         })
     }
 
-    pub(super) fn table(
-        &self,
-        ledgers: &BTreeMap<u32, Ledger>,
-        of: Option<AccountId>,
-        zone: Zone,
-    ) -> Markup {
+    pub(super) fn table(&self, zone: Zone) -> Markup {
         html! {
-            @if self.archived.is_none() || !self.rows.is_empty() { (table(&self.rows, ledgers, of, zone)) }
-            @if let Some(error) = &self.archived { (older_rows_archived(error)) }
-        }
-    }
-}
-
-/// A table of transfers; of the account whose page it is on only the other side is linked.
-fn table(
-    transfers: &[(Transfer, TransferView)],
-    ledgers: &BTreeMap<u32, Ledger>,
-    of: Option<AccountId>,
-    zone: Zone,
-) -> Markup {
-    let side = |account: AccountId, name: &str| {
-        html! {
-            @if of == Some(account) { "this account" }
-            @else { (account_link(account, name)) }
-        }
-    };
-    html! {
-        @if transfers.is_empty() { p { "No results." } }
-        @else { div.wide { table {
-            (head(&["Time", "Amount", "Type", "Debits", "Credits", "Description", "Code", "Part of"], &["Amount", "Code"]))
-            tbody { @for (transfer, view) in transfers { tr {
-                td { a href=(format!("/transfers/{}", id(transfer.id.0))) title=(id(transfer.id.0)) { (moment_in(transfer.timestamp, zone)) } }
-                td.number { (money(transfer.amount, transfer.ledger, ledgers)) }
-                td { (kind(transfer, view)) }
-                td.text { (side(transfer.debit_account_id, &view.debit_account_name)) }
-                td.text { (side(transfer.credit_account_id, &view.credit_account_name)) }
-                td.text { (view.description) }
-                td.number { (transfer.code) }
-                td { a href={ "/transactions/" (id(transfer.id.0)) } { "transaction" } }
+            @if !self.legs.is_empty() { div.wide tabindex="0" { table #transfers {
+                (head(&["Time", "Amount", "Type", "From", "To", "Description", "Code"], &["Amount", "Code"]))
+                tbody { @for leg in &self.legs { tr {
+                    td { a href={ "/transfers/" (leg.id()) } { (moment_in(leg.transfer.timestamp, zone)) } }
+                    td.number { (leg.amount()) }
+                    td { (leg.kind()) }
+                    td.text { (leg.debit_link()) }
+                    td.text { (leg.credit_link()) }
+                    td.text { (leg.view.description) }
+                    td.number { (leg.transfer.code) }
+                } } }
             } } }
-        } } }
+            (ending(self.legs.is_empty(), self.next.is_some(), self.archived.as_ref()))
+        }
     }
 }
 
-/// What Farthing booked a transfer for, with a link to its payout.
-pub(super) fn label(view: &TransferView) -> Markup {
-    html! { @if view.payout_id.is_empty() { (view.label) } @else { a href={ "/payments/" (view.payout_id) } { (view.label) } } }
-}
-
-/// A transfer's label and state.
-pub(super) fn kind(transfer: &Transfer, view: &TransferView) -> Markup {
-    let state = state(transfer, view);
-    html! { (label(view)) @if !view.label.is_empty() && !state.is_empty() { ", " } (state) }
-}
-
-/// What became of a hold, or the role of any other transfer.
-fn state(transfer: &Transfer, view: &TransferView) -> &'static str {
-    match view.hold.as_ref().map(|hold| hold.state()) {
-        Some(HoldState::Open) => "hold open",
-        Some(HoldState::Posted) => "hold captured",
-        Some(HoldState::Voided) => "hold voided",
-        Some(HoldState::Expired) => "hold expired",
-        _ if view.kind() == LegKind::Refund => "refund",
-        _ if view.kind() == LegKind::Capture => "capture",
-        _ if !view.share_of.is_empty() => "share",
-        _ => phase(transfer),
+/// What follows the rows of a newest-first list.
+pub(super) fn ending(is_empty: bool, has_more: bool, archive: Option<&Error>) -> Markup {
+    match archive {
+        Some(error) => archived("Any older rows are archived.", error),
+        None if is_empty => no_results(has_more),
+        None => html! {},
     }
 }
 
-/// Which part of a two-phase transfer it is.
-fn phase(transfer: &Transfer) -> &'static str {
-    let phases = [
-        (TransferFlags::PENDING, "hold"),
-        (TransferFlags::POST_PENDING_TRANSFER, "capture"),
-        (TransferFlags::VOID_PENDING_TRANSFER, "void"),
+pub(super) async fn page(Extension(shared): Console, filter: Filter) -> Response {
+    let results = list(&shared.client().billing(), "", &filter).await;
+    with_form(results, |results| {
+        document(
+            "Transfers",
+            &html! { (form(&filter, shared.now())) (results) },
+        )
+    })
+}
+
+pub(super) fn form(filter: &Filter, now: u64) -> Markup {
+    let rare = [
+        filter.rare("Ledger", "ledger", ""),
+        filter.rare("Code", "code", ""),
     ];
-    let phase = phases
-        .into_iter()
-        .find(|(flag, _)| transfer.flags.contains(*flag));
-    phase.map_or("", |(_, name)| name)
+    html! { (ranges(filter, now, Unset::AllTime)) (filter.form(&range_fields(filter), &rare)) }
 }
 
-/// One transfer.
-pub(in super::super) async fn one(
-    Extension(shared): Console,
-    Path(sought): Path<String>,
+/// An empty account is any.
+pub(super) async fn list(
+    billing: &Billing,
+    account: &str,
+    filter: &Filter,
 ) -> Result<Markup, Failed> {
-    let sought = TransferId(id_of(&sought)?);
-    let found = shared.client().lookup_transfers(&[sought]).await?;
-    let found: Vec<Transfer> = found.into_iter().flatten().collect();
-    let found = details::transfers(&shared, &found).await?.pop();
-    let (transfer, view) = found.ok_or(Failed::NotFound("Transfer not found."))?;
-    let ledgers = shared.ledgers([transfer.ledger]).await?;
-    let state = state(&transfer, &view);
-    let is_refunded = !is_zero(&view.refunded);
-    let link = |id: &str| html! { a href=(format!("/transfers/{id}")) { (id) } };
-    let pending = transfer.pending_id.0;
-    Ok(document(
-        &format!("Transfer {}", id(sought.0)),
-        &html! {
-            @if !view.description.is_empty() { p.description { (view.description) } }
-            p { a href={ "/transactions/" (id(sought.0)) } { "Show the whole transaction" } }
-            dl.figures {
-                div { dt { "Amount" } dd { (money(transfer.amount, transfer.ledger, &ledgers)) } }
-                @if !view.label.is_empty() { div { dt { "Type" } dd { (label(&view)) } } }
-                div { dt { "Time" } dd { (moment(transfer.timestamp)) } }
-                div { dt { "Debits" } dd { (account_link(transfer.debit_account_id, &view.debit_account_name)) } }
-                div { dt { "Credits" } dd { (account_link(transfer.credit_account_id, &view.credit_account_name)) } }
-                div { dt { "Ledger" } dd { (transfer.ledger) } }
-                div { dt { "Code" } dd { (transfer.code) } }
-                @if !state.is_empty() { div { dt { "State" } dd { (state) } } }
-                @if let Some(hold) = &view.hold {
-                    @if !hold.posted_amount.is_empty() { div { dt { "Captured" } dd { (amount(&hold.posted_amount, view.scale, &view.currency)) } } }
-                    @if !hold.resolved_by.is_empty() { div { dt { "Resolved by" } dd { (link(&hold.resolved_by)) } } }
-                }
-                (super::wallet::draw(&view))
-                (details::usage(&view.quantities, view.used_at))
-                @if is_refunded { div { dt { "Refunded" } dd { (amount(&view.refunded, view.scale, &view.currency)) } } }
-                @if view.kind() == LegKind::Refund { div { dt { "Refund of" } dd { (link(&view.original_id)) } } }
-                @if !view.share_of.is_empty() { div { dt { "Share of" } dd { (link(&view.share_of)) } } }
-                @if !view.key.is_empty() { div { dt { "Idempotency key" } dd { (view.key) } } }
-                @if pending != 0 { div { dt { "Hold" } dd { a href=(format!("/transfers/{}", id(pending))) { (id(pending)) } } } }
-                @if transfer.timeout != 0 { div { dt { "Timeout" } dd { (transfer.timeout) " s" } } }
-                @if transfer.user_data_128 != 0 { div { dt { "User data, 128 bits" } dd { (id(transfer.user_data_128)) } } }
-                @if transfer.user_data_64 != 0 { div { dt { "User data, 64 bits" } dd { (transfer.user_data_64) } } }
-                @if transfer.user_data_32 != 0 { div { dt { "User data, 32 bits" } dd { (transfer.user_data_32) } } }
-            }
-            (details::metadata(&view.metadata))
-        },
-    ))
+    let dates = Dates::of(filter)?;
+    let request = ListTransfersRequest {
+        filter: Some(TransferFilter {
+            ledger: filter.ledger()?,
+            code: filter.code()?,
+            ..dates.transfers(account)
+        }),
+        ..Default::default()
+    };
+    let found = Newest::read(billing, &request, ROWS, filter.get("page")).await?;
+    Ok(html! { (found.table(dates.zone)) (filter.more(found.next)) })
 }

@@ -5,10 +5,11 @@ use farthing_treasury::operate::{Entry, Seen, Standing, View};
 use farthing_treasury::plan::Pool;
 use maud::{Markup, html};
 
-use super::super::shared::Shared;
-use super::super::text::{count, minor, moment};
-use super::super::treasury::{Glance, Unseen};
-use super::{Console, Failed, document};
+use super::layout::live_document;
+use super::{Console, Failed};
+use crate::shared::Shared;
+use crate::text::{count, minor, moment};
+use crate::treasury::{Glance, Unseen};
 
 /// Pools that are shown.
 const POOLS_MAX: usize = 200;
@@ -20,24 +21,15 @@ const MOVES_MAX: usize = 20;
 const BAR: f64 = 200.0;
 
 /// The page.
-pub(in super::super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
-    let contents = contents(&shared).await?;
-    Ok(document(
-        "Treasury",
-        &html! { div #treasury data-live="/treasury/live" { (contents) } },
-    ))
-}
-
-/// Its contents alone, for the page to renew them.
-pub(in super::super) async fn live(Extension(shared): Console) -> Result<Markup, Failed> {
-    contents(&shared).await
+pub(super) async fn page(Extension(shared): Console) -> Result<Markup, Failed> {
+    Ok(live_document("Treasury", &contents(&shared).await?))
 }
 
 async fn contents(shared: &Shared) -> Result<Markup, Failed> {
     match shared.treasury().await {
         Ok(glance) => Ok(seen(&glance)),
         Err(Unseen::Client(error)) => Err(error.into()),
-        Err(Unseen::Wrong(why)) => Ok(html! { p.banner role="alert" { (why) } }),
+        Err(Unseen::Wrong(why)) => Ok(html! { p.banner.bad role="alert" { (why) } }),
         Err(Unseen::NoRules) => Ok(html! {
             p { "This cluster's treasury has no rules yet: " code { "farthing treasury rules FILE" } " sets them." }
         }),
@@ -58,12 +50,12 @@ fn seen(glance: &Glance) -> Markup {
     let out = out.count() as u64;
     html! {
         @if let Some(why) = &view.stopped {
-            p.banner role="alert" {
-                strong { "All moves are stopped: " (why) } br;
+            p.banner.bad role="alert" {
+                strong { "All moves are stopped: " (why) }
                 code { "farthing treasury resume" } " resumes them."
             }
         }
-        @for way in &round.closed { p.banner role="alert" { (way.to_string()) } }
+        @for way in &round.closed { p.banner.bad role="alert" { (way.to_string()) } }
         dl.figures {
             div.alarm[out > 0] { dt { "Pools out of band" } dd { (count(out)) " of " (count(pools.len() as u64)) } }
             div { dt { "Moves in flight" } dd { (count(view.journal.moving().count() as u64)) } }
@@ -75,7 +67,7 @@ fn seen(glance: &Glance) -> Markup {
             }
         }
         h2 { "Pools" }
-        div.wide { table {
+        div.wide tabindex="0" { table {
             thead { tr {
                 th scope="col" { "Pool" }
                 th scope="col" { "Balance in its band" }
@@ -170,11 +162,11 @@ fn moves(view: &View) -> Markup {
     let moves = &view.journal.moves;
     html! {
         @if moves.is_empty() { p { "No moves yet." } }
-        @else { div.wide { table {
+        @else { div.wide tabindex="0" { table {
             thead { tr {
                 @for name in ["Time", "From", "To", "Rail"] { th scope="col" { (name) } }
                 @for name in ["Amount", "Cost"] { th.number scope="col" { (name) } }
-                th scope="col" {}
+                th scope="col" { "Status" }
             } }
             tbody #moves { @for entry in moves.iter().rev().take(MOVES_MAX) { (moved(view, entry)) } }
         } } }
@@ -201,7 +193,7 @@ fn moved(view: &View, entry: &Entry) -> Markup {
         td { (entry.what.to) }
         td { (entry.what.rail) }
         // A payment or a transfer, which have the move's id.
-        td.number { a href=(format!("/find?id={}", entry.id)) { (money(entry.what.amount)) } }
+        td.number { a href=(format!("/payments/{}", entry.id)) { (money(entry.what.amount)) } }
         td.number { (money(entry.what.cost)) }
         td.alarm[matches!(entry.standing, Standing::Failed | Standing::Returned)] { (standing) }
     } }

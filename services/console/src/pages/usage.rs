@@ -1,77 +1,83 @@
-//! The tables of period and usage reports, which a customer's page shows too.
+//! The table of a usage report, which is also an account's statement.
 
-use farthing_client::billing::{PeriodRow, UsageRow};
+use farthing_client::billing::UsageRow;
 use farthing_support::time::Zone;
 use farthing_views::quantity_columns;
 
-use super::sheet::{Cell, Rows, Sheet};
-use crate::text::moment_in;
+use super::budget::Rows;
+use super::filter::Filter;
+use super::links::{account_link, first_of};
+use super::sheet::{Cell, Kind, Sheet};
 
 /// A group's name, linked if it is one account.
 pub(super) fn group(name: &str, account_id: &str) -> Cell {
     match account_id {
         "" => name.to_owned().into(),
-        id => Cell::link(name, format!("/accounts/{id}")),
+        id => Cell::shown(name, account_link(id, name)),
     }
 }
 
-pub(super) fn periods_sheet(rows: &Rows<PeriodRow>) -> Sheet {
-    rows.sheet()
-        .text("Period", |row| &row.period)
-        .text("Group", |row| group(&row.group, &row.account_id))
-        .number("Ledger", |row| row.ledger.to_string())
-        .text("Currency", |row| &row.currency)
-        .number("Opening balance", |row| &row.opening_balance)
-        .number("Debits", |row| &row.debits)
-        .number("Credits", |row| &row.credits)
-        .number("Closing balance", |row| &row.closing_balance)
-        .build()
-}
-
-/// `keys` are the metadata keys that the report is grouped by.
-pub(super) fn usage_sheet(rows: &Rows<UsageRow>, keys: &[String], zone: Zone) -> Sheet {
+/// `keys` are the metadata keys that the report is grouped by. With several accounts, a transaction counts in the row of each
+/// side, so only money has a total.
+pub(super) fn usage_sheet(
+    rows: &Rows<UsageRow>,
+    keys: &[String],
+    zone: Zone,
+    is_one_account: bool,
+) -> Sheet {
     let mut sheet = rows
         .sheet()
-        .text("Period", |row| &row.period)
-        .text("Time", |row| match row.transaction_id.as_str() {
-            "" => String::new().into(),
-            id => Cell::link(
-                &moment_in(row.timestamp, zone),
-                format!("/transactions/{id}"),
-            ),
+        .column("Period", Kind::Text, |row| Cell::period(&row.period))
+        .column("Time", Kind::Text, |row| {
+            match row.transaction_id.as_str() {
+                "" => Cell::default(),
+                id => Cell::time(row.timestamp, zone, &format!("/payments/{id}")),
+            }
         })
-        .text("Group", |row| group(&row.group, &row.account_id))
-        .text("Type", |row| match row.label.as_str() {
-            "" => "Payment".to_owned(),
-            label => label.to_owned(),
+        .column("Group", Kind::Text, |row| {
+            group(&row.group, &row.account_id)
         })
-        .text("Description", |row| &row.description)
-        .text("Spender", |row| &row.spender);
+        .column("Type", Kind::Text, |row| {
+            first_of(&[&row.label, "Payment"]).to_owned()
+        })
+        .column("Description", Kind::Text, |row| &row.description)
+        .column("Spender", Kind::Text, |row| &row.spender);
     for key in keys {
-        sheet = sheet.text(key, |row| {
+        sheet = sheet.column(key, Kind::Text, |row| {
             row.metadata.get(key).cloned().unwrap_or_default()
         });
     }
+    let per_transaction = if is_one_account {
+        Kind::Sum
+    } else {
+        Kind::Number
+    };
     sheet = sheet
-        .number("Ledger", |row| row.ledger.to_string())
-        .text("Currency", |row| &row.currency)
-        .number("Transactions", |row| row.transaction_count.to_string())
-        .number("Debits", |row| &row.debits)
-        .number("Credits", |row| &row.credits)
-        .number("Refunded debits", |row| &row.refunded_debits)
-        .number("Refunded credits", |row| &row.refunded_credits)
-        .number("Net", |row| &row.net)
-        .number("Balance", |row| &row.balance)
-        .number("Paid by credit", |row| &row.paid_by_credit);
+        .column("Ledger", Kind::Unit, |row| row.ledger.to_string())
+        .column("Currency", Kind::Unit, |row| &row.currency)
+        .column("Transactions", per_transaction, |row| {
+            row.transaction_count.to_string()
+        })
+        .column("Debits", Kind::Sum, |row| &row.debits)
+        .column("Credits", Kind::Sum, |row| &row.credits)
+        .column("Refunded debits", Kind::OptionalSum, |row| {
+            &row.refunded_debits
+        })
+        .column("Refunded credits", Kind::OptionalSum, |row| {
+            &row.refunded_credits
+        })
+        .column("Net", Kind::Sum, |row| &row.net)
+        .column("Balance", Kind::Number, |row| &row.balance)
+        .column("Paid by credit", per_transaction, |row| &row.paid_by_credit);
     for (name, cells) in quantity_columns(&rows.rows) {
-        sheet = sheet.numbers(name, cells);
+        sheet = sheet.cells(&name, per_transaction, cells);
     }
     sheet.build()
 }
 
-/// The keys in a form's field, which commas separate.
-pub(super) fn metadata_keys(field: &str) -> Vec<String> {
-    let keys = field.split(',').map(str::trim);
+/// The keys to group by, which commas separate.
+pub(super) fn metadata_keys(filter: &Filter) -> Vec<String> {
+    let keys = filter.get("fields").split(',').map(str::trim);
     keys.filter(|key| !key.is_empty())
         .map(str::to_owned)
         .collect()

@@ -1,90 +1,112 @@
-//! The credit, limits and alert on an account's page.
+//! A wallet's budgets, credit grants and alert.
 
-use farthing_client::billing::TransferView;
-use farthing_client::{AccountId, Client, Error, format_id, parse_id};
-use farthing_ledger::billing::wallet::SUSPENSE_CODE;
-use farthing_views::{Decimal, Draw, Plain, Wallet};
+use farthing_client::billing::Billing;
+use farthing_client::{AccountId, parse_id};
+use farthing_views::{Plain, SpendingLimit, Wallet};
 use maud::{Markup, html};
 
-use super::super::text::moment;
-use super::details::account_link;
-use super::spending;
+use super::filter::Filter;
+use super::links::Names;
+use super::parts::head;
+use crate::text::{amount, moment};
 
-/// Empty for an account that has none of them.
-pub(super) async fn section(client: &Client, account: AccountId) -> Result<Markup, Error> {
-    let wallet = client
-        .billing()
-        .wallet(&format_id(account.0))
-        .await?
-        .unwrap_or_default();
-    let wallet = Wallet::<Plain>::from(wallet);
-    let money = |amount: &Decimal| format!("{amount} {}", wallet.currency);
-    let time = |ns: Option<u64>| ns.map_or_else(|| "never".to_owned(), moment);
-    Ok(html! {
-        @if let Some(alert) = &wallet.alert {
-            p {
-                "Low-balance alert below " (money(&alert.below)) ": "
-                @if alert.is_low { "low, until the funds reach " (money(&alert.rearm_at)) "." } @else { "armed." }
-            }
-        }
-        @if !wallet.grants.is_empty() {
-            h2 { "Credit grants" }
-            p { (money(&wallet.credit)) " of credit is spent before " (money(&wallet.cash)) " of cash." }
-            div.wide { table {
-                thead { tr { th { "Grant" } @for name in ["Amount", "Remaining", "Held", "Priority"] { th.number { (name) } } th { "Starts" } th { "Expires" } th { "May pay" } th { "Remainder to" } } }
-                tbody { @for grant in &wallet.grants { tr {
-                    td { a href={ "/transfers/" (grant.id) } { (grant.id) } }
-                    @for figure in [&grant.amount, &grant.remaining, &grant.held] { td.number { (money(figure)) } }
-                    td.number { (grant.priority) }
-                    td { (grant.starts_at.map_or_else(|| "at once".to_owned(), moment)) }
-                    td { (time(grant.expires_at)) }
-                    td.text {
-                        @if grant.payees.is_empty() { "any account" }
-                        @for payee in &grant.payees { div { @if let Ok(id) = parse_id(payee) { (account_link(AccountId(id), "")) } @else { (payee) } } }
-                    }
-                    td { @if let Some(Ok(id)) = grant.remainder_to_id.as_deref().map(parse_id) { (account_link(AccountId(id), "")) } @else { "funding account" } }
-                } } }
-            } }
-        }
-        @if !wallet.limits.is_empty() {
-            h2 { "Spending limits" }
-            div.wide { table {
-                thead { tr { th { "Spender" } th { "Period" } @for name in ["Limit", "Spent", "Remaining"] { th.number { (name) } } th { "Resets" } th { "Notifies at" } } }
-                tbody { @for limit in &wallet.limits { tr {
-                    td.text { @match &limit.spender {
-                        None => "whole account",
-                        Some(client) if client.contains('/') => (client),
-                        Some(label) => (spending::link(&wallet.account_id, label)),
-                    } }
-                    td { (limit.period) }
-                    @for figure in [&limit.amount, &limit.spent, &limit.remaining] { td.number { (money(figure)) } }
-                    td { (time(limit.resets_at)) }
-                    td { (limit.thresholds.iter().map(|percent| format!("{percent}%")).collect::<Vec<_>>().join(", ")) }
-                } } }
-            } }
-            @if wallet.next_spender.is_some() { p { code { "farthing limit list" } " shows the other spenders." } }
-        }
-    })
+/// Budgets on the first screen. The rest are folded away.
+const BUDGETS_SHOWN: usize = 3;
+
+pub(super) fn period(limit: &SpendingLimit<Plain>) -> String {
+    match limit.period.as_str() {
+        "lifetime" => "in total".to_owned(),
+        period => format!("per {period}"),
+    }
 }
 
-/// A transfer's spenders, and what it did beyond moving cash.
-pub(super) fn draw(view: &TransferView) -> Markup {
-    let is_suspended = view.original_id.is_empty()
-        && view
-            .transfer
-            .as_ref()
-            .is_some_and(|transfer| transfer.code == u32::from(SUSPENSE_CODE));
-    // A node of an earlier release sends only `spender`.
-    let only = (view.spenders.is_empty() && !view.spender.is_empty()).then_some(&view.spender);
-    let draw = Draw::new::<Plain>(view.draw.clone());
-    html! {
-        @for (name, amount) in draw.parts(["Granted credit", "Shortfall", "Debt"]) {
-            div { dt { (name) } dd { (amount) " " (view.currency) } }
+/// Empty without spending limits.
+pub(super) fn budgets(wallet: &Wallet<Plain>) -> Markup {
+    let (first, rest) = wallet
+        .limits
+        .split_at(wallet.limits.len().min(BUDGETS_SHOWN));
+    let list = |limits: &[SpendingLimit<Plain>]| html! { ul.items { @for limit in limits { (budget(wallet, limit)) } } };
+    html! { @if !first.is_empty() { div #budgets {
+        h2 { "Spending limits" }
+        (list(first))
+        @if !rest.is_empty() { details {
+            summary { (rest.len()) " more" }
+            (list(rest))
+            @if wallet.next_spender.is_some() { p { code { "farthing limit list" } " shows the other spenders." } }
+        } }
+    } } }
+}
+
+fn budget(wallet: &Wallet<Plain>, limit: &SpendingLimit<Plain>) -> Markup {
+    let money = |text: &str| amount(text, &wallet.currency);
+    let payments = format!("/accounts/{}/payments", wallet.account_id);
+    let thresholds = Vec::from_iter(limit.thresholds.iter().map(|percent| format!("{percent}%")));
+    html! { li {
+        @match &limit.spender {
+            None => "Whole wallet",
+            Some(client) if client.contains('/') => (client),
+            Some(label) => a href=(Filter::default().link(&payments, &[("spender", label)])) { (label) },
         }
-        @for part in &draw.grants {
-            div { dt { "Grant" } dd { (part.amount) " " (view.currency) " of " a href={ "/transfers/" (part.grant_id) } { (part.grant_id) } } }
+        ": " (money(&limit.remaining.0)) " left of " (money(&limit.amount.0)) " " (period(limit))
+        meter value=(limit.spent) max=(limit.amount) aria-label="Spent or held" {}
+        small {
+            (money(&limit.spent.0)) " spent or held."
+            @if let Some(time) = limit.resets_at { " Resets on " (moment(time)) "." }
+            @if !thresholds.is_empty() { " Notifies at " (thresholds.join(", ")) "." }
         }
-        @for label in view.spenders.iter().chain(only) { div { dt { "Spender" } dd { (label) } } }
-        @if is_suspended { div { dt { "Suspense" } dd { "The wallet could not take this top-up." } } }
-    }
+    } }
+}
+
+/// Empty without grants.
+pub(super) async fn grants(billing: &Billing, wallet: &Wallet<Plain>) -> Markup {
+    const COLUMNS: [&str; 8] = [
+        "Granted",
+        "Remaining",
+        "Held",
+        "Priority",
+        "Starts",
+        "Expires",
+        "May pay",
+        "Remainder to",
+    ];
+    let account = |text: &String| parse_id(text).ok().map(AccountId);
+    let named = wallet
+        .grants
+        .iter()
+        .flat_map(|grant| grant.payees.iter().chain(&grant.remainder_to_id));
+    // Without names, the table shows ids.
+    let names = Names::read(billing, named.filter_map(account).collect())
+        .await
+        .unwrap_or_default();
+    let link = |text: &String| account(text).map_or_else(|| html! { (text) }, |id| names.link(id));
+    let money = |text: &str| amount(text, &wallet.currency);
+    html! { @if !wallet.grants.is_empty() {
+        h2 { "Credit grants" }
+        p.note { "Credit is spent before cash, in this order." }
+        div.wide tabindex="0" { table #grants {
+            (head(&COLUMNS, &COLUMNS[..4]))
+            tbody { @for grant in &wallet.grants { tr {
+                td.number { a href={ "/payments/" (grant.id) } { (money(&grant.amount.0)) } }
+                td.number { (money(&grant.remaining.0)) }
+                td.number { (money(&grant.held.0)) }
+                td.number { (grant.priority) }
+                td { (grant.starts_at.map_or_else(|| "At once".to_owned(), moment)) }
+                td { (grant.expires_at.map_or_else(|| "Never".to_owned(), moment)) }
+                td.text {
+                    @if grant.payees.is_empty() { "Any account" }
+                    @for payee in &grant.payees { div { (link(payee)) } }
+                }
+                td { @if let Some(id) = &grant.remainder_to_id { (link(id)) } @else { "Funding account" } }
+            } } }
+        } }
+    } }
+}
+
+/// Empty without an alert.
+pub(super) fn alert(wallet: &Wallet<Plain>) -> Markup {
+    let money = |text: &str| amount(text, &wallet.currency);
+    html! { @if let Some(alert) = &wallet.alert {
+        "Below " (money(&alert.below.0)) ": "
+        @if alert.is_low { "low, until the funds reach " (money(&alert.rearm_at.0)) } @else { "armed" }
+    } }
 }

@@ -7,25 +7,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, header};
+use axum::http::StatusCode;
 use axum::middleware::{Next, from_fn_with_state};
-use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use farthing_client::{Client, Reason};
 use farthing_gateway::{Config, Error, Keys, Service};
-use futures::StreamExt as _;
 use tokio_util::sync::CancellationToken;
 
-use self::sessions::{Session, Sessions};
+use self::sessions::Sessions;
 use crate::operations::Operations;
 use crate::pages::Failed;
 use crate::viewer::{VIEWER, check_read};
 use crate::{Beside, door};
-
-/// How often a live page's session is checked.
-const RECHECK: Duration = Duration::from_secs(2);
 
 /// A console for a team that is bound to its address.
 #[non_exhaustive]
@@ -81,7 +76,7 @@ impl TeamConsole {
             .route("/sign-in", get(sign_in::page).post(sign_in::sign_in))
             .route("/sign-out", post(sign_in::sign_out))
             .with_state(Arc::clone(&team));
-        let pages = crate::pages().layer(from_fn_with_state(team, admit));
+        let pages = crate::pages::router().layer(from_fn_with_state(team, admit));
         let router = crate::finish(pages.merge(public));
         self.service.run_router(router, stop).await;
     }
@@ -107,33 +102,8 @@ async fn admit(State(team): State<Arc<Team>>, mut request: Request, next: Next) 
         let why = "Your session has ended, because its API key or role was revoked.";
         return sign_in::form(StatusCode::UNAUTHORIZED, why, &target);
     }
-    if request.uri().path() == "/" && !session.viewer.may_operate {
-        return Redirect::to("/accounts").into_response();
-    }
     request.extensions_mut().insert(Arc::clone(&session.shared));
-    let response = VIEWER.scope(Arc::clone(&session.viewer), next.run(request));
-    let response = response.await;
-    match response.headers().get(header::CONTENT_TYPE) {
-        Some(kind) if kind == "text/event-stream" => while_signed_in(team, session, response),
-        _ => response,
-    }
-}
-
-/// Ends a stream of live updates when its session ends.
-fn while_signed_in(team: Arc<Team>, session: Arc<Session>, response: Response) -> Response {
-    let Ok(permit) = Arc::clone(&session.streams).try_acquire_owned() else {
-        return StatusCode::TOO_MANY_REQUESTS.into_response();
-    };
-    let ended = async move {
-        let _permit = permit;
-        loop {
-            tokio::time::sleep(RECHECK).await;
-            if team.sessions.get(&session.token).is_none()
-                || check_read(session.shared.client()).await.is_err()
-            {
-                break;
-            }
-        }
-    };
-    response.map(|body| Body::from_stream(body.into_data_stream().take_until(ended)))
+    VIEWER
+        .scope(Arc::clone(&session.viewer), next.run(request))
+        .await
 }

@@ -4,15 +4,12 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use tokio::sync::Semaphore;
-
 use crate::shared::{Shared, lock};
 use crate::viewer::Viewer;
 
 const SESSIONS_MAX: usize = 1_024;
 /// A further sign-in ends the client's oldest session, so that one client cannot fill the table.
 const SESSIONS_PER_CLIENT_MAX: usize = 16;
-const STREAMS_PER_SESSION_MAX: usize = 16;
 
 pub(super) struct Session {
     /// The cookie's value: random, and unrelated to the API key.
@@ -20,7 +17,6 @@ pub(super) struct Session {
     pub(super) viewer: Arc<Viewer>,
     /// Its own client and caches. Sessions share nothing that was read with a key.
     pub(super) shared: Arc<Shared>,
-    pub(super) streams: Arc<Semaphore>,
     started: Instant,
 }
 
@@ -56,7 +52,6 @@ impl Sessions {
             token: token.clone(),
             viewer: Arc::new(viewer),
             shared: Arc::new(shared),
-            streams: Arc::new(Semaphore::new(STREAMS_PER_SESSION_MAX)),
             started: Instant::now(),
         };
         sessions.insert(token, Arc::new(session));

@@ -62,8 +62,8 @@ pub(super) async fn page() -> Response {
 
 pub(super) fn form(status: StatusCode, problem: &str, next: &str) -> Response {
     let contents = html! {
-        @if !problem.is_empty() { p.banner role="alert" { (problem) } }
-        form.filter method="post" action="/sign-in" {
+        @if !problem.is_empty() { p.banner.bad role="alert" { (problem) } }
+        form.fields method="post" action="/sign-in" {
             input type="hidden" name="next" value=(local_path(next));
             label { "API key " input type="password" name="api_key" size="32" autocomplete="current-password" required autofocus; }
             button { "Sign in" }
@@ -107,7 +107,7 @@ async fn start(team: &Team, key: &str) -> Result<String, Refusal> {
     let principal = team.keys.identify(key).await?;
     let client = team.keys.client(key)?;
     check_read(&client).await?;
-    let viewer = Viewer::read(&client, principal).await;
+    let viewer = Viewer::of_member(&client, principal).await;
     let unavailable = |why: String| Refusal(StatusCode::SERVICE_UNAVAILABLE, why);
     let token = crate::new_key().map_err(|error| unavailable(error.to_string()))?;
     let shared = Shared::of_member(client, Arc::clone(&team.operations));
