@@ -92,6 +92,12 @@ class Ledger:
         done = subprocess.run([*self.command, *shlex.split(line)], capture_output=True, text=True, timeout=60)
         assert done.returncode != 0 and "exceeds_credits" in done.stdout + done.stderr, done
 
+    def member(self, name: str, grant: str) -> str:
+        """The API key of a new client with its own role and key space."""
+        self.run("role", "set", name, grant)
+        self.run("role", "assign", f"client/{name}", name, "--key-space", name)
+        return self.json(f"api-key create client/{name}")["key"]
+
     def pay_out(self, rails: pathlib.Path, rules: pathlib.Path) -> None:
         """Payments that go well and payments that do not, over rails to which the treasury has brought money."""
         self.run("ledger", "create", "978", "--currency", "EUR", "--scale", "2")
@@ -178,9 +184,15 @@ def browser():
         browser.close()
 
 
-@pytest.fixture
-def page(browser, ledger):
+@pytest.fixture(scope="module")
+def context(browser, ledger):
     context = browser.new_context(color_scheme="light", viewport=DESKTOP, base_url=ledger.address.split("?")[0])
+    yield context
+    context.close()
+
+
+@pytest.fixture
+def page(context, ledger):
     page = context.new_page()
     page.add_init_script(HURRY)
     wrong: list[str] = []
@@ -188,7 +200,8 @@ def page(browser, ledger):
     page.on("console", lambda message: "Security Policy" in message.text and wrong.append(message.text))
     page.goto(ledger.address)
     yield page
-    context.close()
+    for tab in context.pages:
+        tab.close()
     assert not wrong, wrong
 
 
@@ -318,20 +331,28 @@ def test_every_page_of_operations_is_usable(page):
 
 
 def test_live_pages_report_a_loss_of_quorum_and_recover(page, ledger):
-    """There are seven tabs, because a browser has six connections to a host."""
+    """One console has seven tabs, because a browser has six connections to a host."""
     page.goto("cluster")
     for path in ["payouts/open", "treasury", "rails", "edges", "cluster", "events"]:
-        events = page.context.new_page()
-        if path == "events":
-            events.add_init_script(HURRY)
-        events.goto(path)
-    warnings = [page.get_by_text("The cluster is unavailable"), events.get_by_text("No response. This page was last")]
+        page.context.new_page().goto(path)
+    # In team mode, every page needs a quorum to check its key.
+    key = ledger.member("operator", "read,operate")
+    team = ledger.start([*ledger.command, "--deadline", "1s", "console", "--team"]).stdout.readline().strip()
+    member, latecomer = page.context.new_page(), page.context.new_page()
+    member.add_init_script(HURRY)
+    latecomer.add_init_script(HURRY)
+    member.goto(team + "cluster")
+    member.get_by_label("API key").fill(key)
+    follow(member, "Sign in", "button")
+    warnings = [page.get_by_text("The cluster is unavailable"), member.get_by_text("No response. This page was last")]
     for node in "12":
         ledger.run("cluster", "pause", node)
     try:
         for warning in warnings:
             warning.wait_for(timeout=60_000)
+        assert latecomer.goto(team + "accounts").status == 502
     finally:
         ledger.run("cluster", "resume", "all")
     for warning in warnings:
         warning.wait_for(state="detached", timeout=60_000)
+    latecomer.locator("#accounts").wait_for(timeout=60_000)

@@ -11,7 +11,7 @@ from playwright.sync_api import expect
 from test_console import Ledger, patient, shown
 
 pytestmark = test_console.pytestmark
-browser, page = test_console.browser, test_console.page
+browser, context, page = test_console.browser, test_console.context, test_console.page
 
 # Text that means something in HTML and in an address.
 BATCH = "<b>a&b=c #1+é"
@@ -35,7 +35,7 @@ wallet create --ledger 840 users:eve
 wallet create --ledger 840 users:tim
 wallet create --ledger 840 providers:kim
 wallet create --ledger 840 providers:lee
-credit grant users:eve --from promotions --amount 5.002 --payee revenue --expires-in 2s --key trial
+credit grant users:eve --from promotions --amount 5.002 --payee revenue --expires-in 3s --key trial
 transaction create --key eve-1 --debit users:eve --credit revenue --amount 0.002
 transaction create --key tim-top-up --debit bank --credit users:tim --amount 0.006
 hold create --key tim-1 --debit users:tim --credit revenue --amount 0.005

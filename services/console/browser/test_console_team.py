@@ -25,12 +25,6 @@ OPERATOR_PATHS = ["cluster", "edges", "backups"]
 
 
 class Team(Ledger):
-    def member(self, name: str, grant: str) -> str:
-        """The API key of a new client with its own role and key space."""
-        self.run("role", "set", name, grant)
-        self.run("role", "assign", f"client/{name}", name, "--key-space", name)
-        return self.json(f"api-key create client/{name}")["key"]
-
     def console(self, *flags: str) -> str:
         return self.start([*self.command, "console", "--team", *flags]).stdout.readline().strip()
 
@@ -336,13 +330,10 @@ def test_the_cookie_is_protected_and_ends_at_sign_out(team, sign_in):
 
 def test_sessions_expire_and_are_bounded(team, sign_in):
     key = team.keys["reader"]
-    address = team.console("--session-lifetime", "2s")
+    address = team.console("--session-lifetime", "3s")
     page = sign_in(team.keys["operator"], address + "events")
     [cookie] = page.context.cookies()
     page.context.add_cookies([cookie | {"expires": -1}])
-    # A live page must not look alive after its session.
-    expect(page).to_have_title("Sign in - Farthing", timeout=15_000)
-    assert_usable(page)
 
     first, other = sign_in(key), sign_in(team.keys["support"])
     form = {"api_key": key, "next": "/streams"}
@@ -351,6 +342,10 @@ def test_sessions_expire_and_are_bounded(team, sign_in):
         other.context.clear_cookies()
         assert other.request.post("sign-in", form=form, headers={"Sec-Fetch-Site": "same-origin"}).ok
     assert first.request.get("accounts").status == 401
+
+    # A live page must not look alive after its session.
+    expect(page).to_have_title("Sign in - Farthing", timeout=15_000)
+    assert_usable(page)
 
 
 def test_bad_sign_ins_are_refused(team, sign_in):

@@ -5,14 +5,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use farthing_client::{Client, Error, Ledger};
 use farthing_rails::registry::Registry;
-use farthing_rails::workflow::Clock;
+use farthing_rails::workflow::{Clock, Open};
 use maud::Markup;
 use tokio::sync::SemaphorePermit;
 
 use super::banks::Banks;
 use super::kept::Kept;
 use super::operations::Operations;
-use super::payments::Open;
 use super::treasury::{Glance, Unseen, Watcher};
 use super::viewer::check_operate;
 
@@ -94,7 +93,7 @@ impl Shared {
         self.clock.now()
     }
 
-    /// Payments out of the ledger that are open.
+    /// The open payouts.
     pub(super) async fn open(&self) -> Result<Arc<Open>, Error> {
         let look = async || Open::look(&self.client).await.map(Arc::new);
         self.open.get(look).await

@@ -10,9 +10,10 @@ use farthing_client::billing::{
 use futures::TryStreamExt as _;
 use maud::{Markup, html};
 
+use super::book::Book;
 use super::budget::{Budget, End};
 use super::chart::{self, Point};
-use super::dates::{Dates, as_of_fields, range_fields};
+use super::dates::Dates;
 use super::filter::Filter;
 use super::links::first_of;
 use super::sheet::{Cell, Kind, Sheet, download};
@@ -23,14 +24,6 @@ use crate::sums::difference;
 use crate::text::words;
 
 const JOURNAL_BYTES_MAX: usize = 32 << 20;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Book {
-    Periods,
-    Liabilities,
-    Usage,
-    Journal,
-}
 
 /// A report with its checked parameters.
 struct Report<'a> {
@@ -83,56 +76,6 @@ pub(super) fn net_change(row: &PeriodRow) -> [Point; 1] {
         series: first_of(&[&row.group, "Total"]).to_owned(),
         amount: difference(&row.credits, &row.debits),
     }]
-}
-
-impl Book {
-    /// The first is the default.
-    fn periods(self) -> [&'static str; 4] {
-        match self {
-            Self::Journal => ["month", "day", "hour", "all"],
-            _ => ["day", "month", "hour", "all"],
-        }
-    }
-
-    fn explanation(self) -> &'static str {
-        match self {
-            Self::Periods => {
-                "Posted amounts, including refunds. A balance is credits minus debits."
-            }
-            Self::Liabilities => {
-                "Without a name prefix, this covers the wallets, streams and suspense accounts. One account's debt does not reduce another's cash."
-            }
-            Self::Usage => {
-                "Amounts and quantities are net of refunds. A charge counts at its time of use, unless the report is by booking time."
-            }
-            Self::Journal => {
-                "One balanced entry for each period and ledger. Debts and rounding have their own lines."
-            }
-        }
-    }
-
-    /// The common and the rare fields of its form.
-    fn fields(self, filter: &Filter) -> (Markup, Vec<(&'static str, Markup)>) {
-        let mut rare = vec![
-            filter.rare("One account", "account", ""),
-            filter.rare("Account metadata key", "account_field", ""),
-        ];
-        match self {
-            Self::Liabilities => return (as_of_fields(filter), rare),
-            Self::Periods => {}
-            Self::Usage => rare.extend([
-                filter.rare("Payment metadata keys", "fields", "product, region"),
-                filter.rare("Spender prefix", "spender_prefix", "key:"),
-                ("spender", filter.checkbox("By spender", "spender")),
-                ("booked", filter.checkbox("By booking time", "booked")),
-            ]),
-            Self::Journal => rare.push(("opening", filter.checkbox("Opening balances", "opening"))),
-        }
-        (
-            html! { (range_fields(filter)) (filter.select("Period", "period", &self.periods())) },
-            rare,
-        )
-    }
 }
 
 impl<'a> Report<'a> {

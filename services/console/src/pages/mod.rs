@@ -3,6 +3,7 @@
 mod account;
 mod accounts;
 mod backups;
+mod book;
 mod books;
 mod budget;
 mod cash;

@@ -1,14 +1,14 @@
 //! The open payouts, with those that need an operator first.
 
 use axum::Extension;
-use farthing_rails::workflow::{Phase, Workflow};
+use farthing_rails::workflow::{Open, Phase, Workflow};
 use maud::{Markup, html};
 
 use super::filter::Filter;
 use super::layout::live_document;
 use super::parts::{badge, head, no_results};
 use super::{Console, Failed, ROWS, payouts};
-use crate::payments::{Need, Open, need};
+use crate::need::{Need, need};
 use crate::text::{count, id, minor, span, words};
 
 /// In the order of the list.

@@ -16,7 +16,7 @@ use super::links::{account_link, first_of};
 use super::parts::{facts, status_words, tone};
 use super::transfers::Newest;
 use super::{Console, Failed, ROWS, id_of, runs};
-use crate::payments::{Need, need};
+use crate::need::{Need, need};
 use crate::shared::Shared;
 use crate::text::{amount, id, minor, moment, words};
 use crate::viewer::{Viewer, is_denied};

@@ -10,13 +10,12 @@ use farthing_rails::registry::{Fee, Rail, Registry};
 use farthing_rails::workflow::books::{
     RAIL_CODE, fees_account, incoming_account, owed_account, rail_account,
 };
-use farthing_rails::workflow::{Phase, Workflow};
+use farthing_rails::workflow::{Open, Phase, Workflow};
 use maud::{Markup, html};
 
 use super::layout::live_document;
 use super::{Console, Failed};
 use crate::banks::Banks;
-use crate::payments::Open;
 use crate::shared::Shared;
 use crate::text::{account_path, count, minor, moment, money, short_id};
 

@@ -1,25 +1,23 @@
 //! Which open payouts need an operator.
 
-pub use farthing_rails::workflow::Open;
 use farthing_rails::workflow::{Phase, Workflow};
 
-/// A payment is stuck when something was to be done about it so long ago, in ns: five minutes.
+/// A payout is stuck when its next step is five minutes overdue.
 const STUCK_NS: u64 = 300_000_000_000;
 
-/// Why somebody has to look at a payment. The order is that of lists.
+/// Why a payout needs an operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Need {
-    /// It asks for somebody.
+pub(super) enum Need {
+    /// It awaits a review.
     Review,
     /// It has failed, and nobody has dismissed it.
     Failed,
-    /// It should have been carried on five minutes ago: the ledger refuses its next step, or nobody works on payments.
+    /// The ledger declines its next step, or no worker runs.
     Stuck,
 }
 
-/// Why somebody has to look at this payment at `now`, in ns; `None` when it goes on by itself.
-#[must_use]
-pub fn need(workflow: &Workflow, now: u64) -> Option<Need> {
+/// `now` is in ns. `None` if the workers will finish it.
+pub(super) fn need(workflow: &Workflow, now: u64) -> Option<Need> {
     match &workflow.phase {
         Phase::Review => Some(Need::Review),
         Phase::Failed { seen: false, .. } => Some(Need::Failed),
@@ -62,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn somebody_is_needed_when_it_says_so_or_when_nobody_carries_it_on() {
+    fn a_payout_needs_an_operator_in_review_after_a_failure_and_when_overdue() {
         let mut payment = started(1_000 * SECOND_NS);
         assert_eq!(need(&payment, 1_299 * SECOND_NS), None);
         assert_eq!(need(&payment, 1_301 * SECOND_NS), Some(Need::Stuck));
