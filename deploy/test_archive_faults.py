@@ -220,10 +220,15 @@ def test_the_backup_service_waits_out_an_outage_and_retention_spares_archives(si
         assert repeat.refusal.reason == "ARCHIVED"
 
 
-def test_only_an_administrator_sets_the_retention(site):
+def test_the_backup_role_archives_but_sets_no_retention_and_operates_no_cluster(site, client):
     site.run("cert client backup")
-    site.run("role set backups operate")
-    site.run("role assign client/backup backups")
+    site.run("role assign client/backup service.backup")
+    assert "built in" in site.run("role set service.backup operate", succeeds=False)
     identity = f"--identity {site.directory}/live/certs/client-backup"
     assert "govern" in site.run(f"{identity} archive retention 30d", succeeds=False)
-    assert site.run(f"{identity} archive create {site.url}")["archives"] == []
+    assert "operate" in site.run(f"{identity} cluster transfer-leader 1", succeeds=False)
+    first = site.pay(client)
+    site.pay(client)
+    time.sleep(1.1)
+    assert len(site.run(f"{identity} archive create {site.url}")["archives"]) == 1
+    site.assert_served(first)

@@ -75,6 +75,10 @@ def deploy(cluster: Cluster) -> None:
     update_nodes(cluster, is_new)
     if cluster.inventory.is_complete:
         services.retire_unlisted(cluster)
+    # An existing cluster keeps its feature level, so that its upgrade can be rolled back.
+    if options.raise_level:
+        raise_level(cluster)
+    if cluster.inventory.is_complete:
         ledgers.register(cluster)
         access.assign_roles(cluster)
         services.update(cluster)
@@ -165,14 +169,16 @@ def update_nodes(cluster: Cluster, is_new: bool) -> None:
     ops.remove("new-cluster")
     rollout.update_live_files(cluster)
 
-    def raise_level() -> str:
+
+def raise_level(cluster: Cluster) -> None:
+    def obstacle() -> str:
         try:
             cluster.admin("cluster", "raise-level")
         except Failed as error:
             return f"the nodes are running, but the feature level was not raised: {error}"
         return ""
 
-    # An existing cluster keeps its feature level, so that its upgrade can be rolled back.
-    if cluster.options.raise_level:
-        print("cluster: raise the feature level")
-        wait(raise_level, cluster.options.timeout_s, status=2)
+    # A service of the previous release does not know the new rules. The roles come afterwards, because they may need them.
+    services.update(cluster, only_running=True)
+    print("cluster: raise the feature level")
+    wait(obstacle, cluster.options.timeout_s, status=2)

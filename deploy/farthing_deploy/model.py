@@ -25,7 +25,7 @@ class Kind:
 
 
 KINDS = {
-    "backup": Kind("farthing backup follow", "operate", "farthing-backup", 9404),
+    "backup": Kind("farthing backup follow", "backup", "farthing-backup", 9404),
     "edge": Kind("farthing-edge", "read,transfer,open_accounts,reserve,follow", "farthing-edge", 9401),
     "gateway": Kind("farthing gateway", "", "farthing-gateway", 9406),
     "payouts": Kind("farthing payout run", "read,transfer,open_accounts,settle", "farthing-payments", 9402),

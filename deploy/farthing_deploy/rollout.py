@@ -67,7 +67,7 @@ def update(cluster: Cluster) -> None:
         or not node_files.unit(cluster, node).is_current()
         or node.custom != node_files.settings(cluster, node)
     ]
-    if len(pending) > 1 and all(node.host.is_running(NODE) for node in pending):
+    if len(pending) > 1 and any(node.is_listening for node in pending):
         # With the leader last, leadership moves only once.
         leader = cluster.status()["leader"]
         pending.sort(key=lambda node: cluster.member(node).id == leader)

@@ -117,15 +117,18 @@ def why_deferred(cluster: Cluster, service: Service, revoked: list[str]) -> str:
     return ""
 
 
-def update(cluster: Cluster) -> None:
+def update(cluster: Cluster, only_running: bool = False) -> None:
     revoked, timeout_s = cluster.ops.holders("revoked"), cluster.options.timeout_s
     backups = []
     for service in cluster.inventory.services:
         if reason := why_deferred(cluster, service, revoked):
             warn(f"{service.unit} is not started: {reason}")
             continue
-        for address in service.addresses:
+        # Stopped instances come first, so that a bad change fails before it stops the last one that works.
+        for address in sorted(service.addresses, key=lambda at: cluster.hosts[at].is_running(service.unit)):
             wanted, metrics = unit(cluster, service, address), metrics_address(cluster, service, address)
+            if only_running and not wanted.host.is_running(service.unit):
+                continue
             if cluster.options.restart or not wanted.is_current():
                 print(f"{service.unit}: {'restart' if wanted.host.is_running(service.unit) else 'start'} on {address}")
                 wanted.install()

@@ -28,6 +28,10 @@ inhibit_rules:
   - source_matchers: [alertname = FarthingHostDown]
     target_matchers: ['alertname =~ "Farthing(NodeDown|GatewayUnready|BackupStalled|SinkStalled|EdgeDown)"']
     equal: [cluster, host]
+  # A host that is cut off from the others. A stalled backup still notifies, because a new node can be stale for hours.
+  - source_matchers: [alertname = FarthingNodeStale, 'host =~ ".+"']
+    target_matchers: ['alertname =~ "Farthing(GatewayUnready|SinkStalled)"']
+    equal: [cluster, host]
   # The other nodes report a faulty node as their peer.
   - source_matchers: ['alertname =~ "Farthing(NodeDown|NodeStale|DiskStalled)"']
     target_matchers: ['alertname =~ "Farthing(PeerStalled|Behind)"']

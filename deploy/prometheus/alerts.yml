@@ -69,14 +69,14 @@ groups:
       - alert: FarthingDiskStalled
         expr: farthing_disk_wait_seconds >= 10
         for: 0m
-        keep_firing_for: 2m
+        keep_firing_for: 3m
         labels: {severity: critical}
         annotations:
           summary: "A write or fsync on {{ $labels.instance }} does not return"
       - alert: FarthingNodeStale
         expr: farthing_staleness_seconds > 5
         for: 1m
-        keep_firing_for: 1m
+        keep_firing_for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is cut off or catching up, and refuses clients"

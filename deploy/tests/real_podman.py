@@ -169,7 +169,7 @@ def upgrade(project, dead):
     project.install(DEPLOY.parent, BIN)
     project.shell("docker compose stop sink")
     with project.under_load():
-        project.shell("./rollout")
+        project.shell("./rollout && ./rollout")
     assert "sink" not in project.containers()
     project.shell("docker compose start sink")
     image = project.shell("podman image inspect --format '{{.Id}}' farthing")[:12]
@@ -198,7 +198,6 @@ def lose_the_volumes_and_restore(project):
     project.shell(documented(DEPLOY.parent, "containers.md", "COMPOSE_PROJECT_NAME").replace(" --wait", ""))
     wait_for(lambda: all(map(project.is_healthy, NODES)))
     project.cli("verify")
-    project.shell("docker compose up -d gateway backup")
     assert project.pay("payment-0")["replayed"]
     project.pay()
     project.check_balance()

@@ -4,7 +4,7 @@ import json
 import shutil
 
 from deploy_lab import open_lab, require, wait_for
-from ssh_fleet import Fleet
+from ssh_fleet import Fleet, installed
 from whole_product import check_prometheus, open_accounts, pay, store_treasury_rules, wait_for_backup, write_inventory
 
 CLIENT_SERVICES = [(kind, f"client.{kind}") for kind in ("backup", "payouts", "treasury")]
@@ -50,6 +50,17 @@ def test_deploy_change_and_restore(tmp_path):
         launcher.write_text(deployed + "# The next release.\n")
         assert "without their services" in fleet.refusal([1, 2, 3])
         launcher.write_text(deployed)
+
+        # A node that is down comes first and the leader last. Every service is upgraded before the level is raised.
+        leader = json.loads(cli("-o json cluster status").finish())["leader"]
+        down = leader % 3 + 1
+        fleet.crash(down)
+        tool = fleet.bin / "farthing"
+        tool.write_text(tool.read_text() + "# The next release.\n")
+        upgrade = run("--raise-level")
+        assert [node for node, _ in installed(upgrade)] == [down, 6 - down - leader, leader]
+        before_raise, after_raise = upgrade.split("raise the feature level")
+        assert "farthing-payouts: restart" in before_raise and "restart" not in after_raise
 
         # Bootstrap spells the services' permissions out, so that it can also deploy the previous release.
         for kind, principal in (("edge", "edge.berlin"), ("sink", "client.sink-renamed"), *CLIENT_SERVICES):

@@ -59,6 +59,17 @@ def test_from_empty_hosts_to_a_restore(tmp_path):
 
         assert '"balance":"4.995800000"' in run(secret, deploy, bill)
         receiver.expect("hold.captured")
+
+        # A bad change must not stop the only gateway that works.
+        key = (work / "key.pem").read_text()
+        (work / "key.pem").write_text("corrupt")
+        for host in (2, 3):
+            fleet.ssh(host, "systemctl stop farthing-gateway")
+        resume = deploy.splitlines()[2]
+        assert f"gateway did not start on {address(2)}" in run(f"! {resume}")
+        assert '"replayed":true' in run(deploy.splitlines()[3], bill)
+        (work / "key.pem").write_text(key)
+
         health = f"cluster health --backup {fleet.roots[3]}/srv/backup --backup-max-age 1ms"
         wait_for(lambda: fleet.cli(1, 2, 3)(health).wait() == 0)
 
@@ -68,7 +79,6 @@ def test_from_empty_hosts_to_a_restore(tmp_path):
         shutil.copytree(fleet.roots[3] / "srv/backup", fleet.roots[1] / "srv/backup")
         (work / "prod.toml").write_text('ops = "ops-2"\n' + inventory.replace("/srv/backup", "/srv/backup-2"))
         [endpoints] = re.findall(r"FARTHING_ENDPOINTS=\S+", deploy)
-        resume = deploy.splitlines()[2]
         assert "sink@app: start" in run(f"export {endpoints}", restore, resume)
 
         # The repeated keys pay nothing again.

@@ -52,11 +52,13 @@ pub enum Verb {
     Operate,
     /// Write roles, and who has them.
     Govern,
+    /// Copy the state and the log, and archive history. [`Verb::Operate`] includes it.
+    Backup,
 }
 
 impl Verb {
     /// All of them.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Read,
         Self::Transfer,
         Self::OpenAccounts,
@@ -67,6 +69,7 @@ impl Verb {
         Self::Settle,
         Self::Operate,
         Self::Govern,
+        Self::Backup,
     ];
 
     /// Its name in a role.
@@ -83,6 +86,7 @@ impl Verb {
             Self::Settle => "settle",
             Self::Operate => "operate",
             Self::Govern => "govern",
+            Self::Backup => "backup",
         }
     }
 }

@@ -29,7 +29,7 @@ pub(super) enum RoleCommand {
         name: String,
         /// Independent grants, such as "read,transfer,open_prepaid prefix=acme: payees=fees:" or "transfer ledgers=840 accounts=1..99
         /// amount-max=5000". Permissions: read, transfer, open_prepaid, open_accounts, register_ledgers, use_records, follow, reserve,
-        /// request_payouts, manage_payees, manage_wallets, record_debt, backdate_usage, refund, support, settle, operate, govern. An omitted limit means unlimited. Accounts are ids, id ranges or names. Amounts are in
+        /// request_payouts, manage_payees, manage_wallets, record_debt, backdate_usage, refund, support, settle, backup, operate, govern. An omitted limit means unlimited. Accounts are ids, id ranges or names. Amounts are in
         /// minor units. With prefix, transfers may credit only the client's prefixes and payees. A limit that cannot restrict a
         /// permission of its grant is refused.
         #[arg(required = true, value_name = "GRANT")]
@@ -140,6 +140,12 @@ impl RoleCommand {
         let client = globals.connect().await?;
         let names = match self {
             Self::Set { name, grants } => {
+                if built_in(&name).is_some() {
+                    return Err(
+                        Failure::new(Code::Usage, format!("the role {name} is built in"))
+                            .advise("choose another name"),
+                    );
+                }
                 let mut role = Role::new(Vec::new());
                 for granted in grants {
                     granted.add_to(&mut role, &client).await?;

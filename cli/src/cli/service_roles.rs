@@ -7,7 +7,7 @@ const PAYS: &[Verb] = &[Verb::Read, Verb::Transfer, Verb::OpenAccounts, Verb::Se
 /// The role with this name, if it is built in.
 pub(super) fn built_in(name: &str) -> Option<Role> {
     let verbs: &[Verb] = match name.strip_prefix("service.")? {
-        "backup" => &[Verb::Operate],
+        "backup" => &[Verb::Backup],
         "edge" => &[
             Verb::Read,
             Verb::Transfer,

@@ -63,11 +63,13 @@ impl Grant {
         self.prefixes.is_some() || self.payees.is_some()
     }
 
-    /// Whether it gives a verb. [`OPEN_PREPAID`] counts as [`Verb::OpenAccounts`].
+    /// Whether it gives a verb. [`OPEN_PREPAID`] counts as [`Verb::OpenAccounts`], and [`Verb::Operate`] as [`Verb::Backup`].
     #[must_use]
     pub fn gives(&self, verb: Verb) -> bool {
         let counts = !self.depends_on_names() || Self::ACCOUNT_VERBS.contains(&verb);
-        (counts && self.verbs.contains(&verb)) || (verb == Verb::OpenAccounts && self.open_prepaid)
+        (counts && self.verbs.contains(&verb))
+            || (verb == Verb::OpenAccounts && self.open_prepaid)
+            || (verb == Verb::Backup && self.gives(Verb::Operate))
     }
 
     /// The permissions that are no [`Verb`], each with its name and whether the grant gives it.
@@ -87,7 +89,10 @@ impl Grant {
     /// Whether it gives a permission that nodes from below feature level 5 cannot read.
     #[must_use]
     pub fn needs_level_5(&self) -> bool {
-        self.refund || self.backdate_usage || self.manage_payees
+        self.refund
+            || self.backdate_usage
+            || self.manage_payees
+            || self.verbs.contains(&Verb::Backup)
     }
 
     /// Whether `ledgers` allows this ledger.

@@ -60,12 +60,15 @@ impl Limits {
         match verb {
             Verb::Read | Verb::Transfer | Verb::OpenAccounts | Verb::Follow => self.unused(),
             Verb::RegisterLedgers => of_accounts.or(self.unused()),
-            Verb::UseRecords | Verb::Reserve | Verb::Settle | Verb::Operate | Verb::Govern => {
-                of_accounts
-                    .or(self.has_ledgers.then_some("ledgers"))
-                    .or(self.has_amount.then_some("amount-max"))
-                    .or(self.unused())
-            }
+            Verb::UseRecords
+            | Verb::Reserve
+            | Verb::Settle
+            | Verb::Operate
+            | Verb::Govern
+            | Verb::Backup => of_accounts
+                .or(self.has_ledgers.then_some("ledgers"))
+                .or(self.has_amount.then_some("amount-max"))
+                .or(self.unused()),
         }
     }
 

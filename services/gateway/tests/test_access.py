@@ -21,7 +21,7 @@ ENFORCED = {
     **dict.fromkeys(ON_ACCOUNTS, SCOPED),
     **dict.fromkeys(MOVING, [*SCOPED, "amount-max=5"]),
     "register_ledgers": ["ledgers=978"],
-    **dict.fromkeys(["use_records", "reserve", "settle", "operate", "govern"], ()),
+    **dict.fromkeys(["use_records", "reserve", "settle", "backup", "operate", "govern"], ()),
 }
 
 

@@ -47,7 +47,7 @@ pub(in crate::server) async fn check_key_spaces(
             level::wait(context, until).await?;
             let reader = context.reader(Consistency::Linearizable, until).await?;
             if !level::has_payments(context, &reader).map_err(failed)? {
-                let why = "`refund`, `backdate_usage` and `manage_payees` need feature level 5; run `farthing cluster raise-level`";
+                let why = "`refund`, `backup`, `backdate_usage` and `manage_payees` need feature level 5; run `farthing cluster raise-level`";
                 return Err(Refused::new(Reason::InvalidField, why));
             }
         }

@@ -109,7 +109,7 @@ async fn let_in(access: &mut Access, path: &str) -> Result<Option<Permit>, Refus
             access.require(|rights| denied(needs, rights)).await?;
             if matches!(
                 needs,
-                Needs::One(Verb::Operate) | Needs::Anywhere(Verb::Operate)
+                Needs::One(Verb::Operate) | Needs::Anywhere(Verb::Operate | Verb::Backup)
             ) {
                 access.note_allowed("");
             }

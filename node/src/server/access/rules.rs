@@ -154,21 +154,21 @@ const RULES: &[(&str, Needs)] = &[
         Needs::Anywhere(Verb::Operate),
     ),
     // Everything there is, roles included.
-    ("/farthing.v1.Backups/Take", Needs::Anywhere(Verb::Operate)),
-    ("/farthing.v1.Admin/Archive", Needs::Anywhere(Verb::Operate)),
+    ("/farthing.v1.Backups/Take", Needs::Anywhere(Verb::Backup)),
+    ("/farthing.v1.Admin/Archive", Needs::Anywhere(Verb::Backup)),
     ("/farthing.v1.Archives/GetArchives", Needs::WhatItHolds),
-    // Every backup has `operate`, which must not suffice to delete recent history.
+    // A backup's permission must not suffice to delete recent history.
     (
         "/farthing.v1.Archives/SetRetention",
         Needs::One(Verb::Govern),
     ),
     (
         "/farthing.v1.Archives/SealHistory",
-        Needs::Anywhere(Verb::Operate),
+        Needs::Anywhere(Verb::Backup),
     ),
     (
         "/farthing.v1.Archives/PruneHistory",
-        Needs::Anywhere(Verb::Operate),
+        Needs::Anywhere(Verb::Backup),
     ),
 ];
 

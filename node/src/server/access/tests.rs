@@ -106,6 +106,9 @@ fn a_call_is_let_through_by_its_own_right_alone() {
                     Needs::Nothing | Needs::WhatItHolds => true,
                     Needs::Payments => verb == Verb::Transfer,
                     Needs::One(needed) => needed == verb,
+                    Needs::Anywhere(Verb::Backup) => {
+                        matches!(verb, Verb::Backup | Verb::Operate) && limited == 0
+                    }
                     Needs::Anywhere(needed) => needed == verb && limited == 0,
                 };
                 let may = denied(needs, &with(verb, *limit)).is_none();

@@ -337,14 +337,14 @@ impl Archives for Service {
         let access = Access::of(&request)?;
         access
             .require(|rights| {
-                (!rights.may(Verb::Read) && !rights.may(Verb::Operate))
-                    .then(|| "it needs `read` or `operate`".to_owned())
+                (!rights.may(Verb::Read) && !rights.may(Verb::Backup))
+                    .then(|| "it needs `read` or `backup`".to_owned())
             })
             .await?;
         let _place = self.context.question(&access.principal())?;
         let mut reply = self.reply(self.now(), deadline(request.metadata())).await?;
         // It can be another tenant's.
-        if !access.rights().await?.may(Verb::Operate) {
+        if !access.rights().await?.may(Verb::Backup) {
             reply.get_mut().blocking_cursor.clear();
         }
         Ok(reply)

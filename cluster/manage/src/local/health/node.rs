@@ -80,6 +80,8 @@ pub struct NodeHealth {
     pub uptime_s: u64,
     /// Its build.
     pub version: String,
+    /// The cluster's feature level, as far as it has applied.
+    pub feature_level: u32,
     /// What a person must look at.
     pub alarms: Vec<String>,
     /// What it has lost of its log, in words: until that is refilled it neither votes nor leads. Empty when it has all.
@@ -136,6 +138,7 @@ impl NodeHealth {
             log_bytes: status.log_bytes,
             uptime_s: status.uptime_s,
             version: status.version,
+            feature_level: status.feature_level,
             alarms: status.alarms,
             suspect: status.suspect,
             scrub_finished_unix_s: status.scrub_finished_unix_s,
