@@ -251,6 +251,9 @@ def test_a_reader_is_told_what_the_role_lacks(team, sign_in):
     assert page.request.get("accounts/acme:users:anna/declines?format=csv").status == 403
     find(page, "top-up")
     expect(page.locator("#searched")).to_contain_text("only the keys of client/reader")
+    page.goto("find?id=top-up&client=admin")
+    expect(page.locator("main")).to_contain_text("Your role may not read this.")
+    expect(page.locator("main")).not_to_contain_text("Nothing that your role")
     find(page, team.sale)
     assert heading(page) == "5.00 EUR Partly refunded" and "order-7" not in page.content()
     find(page, team.foreign["payout"])

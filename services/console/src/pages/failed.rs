@@ -48,7 +48,7 @@ impl Failed {
                 "The export has too many rows or takes too long, so no file was made. Choose fewer days, or use the command line, which has no such limit."
             } },
             (Self::Client(error), StatusCode::GONE) => {
-                archived("This needs archived history. Choose later days.", error)
+                archived("This needs archived history.", error)
             }
             (Self::Client(error), StatusCode::FORBIDDEN) => {
                 html! { p.note { "Your role may not read this. " small { (error) } } }

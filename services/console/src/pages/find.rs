@@ -42,6 +42,8 @@ struct Matches {
     decline: Option<PaymentView>,
     /// Why there may be further matches, if there may.
     omissions: Vec<Markup>,
+    /// The searches that gave no result.
+    failures: Vec<Markup>,
     /// What was searched.
     notes: Vec<Markup>,
 }
@@ -86,7 +88,7 @@ pub(super) async fn page(Extension(shared): Console, filter: Filter) -> Result<R
         &matches.decline,
     ) {
         ([], [], _) if pair.is_none() => matches.add_names(&billing, text).await?,
-        _ if !matches.omissions.is_empty() => {}
+        _ if !matches.is_complete() => {}
         ([], [_], Some(decline)) => {
             return Ok(payment::render(&billing, decline).await.into_response());
         }
@@ -100,10 +102,14 @@ pub(super) async fn page(Extension(shared): Console, filter: Filter) -> Result<R
 }
 
 impl Matches {
-    /// One search can be denied or reach an archive while another finds the answer.
+    /// One search can be denied or reach an archive while another finds a match.
     fn tolerate<T>(&mut self, result: Result<T, Error>) {
-        self.notes
+        self.failures
             .extend(result.err().map(|error| Failed::Client(error).message()));
+    }
+
+    fn is_complete(&self) -> bool {
+        self.omissions.is_empty() && self.failures.is_empty()
     }
 
     async fn add_key(
@@ -199,15 +205,15 @@ impl Matches {
 
     fn page(&self, filter: &Filter) -> Response {
         let text = filter.get("id");
-        let is_missing =
-            self.accounts.is_empty() && self.entries.is_empty() && self.omissions.is_empty();
+        let is_missing = self.accounts.is_empty() && self.entries.is_empty() && self.is_complete();
         let client = html! { input type="hidden" name="id" value=(text); (filter.input("Only the keys of", "client", "client/shop")) };
         let contents = html! {
             @if is_missing { p { "Nothing that your role may read has this name, key, id or metadata." } }
+            @for failure in &self.failures { (failure) }
             @for omission in &self.omissions { p.banner.pending role="status" { (omission) } }
             @if !self.accounts.is_empty() { h2 { "Accounts" } (accounts::table(&self.accounts)) }
             @if !self.entries.is_empty() { h2 { "Payments" } (entry::table(&self.entries, Zone::UTC)) }
-            h2 { "What was searched" }
+            @if !self.notes.is_empty() { h2 { "What was searched" } }
             @for note in &self.notes { (note) }
             (filter.form(&client, &[]))
         };
