@@ -6,7 +6,8 @@ const TIMEOUT_MS = 5000;
 
 const at = (id) => document.getElementById(id);
 
-at("zones")?.append(...Intl.supportedValuesOf("timeZone").map((zone) => new Option(zone)));
+const suggestZones = () => at("zones").append(...Intl.supportedValuesOf("timeZone").map((zone) => new Option(zone)));
+document.querySelector("[list=zones]")?.addEventListener("focus", suggestZones, { once: true });
 for (const tab of document.querySelectorAll("nav [aria-current]")) {
   const row = tab.closest("nav");
   row.scrollLeft = tab.offsetLeft - (row.clientWidth - tab.clientWidth) / 2;

@@ -3,6 +3,7 @@
 import csv
 import io
 import re
+from typing import Literal
 
 from axe_playwright_python.base import AXE_SCRIPT  # type: ignore[import-untyped]
 from playwright.sync_api import Page, ViewportSize
@@ -14,7 +15,7 @@ HURRY = """const wait = setTimeout;
     setTimeout = (action, ms, ...rest) => wait(action, action.name === "refresh" ? ms / 10 : ms, ...rest);"""
 
 
-def follow(page: Page, name: str, role: str = "link") -> None:
+def follow(page: Page, name: str, role: Literal["link", "button"] = "link") -> None:
     with page.expect_navigation():
         page.get_by_role(role, name=name, exact=True).first.click()
 

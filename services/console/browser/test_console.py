@@ -275,10 +275,8 @@ def test_the_key_of_a_failed_payout_leads_to_its_status_and_remedy(page, ledger)
     ledger.run(*retry.split())
 
 
-def test_pools_stand_against_their_bands_and_a_stop_is_seen(page, ledger, tmp_path):
-    page.get_by_role("link", name="Treasury").click()
-    # What was seen is kept for some seconds, also by those who were here before.
-    patient(lambda: page.reload() and page.get_by_role("alert").count() == 0)
+def test_pools_stand_against_their_bands(page, tmp_path):
+    follow(page, "Treasury")
     pools = {row.locator("td").first.inner_text(): row for row in page.locator("#pools tr").all()}
     assert len(pools) == 5 and pools["instant"].locator("svg").get_attribute("aria-label") == "within its band"
     assert "200.00 EUR under its lowest balance" in pools["cards"].inner_text()
@@ -286,12 +284,6 @@ def test_pools_stand_against_their_bands_and_a_stop_is_seen(page, ledger, tmp_pa
     assert page.locator("#moves tr").count() == 3
     assert "1.05 EUR of 5.00 EUR" in page.locator("main").inner_text()
     shown(page, "console-treasury", tmp_path)
-    ledger.run("treasury", "stop", "the auditors are here")
-    try:
-        # The page renews itself.
-        page.get_by_role("alert").get_by_text("the auditors are here").wait_for(timeout=15_000)
-    finally:
-        ledger.run("treasury", "resume")
 
 
 def test_rails_show_what_lies_there_and_what_they_take(page):
@@ -333,8 +325,10 @@ def test_every_page_of_operations_is_usable(page):
 def test_live_pages_report_a_loss_of_quorum_and_recover(page, ledger):
     """One console has seven tabs, because a browser has six connections to a host."""
     page.goto("cluster")
-    for path in ["payouts/open", "treasury", "rails", "edges", "cluster", "events"]:
-        page.context.new_page().goto(path)
+    for path in ["payouts/open", "rails", "edges", "cluster", "events", "treasury"]:
+        tab = page.context.new_page()
+        tab.goto(path)
+    ledger.run("treasury", "stop", "the auditors are here")
     # In team mode, every page needs a quorum to check its key.
     key = ledger.member("operator", "read,operate")
     team = ledger.start([*ledger.command, "--deadline", "1s", "console", "--team"]).stdout.readline().strip()
@@ -356,3 +350,4 @@ def test_live_pages_report_a_loss_of_quorum_and_recover(page, ledger):
     for warning in warnings:
         warning.wait_for(state="detached", timeout=60_000)
     latecomer.locator("#accounts").wait_for(timeout=60_000)
+    tab.get_by_role("alert").get_by_text("the auditors are here").wait_for(timeout=60_000)
