@@ -178,7 +178,7 @@ def raise_level(cluster: Cluster) -> None:
             return f"the nodes are running, but the feature level was not raised: {error}"
         return ""
 
-    # A service of the previous release does not know the new rules. The roles come afterwards, because they may need them.
+    # The previous release's services do not know the new rules. Roles come afterwards, because they may need them.
     services.update(cluster, only_running=True)
     print("cluster: raise the feature level")
     wait(obstacle, cluster.options.timeout_s, status=2)

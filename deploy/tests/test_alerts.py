@@ -14,7 +14,14 @@ ALERTMANAGER = DEPLOY / "prometheus/alertmanager.yml"
 CASES = [
     (
         "ServesNobody",
-        ["NodeDown instance=a", "HostDown host=a", "GatewayUnready", "BackupStalled", "EdgeAlone instance=e", "PaymentsAlone"],
+        [
+            "NodeDown instance=a",
+            "HostDown host=a",
+            "GatewayUnready",
+            "BackupStalled",
+            "EdgeAlone instance=e",
+            "PaymentsAlone",
+        ],
         ["Alarm instance=b", "EdgeUnpaid", "EdgeDown", "NobodyPays", "PaymentsStuck", "TimeStopped", "DiskFills"],
     ),
     (
