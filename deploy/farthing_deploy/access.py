@@ -73,9 +73,9 @@ def assign_roles(cluster: Cluster) -> None:
     wanted = {principal: access for principal, access in cluster.inventory.principals.items() if access.grants}
     if stored is not None and max(row.get("feature_level", 4) for row in cluster.status()["nodes"]) == 4:
         # Until the upgrade from 0.4.0 is finished, only `operate` allows a backup.
-        for principal, access in wanted.items():
-            if access.grants == [KINDS["backup"].grant]:
-                wanted[principal] = Access(["operate"], access.items_per_s)
+        for principal, backup in wanted.items():
+            if backup.grants == [KINDS["backup"].grant]:
+                wanted[principal] = Access(["operate"], backup.items_per_s)
     # A restore brings back assignments that the new ops directory does not know.
     holders = {name for name, row in (stored or {}).items() if role(name) in row.get("roles", [])}
     for principal in sorted(applied.keys() | wanted.keys() | holders):
