@@ -112,7 +112,11 @@ impl Rights {
 
     /// Whether the caller has `verb` whatever the accounts' names, within limits that `covers` accepts.
     fn allows_any_name(&self, verb: Verb, covers: impl Fn(&Grant) -> bool) -> bool {
-        let gives = |grant: &Grant| !grant.depends_on_names() && grant.verbs.contains(&verb);
+        let gives = |grant: &Grant| match verb {
+            // `open_prepaid` is not enough.
+            Verb::OpenAccounts => !grant.depends_on_names() && grant.verbs.contains(&verb),
+            _ => !grant.depends_on_names() && grant.gives(verb),
+        };
         self.everything
             || self
                 .grants
