@@ -68,11 +68,22 @@ impl Console {
         let address = format!("http://{}{path}?key={key}", self.address);
         let profile = tempfile::tempdir().unwrap();
         let dumped = Command::new("chromium-headless-shell")
-            .args(["--no-sandbox", "--disable-gpu", "--dump-dom", &address])
+            .args(
+                rustix::process::geteuid()
+                    .is_root()
+                    .then_some("--no-sandbox"),
+            )
+            .args([
+                "--disable-background-networking",
+                "--disable-gpu",
+                "--dump-dom",
+                &address,
+            ])
             .arg(format!("--user-data-dir={}", profile.path().display()))
             .output();
         match dumped {
             Ok(output) => String::from_utf8(output.stdout).unwrap(),
+            Err(error) if std::env::var_os("CI").is_some() => panic!("Chromium: {error}"),
             Err(_) => self.page(path),
         }
     }

@@ -7,6 +7,7 @@ from decimal import Decimal
 import pytest
 import test_console
 from browsing import DESKTOP, PHONE, assert_usable, cells, export, figures, find, follow, heading, table
+from farthing import ByKey, Client, Leg, Transaction
 from playwright.sync_api import expect
 from test_console import Ledger, patient, shown
 
@@ -24,6 +25,7 @@ settings = { bank_account = "main", conditions = [{ success_rate = 1.0, fee = [{
 """
 TIME = r"\d{1,2} [A-Z][a-z]{2} \d{4}, \d\d:\d\d:\d\d UTC"
 ADA = "--debit users:ada --credit revenue"
+HOLD = Leg.hold("users:ada", "revenue", "0.01", timeout_s=600)
 BOOKS = f"""
 ledger create 840 --currency USD --scale 6
 account create --ledger 840 bank
@@ -96,7 +98,8 @@ def test_every_key_id_and_pair_opens_the_one_page_of_a_payment(page, ledger, tmp
     address = page.url
     transfers = ledger.json("transfer list --metadata order=7")
     assert len(transfers) == 5, "a hold, a settlement, a share, a refund and the share that it takes back"
-    for text in ["call-1:cost", "ticket-17", "order=7", "ticket=17", *(transfer["id"] for transfer in transfers)]:
+    ids = [transfer["id"] for transfer in transfers]
+    for text in ["call-1:cost", "key:call-1", "ticket-17", "order=7", "ticket=17", *ids]:
         assert page.goto(f"find?id={text}").url == address, text
 
 
@@ -112,9 +115,11 @@ def test_lists_show_payments_and_not_their_parts(page, tmp_path):
     page.goto("accounts/providers:kim/payments")
     assert table(page, "#payments", "Amount", "Status", "To") == [
         ("600.00 USD", "Paid", "Kim Park"),
-        ("0.0042 USD", "Partly refunded", "revenue"),
-        ("1,200.00 USD", "Paid", "revenue"),
+        ("0.0021 USD", "Partly refunded", "providers:kim"),
+        ("600.00 USD", "Paid", "providers:kim"),
     ]
+    page.goto("accounts/providers:kim")
+    assert figures(page, "#usage") == {"Charged": "0.00 USD", "Received": "600.0016 USD"}
     page.goto("accounts/users:ada")
     follow(page, "key:ci")
     assert table(page, "#payments", "Key") == [("call-1",)]
@@ -152,7 +157,8 @@ def test_a_customer_is_answered_on_the_first_screen(page, tmp_path):
         "Held": "0.00 USD",
         "Balance": "1,309.9968 USD",
     }
-    assert figures(page, "#usage") == {"Charged": "1,200.0032 USD", "input_tokens": "4,001,400"}
+    usage = {"Charged": "1,200.0032 USD", "Received": "2,500.00 USD", "input_tokens": "4,001,400"}
+    assert figures(page, "#usage") == usage
     expect(page.locator("#budgets")).to_contain_text("key:ci: 1.9958 USD left of 2.00 USD per day")
     expect(page.locator("#declines")).to_contain_text("Spender key:ci's limit is 2.00 USD per day")
     assert table(page, "#grants", "Remaining", "May pay") == [("9.9968 USD", "revenue")]
@@ -184,7 +190,8 @@ def test_finance_opens_on_this_month(page, ledger, tmp_path):
     follow(page, "Overview")
     expect(page.get_by_role("link", name="This month")).to_have_attribute("aria-current", "true")
     # Neither revenue-share nor the shares and refunds count.
-    assert figures(page, "#revenue")["Net"] == "480.0036 USD"
+    assert figures(page, "#revenue") == {"Net": "480.0036 USD"}
+    assert "booked=on" in page.get_by_role("link", name="Revenue by account").get_attribute("href")
     [owed] = ledger.json("report liabilities")
     assert figures(page, "#liabilities")["Cash owed"] == f"{Decimal(owed['cash']).normalize():,} USD"
     [run] = table(page, "#runs", "Run", "Status", "Amount", "Payouts", "Waiting wallets")
@@ -294,3 +301,30 @@ def test_every_page_of_support_and_finance_is_usable(page, ledger):
         page.emulate_media(color_scheme=["light", "dark"][number % 2])
         assert page.goto(path).ok, path
         assert_usable(page)
+
+
+def test_a_batch_of_settlements_hides_no_payment_and_later_credit_is_explained(page, tmp_path):
+    ledger = Ledger(tmp_path / "cluster")
+    try:
+        ledger.json("cluster up --nodes 1")
+        for line in BOOKS.strip().splitlines()[:7]:
+            ledger.json(line)
+        ledger.json("transaction create --key top-up --debit bank --credit users:ada --amount 100")
+        ledger.json("credit grant users:eve --from promotions --amount 3 --payee revenue --starts-at 2099-02-01")
+        ledger.decline("transaction create --key early --debit users:eve --credit revenue --amount 0.5")
+        endpoints = [node["client_address"] for node in ledger.json("cluster status")["nodes"]]
+        with Client(endpoints, identity=tmp_path / "cluster/certs/client-admin") as client:
+            keys = [f"call-{number}" for number in range(600)]
+            assert all(client.create_transactions(Transaction(key, [HOLD]) for key in keys))
+            costs = [Transaction(f"{key}:cost", [Leg.settle(ByKey(key), "0.001")]) for key in keys]
+            assert all(client.create_transactions(costs))
+        ledger.open_console()
+        page.goto(ledger.address)
+        assert table(page, "#payments", "Key") == [(key,) for key in keys[:-26:-1]]
+        follow(page, "Next page")
+        assert table(page, "#payments", "Key") == [(key,) for key in keys[-26:-51:-1]]
+        find(page, "users:eve")
+        expect(page.locator("#verdict")).to_contain_text("Its credit of 3.00 USD starts on 1 Feb 2099")
+        expect(page.locator("#declines")).to_contain_text("Its balance was 3.00 USD, but")
+    finally:
+        ledger.end()

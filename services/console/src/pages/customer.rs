@@ -10,6 +10,7 @@ use farthing_client::billing::{
 use farthing_ledger::billing::STREAM_CODE;
 use farthing_support::time::Zone;
 use farthing_views::{Plain, Wallet, is_zero};
+use futures::future::OptionFuture;
 use maud::{Markup, html};
 
 use super::account::{self, is_wallet};
@@ -25,6 +26,7 @@ use super::verdict::verdict;
 use super::{Console, Failed, declines, wallet};
 use crate::sums::sum;
 use crate::text::{amount, moment, number, scaled};
+use crate::viewer::Viewer;
 
 const RECENT_PAYMENTS: usize = 5;
 /// Callers choose the names of quantities. The statement has them all.
@@ -48,16 +50,18 @@ pub(super) async fn page(
     let (wallet, usage, declines, payments) = tokio::join!(
         billing.wallet(id),
         usage(&billing, &view, shared.now()),
-        declines::recent(&billing, id),
+        OptionFuture::from(
+            Viewer::has(|viewer| viewer.may_support).then(|| declines::recent(&billing, id))
+        ),
         Found::read(&billing, &newest, RECENT_PAYMENTS, ""),
     );
     let wallet = Wallet::<Plain>::from(wallet?.unwrap_or_default());
     let contents = html! {
-        (verdict(&view, &wallet))
+        (verdict(&view, &wallet, shared.now()))
         (funds(&view, &wallet))
         div.columns {
             @if is_wallet(&view) { div #usage { h2 { "Usage this month" } (section(usage)) } }
-            div { (wallet::budgets(&wallet)) h2 { "Recent declines" } (section(declines)) }
+            div { (wallet::budgets(&wallet)) @if let Some(declines) = declines { h2 { "Recent declines" } (section(declines)) } }
         }
         h2 { "Recent payments" }
         (section(payments.map(|found| found.table(Zone::UTC))))
@@ -124,9 +128,12 @@ async fn usage(billing: &Billing, view: &AccountView, now: u64) -> Result<Markup
         return Ok(html! { p.note { "None." } });
     }
     let mut quantities = BTreeMap::<&String, Vec<&String>>::new();
-    for (name, quantity) in days.rows.iter().flat_map(|day| &day.quantities) {
+    // A provider's rows have the quantities of the calls that it was paid for.
+    let charged = days.rows.iter().filter(|day| !is_zero(&day.debits));
+    for (name, quantity) in charged.flat_map(|day| &day.quantities) {
         quantities.entry(name).or_default().push(quantity);
     }
+    let received = sum(days.rows.iter().map(|day| &day.credits));
     let chart = chart::bars(
         "Charges per day in UTC, net of refunds",
         &periods,
@@ -144,6 +151,7 @@ async fn usage(billing: &Billing, view: &AccountView, now: u64) -> Result<Markup
     Ok(html! {
         dl.figures {
             div { dt { "Charged" } dd { (amount(&sum(days.rows.iter().map(|day| &day.debits)), &view.currency)) } }
+            @if !is_zero(&received) { div { dt { "Received" } dd { (amount(&received, &view.currency)) } } }
             @for (name, days) in quantities.into_iter().take(QUANTITIES_MAX) { div { dt { (name) } dd { (number(&sum(days), 0)) } } }
         }
         (chart)

@@ -8,6 +8,7 @@ use maud::{Markup, html};
 use super::budget::Budget;
 use super::dates::Dates;
 use super::sheet::{Cell, Kind, Sheet};
+use crate::sums::difference;
 use crate::text::{amount, moment, words};
 
 /// On an account's first screen.
@@ -19,7 +20,16 @@ pub(super) fn reason(decline: &DeclineView) -> String {
     let lacked_funds = ["funds", "unusable_credit", ""].contains(&decline.cause.as_str())
         && decline.status == "exceeds_credits"
         && decline.exceeded_limit.is_none();
+    let was_covered = decline.balance.as_ref().is_some_and(|then| {
+        let free = difference(&then.balance, &then.held);
+        !difference(&free, &decline.amount).starts_with('-')
+    });
     match (&decline.balance, &decline.exceeded_limit) {
+        (Some(then), _) if lacked_funds && was_covered => format!(
+            "{}. Its balance was {}, but that includes money that this payment could not use, such as credit before its start.",
+            decline.reason,
+            money(&then.balance)
+        ),
         (Some(then), _) if lacked_funds && is_zero(&then.held) => {
             format!(
                 "{}. Its balance was {}.",

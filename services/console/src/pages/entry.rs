@@ -95,6 +95,14 @@ impl Entry {
                 description: first_of(&[&payment.description, &leg.view.label]).to_owned(),
                 ..Self::of_payment(&payment)
             }),
+            // The list is that of an account which got only a share.
+            Some(payment) if !leg.view.share_of.is_empty() => Some(Self {
+                amount: leg.amount(),
+                payer: leg.debit_link(),
+                payee: leg.credit_link(),
+                description: format!("Share of {}", main_amount(&payment)),
+                ..Self::of_payment(&payment)
+            }),
             Some(payment) => Some(Self::of_payment(&payment)),
             // Its payment started in an archive, or between accounts that the role may not read.
             None if leg.view.label.is_empty() => Some(Self::of_transfer(leg)),

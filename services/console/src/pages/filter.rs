@@ -70,12 +70,12 @@ impl Filter {
         self.has("field").then_some(pair).into_iter().collect()
     }
 
-    /// Only the time range and zone.
+    /// Only the time range, the zone and the choice of revenue accounts.
     pub(super) fn only_range(&self) -> Self {
         let mut range = self.clone();
         range
             .0
-            .retain(|name, _| ["since", "until", "zone"].contains(&name.as_str()));
+            .retain(|name, _| ["since", "until", "zone", "revenue"].contains(&name.as_str()));
         range
     }
 

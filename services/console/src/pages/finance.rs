@@ -57,7 +57,7 @@ async fn overview(shared: &Shared, filter: &Filter) -> Result<Markup, Failed> {
             div #revenue {
                 h2 { "Revenue" }
                 (section(revenue))
-                p { a href=(range.link("/reports/usage", &[("prefix", prefix), ("group", "Account")])) { "Revenue by account" } }
+                p { a href=(range.link("/reports/usage", &[("prefix", prefix), ("group", "Account"), ("booked", "on")])) { "Revenue by account" } }
             }
             div #liabilities {
                 h2 { "Liabilities" }
@@ -100,12 +100,8 @@ async fn revenue(
         }
         @for rows in ledgers.values() {
             @let (credits, debits) = (sum(rows.iter().map(|row| &row.credits)), sum(rows.iter().map(|row| &row.debits)));
-            @let money = |text: &str| amount(text, &rows[0].currency);
-            (figures(&[
-                ("Net", &money(&difference(&credits, &debits))),
-                ("Received", &money(&credits)),
-                ("Deducted", &money(&debits)),
-            ]))
+            // Credits alone would count the shares that a refund takes back as income.
+            (figures(&[("Net", &amount(&difference(&credits, &debits), &rows[0].currency))]))
         }
         (chart::bars(&format!("Net per {period}, after shares, refunds and other debits"), &periods, &found, net_change))
     })

@@ -72,7 +72,14 @@ pub(super) async fn page(Extension(shared): Console, filter: Filter) -> Result<R
     }
     if text.len() <= KEY_BYTES_MAX {
         let client = Some(filter.get("client")).filter(|client| !client.is_empty());
-        let found = matches.add_key(&billing, text, client).await;
+        let mut found = matches.add_key(&billing, text, client).await;
+        // As the CLI spells a key.
+        if let Some(key) = text
+            .strip_prefix("key:")
+            .filter(|key| !key.is_empty() && matches.entries.is_empty())
+        {
+            found = matches.add_key(&billing, key, client).await;
+        }
         matches.tolerate(found);
     }
     let pair = text

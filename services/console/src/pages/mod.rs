@@ -68,7 +68,6 @@ pub(super) fn router() -> Router {
         .route("/payments", get(payments::page))
         .route("/payments/{id}", get(payment::page))
         // Tickets have links to this address of earlier releases.
-        .route("/transactions/{id}", get(payment::page))
         .route("/accounts", get(accounts::page))
         .route("/accounts/{id}", get(customer::page))
         .route("/accounts/{id}/{tab}", get(account::tab))

@@ -3,6 +3,7 @@
 //! The nodes list transfers. A list takes the first transfer of each payment that its filter selects, and looks that payment up.
 
 use std::collections::BTreeSet;
+use std::time::Instant;
 
 use axum::Extension;
 use axum::response::Response;
@@ -12,6 +13,7 @@ use farthing_support::time::Zone;
 use futures::future::try_join_all;
 use maud::{Markup, html};
 
+use super::budget::Budget;
 use super::dates::{Dates, Unset, range_fields, ranges};
 use super::entry::{self, Entry};
 use super::failed::with_form;
@@ -25,8 +27,8 @@ use super::{Console, Failed};
 pub(super) const PAYMENTS: usize = 25;
 /// A metered call is a hold, a settlement and perhaps a share.
 const TRANSFERS_PER_PAYMENT: usize = 4;
-/// Pages of transfers that one page of payments reads.
-const READS_MAX: usize = 4;
+/// After the first read, which a batch of settlements can fill without the start of any payment.
+const LATER_READ_SIZE: u32 = 1_000;
 
 /// One page of payments.
 #[derive(Default)]
@@ -52,18 +54,13 @@ impl Found {
         token: &str,
     ) -> Result<Self, Error> {
         let (mut found, mut firsts, mut token) = (Self::default(), Vec::new(), token.to_owned());
-        for _ in 0..READS_MAX {
-            let page = Newest::read(
-                billing,
-                request,
-                (size * TRANSFERS_PER_PAYMENT) as u32,
-                &token,
-            )
-            .await?;
+        let (started, mut read_size) = (Instant::now(), (size * TRANSFERS_PER_PAYMENT) as u32);
+        while started.elapsed() < Budget::SECTION.time {
+            let page = Newest::read(billing, request, read_size, &token).await?;
             firsts.extend(first_legs(billing, request, page.legs).await?);
             (found.next, found.archived) = (page.next.clone().map(Position::Page), page.archived);
             match page.next {
-                Some(next) if firsts.len() < size => token = next,
+                Some(next) if firsts.len() < size => (token, read_size) = (next, LATER_READ_SIZE),
                 _ => break,
             }
         }

@@ -29,7 +29,7 @@ fn reached(limit: &SpendingLimit<Plain>, currency: &str) -> String {
 }
 
 /// Empty for an open account that is no wallet, because nothing limits it.
-pub(super) fn verdict(view: &AccountView, wallet: &Wallet<Plain>) -> Markup {
+pub(super) fn verdict(view: &AccountView, wallet: &Wallet<Plain>, now: u64) -> Markup {
     match view.state.as_str() {
         "frozen" => {
             let why =
@@ -65,7 +65,21 @@ pub(super) fn verdict(view: &AccountView, wallet: &Wallet<Plain>) -> Markup {
         if !is_zero(held) {
             why += &format!("Open holds reserve {}. ", money(held));
         }
-        why += &format!("It needs a top-up. {}", exhausted.unwrap_or_default());
+        let later = wallet
+            .grants
+            .iter()
+            .filter_map(|grant| Some((grant.starts_at.filter(|start| *start > now)?, grant)));
+        if let Some((start, grant)) = later.min_by_key(|(start, _)| *start) {
+            why += &format!(
+                "Its credit of {} starts on {}. ",
+                money(&grant.remaining.0),
+                moment(start)
+            );
+        }
+        why += &format!(
+            "To pay now, it needs a top-up. {}",
+            exhausted.unwrap_or_default()
+        );
         return banner("bad", "Cannot pay: no funds are available", &why);
     }
     if let Some(why) = exhausted {
