@@ -135,7 +135,7 @@ def test_support_answers_a_customer(team, sign_in):
     assert table(page, "#accounts", "Account") == [("acme:users:anna",), ("globex:users:anna",)]
     follow(page, "acme:users:anna")
     assert [figures(page)[name] for name in ("Free cash", "Free credit")] == ["100.00 EUR", "23.00 EUR"]
-    assert figures(page, "#usage") == {"Charged": "7.00 EUR", "tokens": "1,200"}
+    assert figures(page, "#usage") == {"Charged": "7.00 EUR", "Received": "100.00 EUR", "tokens": "1,200"}
     assert table(page, "#payments", "Key")[:2] == [("order-8",), ("order-7",)], "the keys of another client"
 
     follow(page, "Statement")
@@ -163,7 +163,7 @@ def test_support_finds_payments_and_payouts(team, sign_in):
     find(page, "order=7")
     assert table(page, "#payments", "Key") == [("their-1",), ("order-7",)]
     expect(page.locator("#searched")).to_contain_text("the keys of every client")
-    page.goto(f"transactions/{team.sale}")
+    page.goto(f"payments/{team.sale}")
     page.locator(".timeline a").first.click()
     assert figures(page)["Grants"].startswith("5.00 EUR of ")
     follow(page, "Show the payment")
@@ -247,7 +247,7 @@ def test_a_long_report_says_that_it_is_incomplete(team, sign_in):
 def test_a_reader_is_told_what_the_role_lacks(team, sign_in):
     page = sign_in(team.keys["reader"], team.address + "accounts/acme:users:anna")
     assert figures(page)["Free cash"] == "100.00 EUR"
-    expect(page.get_by_text("Your role may not read this.")).to_have_count(1)
+    expect(page.locator("main")).not_to_contain_text("declines")
     assert page.request.get("accounts/acme:users:anna/declines?format=csv").status == 403
     find(page, "top-up")
     expect(page.locator("#searched")).to_contain_text("only the keys of client/reader")
