@@ -1,5 +1,6 @@
 """Runs one version's binaries on a fixture directory."""
 
+import functools
 import http.client
 import json
 import os
@@ -25,11 +26,16 @@ RELEASES = Path(__file__).parent / "releases"
 RECORDED_AT = 1_772_445_600
 
 
+@functools.cache
+def faketime_library() -> str:
+    """Asked once, because the wrapper fails if a killed process with the same id has left its semaphore behind."""
+    return subprocess.check_output(["faketime", "-m", "now", "printenv", "LD_PRELOAD"], text=True).strip()
+
+
 def environment_at(unix_time: int) -> dict[str, str]:
     """An environment in which the wall clock runs on from that time, through libfaketime."""
-    library = subprocess.check_output(["faketime", "-m", "now", "printenv", "LD_PRELOAD"], text=True).strip()
     offset = f"{unix_time - int(time.time()):+}"
-    return os.environ | {"LD_PRELOAD": library, "FAKETIME": offset, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+    return os.environ | {"LD_PRELOAD": faketime_library(), "FAKETIME": offset, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
 
 
 def wait_until(what: str, condition: Callable[[], object]) -> None:

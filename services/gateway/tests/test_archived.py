@@ -180,11 +180,12 @@ def test_console_pages_show_what_is_retained(pruned):
                 return response.read().decode()
 
         account = page(f"/accounts/{pruned.books.wallet}")
-        assert "93.00 EUR" in account and account.count(">transaction</a>") == 3
-        for text in (account, page("/search?field=age&value=new")):
+        assert "93.00 EUR" in account and account.count('title="new-') == 3
+        for text in (account, page("/payments?field=age&value=new")):
             assert "Any older rows are archived." in text and 'rel="next"' not in text
-        assert "<form" in page("/reports/usage") and "This needs archived history." in page("/reports/usage")
+        report = page("/reports/usage", 410)
+        assert '<form class="filter"' in report and "This needs archived history." in report
         # Transfer 70 has a neighbouring id.
-        assert "1.00 EUR" in page("/transactions/71")
-        for path in ("/transactions/70", "/transfers/70", f"/accounts/{pruned.books.wallet}/statement.csv"):
+        assert "1.00 EUR" in page("/payments/71")
+        for path in ("/payments/70", "/transfers/70", f"/accounts/{pruned.books.wallet}/statement?format=csv"):
             assert "archive serve" in page(path, 410)
