@@ -29,7 +29,8 @@ impl<'a> Pace<'a> {
 
     /// An error when the run shall end early.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        match self.shared.cancellations() == self.cancellations {
+        // Storage can stop between the start of a job and the creation of its pace, which then misses that cancellation.
+        match self.shared.cancellations() == self.cancellations && !self.shared.is_stopping() {
             true => Ok(()),
             false => Err(Error::Cancelled("the run was abandoned")),
         }

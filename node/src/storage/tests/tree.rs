@@ -155,3 +155,12 @@ fn a_row_that_is_not_the_hash_of_its_changes_is_found() {
     let error = verify::digest(&handle.reader().unwrap(), &mut |_| Ok(())).unwrap_err();
     assert!(error.to_string().contains("257 to 512"), "{error}");
 }
+
+#[test]
+fn a_run_that_begins_during_shutdown_does_not_wait_for_the_tree() {
+    let dir = tempfile::tempdir().unwrap();
+    let (_writer, handle) = super::open(super::config(dir.path(), 40));
+    handle.shutdown();
+    let pace = crate::storage::run::pace::Pace::new(handle.shared());
+    assert!(matches!(pace.check(), Err(super::Error::Cancelled(_))));
+}
