@@ -27,6 +27,14 @@ impl Item {
         self.booked.net() - self.in_transit
     }
 
+    /// What has arrived of a move, and the cash account has yet to get. It is negative after a reversal.
+    pub(super) fn unbooked_arrival(&self) -> i128 {
+        match self.ledger {
+            0 => 0,
+            _ => self.arrived() - self.spendable(),
+        }
+    }
+
     /// The amounts of the credits that a view has yet to show. A move may have been split.
     pub(crate) fn awaited(&self, view: &str) -> Vec<i128> {
         let whole = self.lacks(view).credit;
@@ -250,8 +258,8 @@ impl Cash<'_> {
     pub(crate) async fn book_arrivals(&mut self) -> Result<(), Error> {
         for id in Vec::from_iter(self.items.keys().copied()) {
             let item = &self.items[&id];
-            let amount = item.arrived() - item.spendable();
-            if item.ledger != 0 && amount != 0 && !self.is_full() {
+            let amount = item.unbooked_arrival();
+            if amount != 0 && !self.is_full() {
                 let transfer = self.transfer(
                     id,
                     amount,

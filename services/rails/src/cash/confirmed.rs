@@ -115,7 +115,9 @@ impl Cash<'_> {
         let balance = self
             .balance_of(|account, ledger| account == rail_account(self.rail, ledger))
             .await?;
-        let unconfirmed = balance + self.sum(|item, _| item.announced_return()) - confirmed;
+        // The figure must still hold once these credits are booked, because the next update can be far away.
+        let coming = self.sum(|item, _| item.announced_return() + item.unbooked_arrival().max(0));
+        let unconfirmed = balance + coming - confirmed;
         let allowance = self.sum(Item::unreported_funding) + i128::from(self.head.overdraft);
         self.head.blocked = Blocked {
             for_moves: unconfirmed.max(0),

@@ -19,6 +19,16 @@ impl Run {
 
     pub(super) async fn is_idle(&self) -> bool {
         let company = &self.company;
+        // A bank's charge replaces an order's fee in the poll after the one that books the order.
+        for account in ACCOUNTS {
+            let items = company.proof(account).await.in_transit;
+            if items
+                .iter()
+                .any(|item| item.reason.starts_with("fees accrued"))
+            {
+                return false;
+            }
+        }
         self.banks.is_idle()
             && self.conversions.is_empty()
             && ACCOUNTS.iter().all(|account| {

@@ -370,3 +370,9 @@ fn schedules_with_many_equal_amounts_end_without_exceptions() {
         assert_eq!(run(seed).0, [""; 0], "seed {seed}");
     }
 }
+
+/// A worker is killed just after it books an arrival, while an unexplained debit blocks the rest of the account.
+#[test]
+fn an_arriving_move_is_spendable_once() {
+    assert_eq!(run(1871).0, Vec::<String>::new());
+}
