@@ -56,6 +56,7 @@ def test_usage_follows_labels_and_times_of_use(sdk: Driver, shop: Shop) -> None:
     [row] = rows(**earlier)
     assert (row["quantities"], amounts(row, "credits", "paid_by_credit")) == ({"tokens": 10}, [5, 3])
     assert rows(**earlier, by_booking_time=True) == []
+    assert not rows(**earlier, only_paid_quantities=True)[0].get("quantities")
     each = rows(accounts={"account": shop.revenue}, by_transaction=True, by_booking_time=True)
     assert [it["quantities"]["tokens"] for it in each] == [10, -4, 7]
 

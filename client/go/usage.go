@@ -20,6 +20,9 @@ type UsageQuery struct {
 	// It implies BySpender.
 	SpenderPrefix string
 	ByBookingTime bool // Ignores times of use, as a statement must.
+
+	// OnlyPaidQuantities leaves out the quantities that a row's group was paid for.
+	OnlyPaidQuantities bool
 }
 
 // UsageRow is a sum of posted transfers. A refund counts in the period in which it was booked, under the label,
@@ -71,7 +74,7 @@ func usagePager[T any](c *Client, q UsageQuery, items func(UsagePage) []T) Pager
 		return &wire.ListUsageRequest{
 			Accounts: q.Accounts.toWire(), Range: q.Range.toWire(), ByTransaction: q.ByTransaction, BySpender: q.BySpender,
 			MetadataKeys: q.MetadataKeys, SpenderPrefix: q.SpenderPrefix, ByBookingTime: q.ByBookingTime,
-			Page: page, Consistency: c.consistency,
+			OnlyPaidQuantities: q.OnlyPaidQuantities, Page: page, Consistency: c.consistency,
 		}
 	}, func(d *decoder, page *wire.UsagePage) []T {
 		notify(q.OnProgress, page.Progress)

@@ -47,6 +47,7 @@ pub(crate) async fn report(billing: &Billing, request: &Request) -> Fallible<Val
                 by_spender: more["by_spender"] == true,
                 spender_prefix: request.field("spender_prefix"),
                 by_booking_time: more["by_booking_time"] == true,
+                only_paid_quantities: more["only_paid_quantities"] == true,
                 metadata_keys: keys.unwrap_or_default(),
                 page,
                 ..Default::default()

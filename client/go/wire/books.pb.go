@@ -762,18 +762,19 @@ func (x *LiabilityPage) GetProgress() *ReportProgress {
 }
 
 type ListUsageRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Accounts      *ReportAccounts        `protobuf:"bytes,1,opt,name=accounts,proto3" json:"accounts,omitempty"`
-	Range         *ReportRange           `protobuf:"bytes,2,opt,name=range,proto3" json:"range,omitempty"`
-	ByTransaction bool                   `protobuf:"varint,3,opt,name=by_transaction,json=byTransaction,proto3" json:"by_transaction,omitempty"`
-	BySpender     bool                   `protobuf:"varint,4,opt,name=by_spender,json=bySpender,proto3" json:"by_spender,omitempty"`
-	MetadataKeys  []string               `protobuf:"bytes,5,rep,name=metadata_keys,json=metadataKeys,proto3" json:"metadata_keys,omitempty"`
-	Page          *PageRequest           `protobuf:"bytes,6,opt,name=page,proto3" json:"page,omitempty"`
-	Consistency   *Consistency           `protobuf:"bytes,7,opt,name=consistency,proto3" json:"consistency,omitempty"`
-	SpenderPrefix string                 `protobuf:"bytes,8,opt,name=spender_prefix,json=spenderPrefix,proto3" json:"spender_prefix,omitempty"`
-	ByBookingTime bool                   `protobuf:"varint,9,opt,name=by_booking_time,json=byBookingTime,proto3" json:"by_booking_time,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Accounts           *ReportAccounts        `protobuf:"bytes,1,opt,name=accounts,proto3" json:"accounts,omitempty"`
+	Range              *ReportRange           `protobuf:"bytes,2,opt,name=range,proto3" json:"range,omitempty"`
+	ByTransaction      bool                   `protobuf:"varint,3,opt,name=by_transaction,json=byTransaction,proto3" json:"by_transaction,omitempty"`
+	BySpender          bool                   `protobuf:"varint,4,opt,name=by_spender,json=bySpender,proto3" json:"by_spender,omitempty"`
+	MetadataKeys       []string               `protobuf:"bytes,5,rep,name=metadata_keys,json=metadataKeys,proto3" json:"metadata_keys,omitempty"`
+	Page               *PageRequest           `protobuf:"bytes,6,opt,name=page,proto3" json:"page,omitempty"`
+	Consistency        *Consistency           `protobuf:"bytes,7,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	SpenderPrefix      string                 `protobuf:"bytes,8,opt,name=spender_prefix,json=spenderPrefix,proto3" json:"spender_prefix,omitempty"`
+	ByBookingTime      bool                   `protobuf:"varint,9,opt,name=by_booking_time,json=byBookingTime,proto3" json:"by_booking_time,omitempty"`
+	OnlyPaidQuantities bool                   `protobuf:"varint,10,opt,name=only_paid_quantities,json=onlyPaidQuantities,proto3" json:"only_paid_quantities,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ListUsageRequest) Reset() {
@@ -865,6 +866,13 @@ func (x *ListUsageRequest) GetSpenderPrefix() string {
 func (x *ListUsageRequest) GetByBookingTime() bool {
 	if x != nil {
 		return x.ByBookingTime
+	}
+	return false
+}
+
+func (x *ListUsageRequest) GetOnlyPaidQuantities() bool {
+	if x != nil {
+		return x.OnlyPaidQuantities
 	}
 	return false
 }
@@ -2562,7 +2570,7 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\rLiabilityPage\x12-\n" +
 	"\x04rows\x18\x01 \x03(\v2\x19.farthing.v1.LiabilityRowR\x04rows\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x127\n" +
-	"\bprogress\x18\x03 \x01(\v2\x1b.farthing.v1.ReportProgressR\bprogress\"\x9f\x03\n" +
+	"\bprogress\x18\x03 \x01(\v2\x1b.farthing.v1.ReportProgressR\bprogress\"\xd1\x03\n" +
 	"\x10ListUsageRequest\x127\n" +
 	"\baccounts\x18\x01 \x01(\v2\x1b.farthing.v1.ReportAccountsR\baccounts\x12.\n" +
 	"\x05range\x18\x02 \x01(\v2\x18.farthing.v1.ReportRangeR\x05range\x12%\n" +
@@ -2573,7 +2581,9 @@ const file_farthing_v1_books_proto_rawDesc = "" +
 	"\x04page\x18\x06 \x01(\v2\x18.farthing.v1.PageRequestR\x04page\x12:\n" +
 	"\vconsistency\x18\a \x01(\v2\x18.farthing.v1.ConsistencyR\vconsistency\x12%\n" +
 	"\x0espender_prefix\x18\b \x01(\tR\rspenderPrefix\x12&\n" +
-	"\x0fby_booking_time\x18\t \x01(\bR\rbyBookingTime\"\xd3\x06\n" +
+	"\x0fby_booking_time\x18\t \x01(\bR\rbyBookingTime\x120\n" +
+	"\x14only_paid_quantities\x18\n" +
+	" \x01(\bR\x12onlyPaidQuantities\"\xd3\x06\n" +
 	"\bUsageRow\x12\x16\n" +
 	"\x06period\x18\x01 \x01(\tR\x06period\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\x04R\x05start\x12\x10\n" +

@@ -131,6 +131,9 @@ def test_a_statement_keeps_the_booking_time_and_shows_quantities(cluster: Cluste
 
     [row] = cluster.json("report", "usage", "--account", books.wallet, "--by=spender=key:", *month)["rows"]
     assert (row["spender"], row["paid_by_credit"], row["quantities"]) == ("key:a", "3.00", {"tokens": 1200})
+    for account, paid in [(books.wallet, {"tokens": 1200}), (books.shop, {})]:
+        [row] = cluster.json("report", "usage", "--account", account, "--only-paid-quantities", *month)["rows"]
+        assert row["quantities"] == paid
     assert cluster.json("report", "usage", "--account", books.shop, "--by-booking-time", *month)["rows"] == []
     assert cluster.json("account", "statement", books.shop, "--by=day", *month)["rows"] == []
     assert cluster.json("report", "journal", "--prefix", books.prefix, *month) == []

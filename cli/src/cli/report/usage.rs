@@ -23,6 +23,9 @@ pub(in crate::cli) struct UsageArgs {
     /// Count each charge when it was booked, whatever its time of use.
     #[arg(long)]
     by_booking_time: bool,
+    /// Sum only the quantities that an account paid for, and not those that it was paid for.
+    #[arg(long)]
+    only_paid_quantities: bool,
     #[command(flatten)]
     dates: Dates,
     #[command(flatten)]
@@ -39,6 +42,7 @@ impl UsageArgs {
             accounts,
             range,
             by_booking_time: self.by_booking_time,
+            only_paid_quantities: self.only_paid_quantities,
             ..Default::default()
         };
         printer.print(&Usage::read(&client, freshness, request, groups).await?)

@@ -32,6 +32,7 @@ type booksRequest struct {
 	BySpender      bool     `json:"by_spender"`
 	SpenderPrefix  string   `json:"spender_prefix"`
 	ByBookingTime  bool     `json:"by_booking_time"`
+	OnlyPaid       bool     `json:"only_paid_quantities"`
 	MetadataKeys   []string `json:"metadata_keys"`
 	IncludeOpening bool     `json:"include_opening"`
 	Decimals       *uint32
@@ -55,7 +56,7 @@ func (d *driver) books(ctx context.Context, r *request, b booksRequest) (any, er
 	case "list_usage":
 		return d.usage(ctx, r, farthing.UsageQuery{
 			Accounts: accounts, Range: span, ByTransaction: b.ByTransaction, BySpender: b.BySpender, MetadataKeys: b.MetadataKeys,
-			SpenderPrefix: b.SpenderPrefix, ByBookingTime: b.ByBookingTime,
+			SpenderPrefix: b.SpenderPrefix, ByBookingTime: b.ByBookingTime, OnlyPaidQuantities: b.OnlyPaid,
 		})
 	case "list_journal":
 		return rows(ctx, r, c.ListJournal(journal), journalLine)

@@ -205,6 +205,7 @@ class BookCalls(ReportCalls):
         by_spender: bool = False,
         spender_prefix: str = "",
         by_booking_time: bool = False,
+        only_paid_quantities: bool = False,
         metadata_keys: Sequence[str] = (),
         token: str = "",
         size: int = 1000,
@@ -213,6 +214,7 @@ class BookCalls(ReportCalls):
 
         ``spender_prefix``, such as ``key:``, groups by the first label that starts with it.
         Periods follow times of use. A statement needs ``by_booking_time``, which ignores them.
+        ``only_paid_quantities`` leaves out the quantities that a row's group was paid for.
         """
         request = pb.ListUsageRequest(
             accounts=await self._report_accounts(accounts),
@@ -221,6 +223,7 @@ class BookCalls(ReportCalls):
             by_spender=by_spender,
             spender_prefix=spender_prefix,
             by_booking_time=by_booking_time,
+            only_paid_quantities=only_paid_quantities,
             metadata_keys=wire.several(metadata_keys),
             page=PageRequest(size=size, token=token),
         )

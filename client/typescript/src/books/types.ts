@@ -129,6 +129,8 @@ export interface UsageQuery<L extends LedgerReference = number> {
   spenderPrefix?: string;
   /** Ignores times of use. Set it for a statement. */
   byBookingTime?: boolean;
+  /** Leaves out the quantities that a row's group was paid for. */
+  onlyPaidQuantities?: boolean;
   /** Up to 4 keys of transaction metadata to group by. */
   metadataKeys?: readonly string[];
 }

@@ -69,6 +69,7 @@ fn requests() -> Vec<v1::ListUsageRequest> {
                     .into(),
                 spender_prefix: if is_divided { "key:" } else { "" }.into(),
                 by_booking_time: variant & 2 != 0,
+                only_paid_quantities: period == "month",
                 ..Default::default()
             });
         }

@@ -314,6 +314,8 @@ struct UsageFlags {
     spender_prefix: Option<Spender>,
     /// Ignore times of use, as a statement must.
     by_booking_time: Option<bool>,
+    /// A row has only the quantities that its group paid for, and not those that it was paid for.
+    only_paid_quantities: Option<bool>,
 }
 
 /// Also any number of `metadata_key` parameters.
@@ -324,7 +326,11 @@ impl Input for UsageGroups {
         let flags = received.take_query(|name| {
             matches!(
                 name,
-                "by_transaction" | "by_spender" | "spender_prefix" | "by_booking_time"
+                "by_transaction"
+                    | "by_spender"
+                    | "spender_prefix"
+                    | "by_booking_time"
+                    | "only_paid_quantities"
             )
         })?;
         Ok(Self(flags, received.take_repeated("metadata_key")))
@@ -429,6 +435,7 @@ pub(super) async fn get_usage(
         by_spender: flags.by_spender.unwrap_or(false),
         spender_prefix: flags.spender_prefix.unwrap_or_default().0,
         by_booking_time: flags.by_booking_time.unwrap_or(false),
+        only_paid_quantities: flags.only_paid_quantities.unwrap_or(false),
         metadata_keys,
         ..Default::default()
     };

@@ -151,7 +151,7 @@ class LiabilityPage(_message.Message):
     def __init__(self, rows: _Optional[_Iterable[_Union[LiabilityRow, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., progress: _Optional[_Union[ReportProgress, _Mapping]] = ...) -> None: ...
 
 class ListUsageRequest(_message.Message):
-    __slots__ = ("accounts", "range", "by_transaction", "by_spender", "metadata_keys", "page", "consistency", "spender_prefix", "by_booking_time")
+    __slots__ = ("accounts", "range", "by_transaction", "by_spender", "metadata_keys", "page", "consistency", "spender_prefix", "by_booking_time", "only_paid_quantities")
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     RANGE_FIELD_NUMBER: _ClassVar[int]
     BY_TRANSACTION_FIELD_NUMBER: _ClassVar[int]
@@ -161,6 +161,7 @@ class ListUsageRequest(_message.Message):
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     SPENDER_PREFIX_FIELD_NUMBER: _ClassVar[int]
     BY_BOOKING_TIME_FIELD_NUMBER: _ClassVar[int]
+    ONLY_PAID_QUANTITIES_FIELD_NUMBER: _ClassVar[int]
     accounts: ReportAccounts
     range: ReportRange
     by_transaction: bool
@@ -170,7 +171,8 @@ class ListUsageRequest(_message.Message):
     consistency: _common_pb2.Consistency
     spender_prefix: str
     by_booking_time: bool
-    def __init__(self, accounts: _Optional[_Union[ReportAccounts, _Mapping]] = ..., range: _Optional[_Union[ReportRange, _Mapping]] = ..., by_transaction: bool = ..., by_spender: bool = ..., metadata_keys: _Optional[_Iterable[str]] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ..., spender_prefix: _Optional[str] = ..., by_booking_time: bool = ...) -> None: ...
+    only_paid_quantities: bool
+    def __init__(self, accounts: _Optional[_Union[ReportAccounts, _Mapping]] = ..., range: _Optional[_Union[ReportRange, _Mapping]] = ..., by_transaction: bool = ..., by_spender: bool = ..., metadata_keys: _Optional[_Iterable[str]] = ..., page: _Optional[_Union[_queries_pb2.PageRequest, _Mapping]] = ..., consistency: _Optional[_Union[_common_pb2.Consistency, _Mapping]] = ..., spender_prefix: _Optional[str] = ..., by_booking_time: bool = ..., only_paid_quantities: bool = ...) -> None: ...
 
 class UsageRow(_message.Message):
     __slots__ = ("period", "start", "end", "ledger", "currency", "group", "account_id", "label", "spender", "metadata", "transaction_id", "timestamp", "description", "transaction_count", "debits", "credits", "refunded_debits", "refunded_credits", "net", "balance", "quantities", "paid_by_credit")

@@ -54,25 +54,10 @@ pub(super) struct Tally {
     pub(super) sums: [Sum; 6],
     /// In a usage report: what credit paid.
     pub(super) credit: Sum,
-    pub(super) quantities: BTreeMap<String, Sum>,
-    /// The timestamp of the last transaction whose quantities were added.
-    pub(super) quantified: u64,
+    pub(super) quantities: Quantities,
 }
 
 impl Tally {
-    /// Returns the bytes that it takes, if the quantity is new.
-    pub(super) fn add_quantity(&mut self, name: &str, value: I256) -> usize {
-        if let Some(sum) = self.quantities.get_mut(name) {
-            sum.add(value);
-            return 0;
-        }
-        self.quantities
-            .entry(name.to_owned())
-            .or_default()
-            .add(value);
-        name.len() + 8
-    }
-
     /// Adds a tally of other transactions. Returns the bytes of the new quantities.
     pub(super) fn merge(&mut self, other: &Self) -> usize {
         self.count = self.count.saturating_add(other.count);
@@ -80,10 +65,32 @@ impl Tally {
         for (sum, other) in self.sums.iter_mut().zip(other.sums) {
             sum.add(other.get());
         }
-        let quantities = other.quantities.iter();
-        quantities
-            .map(|(name, sum)| self.add_quantity(name, sum.get()))
-            .sum()
+        self.quantities.merge(&other.quantities)
+    }
+}
+
+#[derive(Default, bincode::Encode, bincode::Decode)]
+pub(super) struct Quantities {
+    pub(super) sums: BTreeMap<String, Sum>,
+    /// The timestamp of the last transaction that was added.
+    pub(super) last: u64,
+}
+
+impl Quantities {
+    /// Returns the bytes that it takes, if the quantity is new.
+    pub(super) fn add(&mut self, name: &str, value: I256) -> usize {
+        if let Some(sum) = self.sums.get_mut(name) {
+            sum.add(value);
+            return 0;
+        }
+        self.sums.entry(name.to_owned()).or_default().add(value);
+        name.len() + 8
+    }
+
+    /// Adds those of other transactions. Returns the bytes of the new quantities.
+    pub(super) fn merge(&mut self, other: &Self) -> usize {
+        let sums = other.sums.iter();
+        sums.map(|(name, sum)| self.add(name, sum.get())).sum()
     }
 }
 

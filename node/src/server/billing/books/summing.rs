@@ -11,7 +11,7 @@ use farthing_proto::access::Verb;
 use farthing_proto::usage_sums::UsageGrouping;
 
 use super::super::{Call, Failure, Views};
-use super::cursor::{GROUPS_MAX, Tally};
+use super::cursor::GROUPS_MAX;
 use super::usage::BATCH;
 use super::usage_part::{Division, Part};
 use super::usage_sums::{
@@ -181,8 +181,12 @@ fn sum(
                         quarter,
                     };
                     let key = (Quarters { booked, used }, part.key.clone());
-                    let tally = rows.entry(place).or_default().entry(key).or_default();
-                    part.add_to(tally, side, false);
+                    let entry = rows.entry(place).or_default().entry(key).or_default();
+                    part.add_to(&mut entry.tally, side, false);
+                    part.add_quantities(&mut entry.tally.quantities);
+                    if part.is_payer(side) {
+                        part.add_quantities(&mut entry.paid);
+                    }
                 }
             }
         }
@@ -200,8 +204,10 @@ fn sum(
             continue;
         }
         let mut entries = stored.unwrap_or_default();
-        for (key, tally) in new {
-            Tally::merge(entries.entry(key).or_default(), &tally);
+        for (key, added) in new {
+            let entry = entries.entry(key).or_default();
+            entry.tally.merge(&added.tally);
+            entry.paid.merge(&added.paid);
         }
         if entries.len() > GROUPS_MAX {
             entries.clear();

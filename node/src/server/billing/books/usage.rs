@@ -70,7 +70,7 @@ pub(super) fn list(
     };
     let mut usage = Usage {
         request: &request,
-        stored: StoredSums::find(&report, &division, request.by_booking_time)?,
+        stored: StoredSums::find(&report, &division, &request)?,
         division,
         groups: HashMap::new(),
         opening: None,
@@ -254,8 +254,11 @@ impl Usage<'_> {
                 group,
                 ..part.key.clone()
             })?;
-            let bytes = part.add_to(tally, side, is_one_row);
-            report.cursor.tallies.note_quantities(bytes)?;
+            part.add_to(tally, side, is_one_row);
+            if !self.request.only_paid_quantities || part.is_payer(side) {
+                let bytes = part.add_quantities(&mut tally.quantities);
+                report.cursor.tallies.note_quantities(bytes)?;
+            }
         }
         Ok(())
     }
@@ -306,6 +309,7 @@ impl Usage<'_> {
                 balance: balance.unwrap_or_default(),
                 quantities: tally
                     .quantities
+                    .sums
                     .into_iter()
                     .map(|(name, sum)| (name, text(sum.get(), 0)))
                     .collect(),

@@ -7,7 +7,7 @@ use farthing_ledger::{Transfer, TransferId};
 
 use super::super::Views;
 use super::super::wallets::details::WalletDetails;
-use super::cursor::{Group, Key, Tally};
+use super::cursor::{Group, Key, Quantities, Tally};
 use crate::storage::Error;
 
 /// The positions of a tally's sums.
@@ -28,6 +28,8 @@ pub(super) struct Part<'a> {
     pub(super) key: Key,
     amount: u128,
     is_refund: bool,
+    /// It pays a share, or takes one back.
+    is_share: bool,
     paid_by_credit: I256,
     /// Of the transaction, which it identifies.
     timestamp: u64,
@@ -44,8 +46,10 @@ impl<'a> Part<'a> {
     ) -> Result<Self, Error> {
         let refund_of = details.refunds.get(leg).copied().flatten();
         let draw = views.draw(transfer)?;
+        let (key, is_share) = key(views, division, transfer, (details, leg), refund_of)?;
         Ok(Self {
-            key: key(views, division, transfer, (details, leg), refund_of)?,
+            key,
+            is_share,
             amount: transfer.amount,
             is_refund: refund_of.is_some(),
             paid_by_credit: match draw.kind {
@@ -58,38 +62,51 @@ impl<'a> Part<'a> {
         })
     }
 
-    /// Adds its debit (`side` 0) or credit. `is_one_row` if both go to this tally. Returns the bytes of the quantities that are new to it.
-    pub(super) fn add_to(&self, tally: &mut Tally, side: usize, is_one_row: bool) -> usize {
-        let (sums, sign) = match self.is_refund {
-            false => ([DEBITS, CREDITS], 1),
-            true => ([REFUNDED_CREDITS, REFUNDED_DEBITS], -1),
+    /// Adds its debit (`side` 0) or credit. `is_one_row` if both go to this tally.
+    pub(super) fn add_to(&self, tally: &mut Tally, side: usize, is_one_row: bool) {
+        let sums = match self.is_refund {
+            false => [DEBITS, CREDITS],
+            true => [REFUNDED_CREDITS, REFUNDED_DEBITS],
         };
         tally.sums[sums[side]].add(self.amount);
         if !is_one_row || side == 0 {
             tally.credit.add(self.paid_by_credit);
         }
-        let is_first = |last: &mut u64| std::mem::replace(last, self.timestamp) != self.timestamp;
-        if !self.is_refund && is_first(&mut tally.counted) {
+        if !self.is_refund && self.is_first(&mut tally.counted) {
             tally.count = tally.count.saturating_add(1);
         }
-        if !is_first(&mut tally.quantified) {
+    }
+
+    /// Whether the account on this side pays for the usage, or gets its payment back.
+    pub(super) fn is_payer(&self, side: usize) -> bool {
+        !self.is_share && side == usize::from(self.is_refund)
+    }
+
+    /// Adds its transaction's quantities, unless another leg has. Returns the bytes of those that are new.
+    pub(super) fn add_quantities(&self, sums: &mut Quantities) -> usize {
+        if !self.is_first(&mut sums.last) {
             return 0;
         }
+        let sign = if self.is_refund { -1 } else { 1 };
         let quantities = self.details.usage.quantities.iter();
         quantities
-            .map(|(name, value)| tally.add_quantity(name, (sign * i128::from(*value)).into()))
+            .map(|(name, value)| sums.add(name, (sign * i128::from(*value)).into()))
             .sum()
+    }
+
+    fn is_first(&self, last: &mut u64) -> bool {
+        std::mem::replace(last, self.timestamp) != self.timestamp
     }
 }
 
-/// All of a transfer's key but its group.
+/// All of a transfer's key but its group, and whether it or its original is a share.
 fn key(
     views: &mut Views<'_>,
     division: &Division<'_>,
     transfer: &Transfer,
     (details, leg): (&TransactionDetails<'_>, usize),
     refund_of: Option<u128>,
-) -> Result<Key, Error> {
+) -> Result<(Key, bool), Error> {
     let reader = views.reader;
     let original = refund_of
         .map(|id| reader.transfer(TransferId(id)))
@@ -107,14 +124,13 @@ fn key(
             .find(|(key, _)| key == wanted)
             .map(|(_, value)| (*value).to_owned())
     };
+    let (id, collector, position) = match &original {
+        Some(row) => (row.transfer.id.0, refunded.collector(position), position),
+        None => (transfer.id.0, details.collector(leg), leg),
+    };
     let spender = match division.spender_prefix {
         Some(prefix) => {
             // A share belongs to the row of its payment, which then has the quantities once.
-            let (id, details, position) = match &original {
-                Some(row) => (row.transfer.id.0, &refunded, position),
-                None => (transfer.id.0, details, leg),
-            };
-            let collector = details.collector(position);
             let payment = collector.map(|collector| id - (position - collector) as u128);
             WalletDetails::of(views, transfer, payment.or(refund_of))?.spender(prefix)
         }
@@ -125,10 +141,11 @@ fn key(
         "" if division.by_transaction && refund_of.is_some() => "Refund",
         label => label,
     };
-    Ok(Key {
+    let key = Key {
         group: Group::default(),
         label: label.to_owned(),
         spender,
         metadata: division.metadata_keys.iter().map(value).collect(),
-    })
+    };
+    Ok((key, collector.is_some()))
 }

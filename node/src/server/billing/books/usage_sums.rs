@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 use farthing_ledger::{AccountId, NS_PER_S};
 use farthing_proto::access::Verb;
 use farthing_proto::usage_sums::{self, UsageGrouping};
+use farthing_proto::v1::ListUsageRequest;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::super::Failure;
-use super::cursor::{Group, Key, Tally};
+use super::cursor::{Group, Key, Quantities, Tally};
 use super::report::{Period, Report};
 use super::usage_part::Division;
 use crate::storage::usage_sums::SumsKey;
@@ -18,7 +19,7 @@ use crate::storage::{Error, Reader, unless_archived};
 
 pub(super) const QUARTER_NS: u64 = 900 * NS_PER_S;
 /// Part of a grouping's id. Raise it when a row changes its encoding or meaning, and nodes sum again.
-const VERSION: u8 = 1;
+const VERSION: u8 = 2;
 
 /// The value of a grouping's first row.
 #[derive(Clone, Copy, Default, bincode::Encode, bincode::Decode)]
@@ -36,8 +37,15 @@ pub(super) struct Quarters {
     pub(super) used: u32,
 }
 
+#[derive(Default, bincode::Encode, bincode::Decode)]
+pub(super) struct Entry {
+    pub(super) tally: Tally,
+    /// The part of its quantities that the account paid for.
+    pub(super) paid: Quantities,
+}
+
 /// The value of any other row. It is empty if the quarter has more groups than a report can.
-pub(super) type Entries = BTreeMap<(Quarters, Key), Tally>;
+pub(super) type Entries = BTreeMap<(Quarters, Key), Entry>;
 
 pub(super) fn quarter(time: u64) -> u32 {
     (time / QUARTER_NS) as u32
@@ -75,6 +83,7 @@ pub(super) struct StoredSums {
     /// For each requested metadata key, its position in the stored keys.
     positions: Vec<usize>,
     by_booking_time: bool,
+    only_paid_quantities: bool,
     /// They stand for the transfers up to this sequence, which are those booked before `end_quarter`.
     last: u64,
     end_quarter: u32,
@@ -84,7 +93,7 @@ impl StoredSums {
     pub(super) fn find(
         report: &Report<'_, '_>,
         division: &Division<'_>,
-        by_booking_time: bool,
+        request: &ListUsageRequest,
     ) -> Result<Option<Self>, Error> {
         let (reader, keys) = (report.views.reader, division.metadata_keys);
         let grouping = UsageGrouping {
@@ -110,7 +119,8 @@ impl StoredSums {
         Ok(Some(Self {
             grouping: id(&grouping),
             positions: keys.iter().filter_map(position).collect(),
-            by_booking_time,
+            by_booking_time: request.by_booking_time,
+            only_paid_quantities: request.only_paid_quantities,
             last,
             end_quarter,
         }))
@@ -136,12 +146,12 @@ impl StoredSums {
         let mut is_shifted = false;
         for row in reader.usage_sums_of(self.grouping, account, quarters.clone())? {
             let (place, row) = row?;
-            let entries: Vec<((Quarters, Key), Tally)> = decode(&row)?;
+            let entries: Vec<((Quarters, Key), Entry)> = decode(&row)?;
             if entries.is_empty() {
                 report.cursor.tallies.take();
                 return Ok(0);
             }
-            for ((Quarters { booked, used }, key), tally) in entries {
+            for ((Quarters { booked, used }, key), Entry { mut tally, paid }) in entries {
                 let counted = if self.by_booking_time { booked } else { used };
                 if booked >= self.end_quarter {
                     continue;
@@ -156,6 +166,9 @@ impl StoredSums {
                     metadata: self.positions.iter().map(value).collect(),
                     ..key
                 };
+                if self.only_paid_quantities {
+                    tally.quantities = paid;
+                }
                 let bytes = report.cursor.tallies.of(key)?.merge(&tally);
                 report.cursor.tallies.note_quantities(bytes)?;
             }

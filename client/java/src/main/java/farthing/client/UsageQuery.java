@@ -37,6 +37,11 @@ public final class UsageQuery {
     return new UsageQuery(wire.toBuilder().setByBookingTime(true));
   }
 
+  /** Leaves out the quantities that a row's group was paid for. */
+  public UsageQuery withOnlyPaidQuantities() {
+    return new UsageQuery(wire.toBuilder().setOnlyPaidQuantities(true));
+  }
+
   /** Also groups by up to 4 keys of transaction metadata. */
   public UsageQuery withMetadataKeys(List<String> keys) {
     return new UsageQuery(

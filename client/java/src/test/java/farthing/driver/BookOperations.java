@@ -80,6 +80,7 @@ final class BookOperations {
             .withMetadataKeys(in.texts("metadata_keys", key -> key))
             .withSpenderPrefix(in.text("spender_prefix"));
     query = in.flag("by_booking_time") ? query.withBookingTime() : query;
+    query = in.flag("only_paid_quantities") ? query.withOnlyPaidQuantities() : query;
     query = in.flag("by_transaction") ? query.withTransactions() : query;
     query = in.flag("by_spender") ? query.withSpenders() : query;
     int size = in.integer("size");
