@@ -113,6 +113,7 @@ impl History {
 }
 
 #[derive(Debug, Args)]
+#[command(mut_arg("reversed", |flag| flag.hide(true)))]
 pub(super) struct Holds {
     /// The account's name or id.
     #[arg(value_parser = AccountRef::parse, value_name = "ACCOUNT")]

@@ -23,7 +23,7 @@ pub(super) const KEYS: [(&str, &str); 42] = [
     ("log.segment_bytes", "Bytes of one log segment"),
     ("disk.ballast_bytes", "Size of the ballast file, released for the log when the disk is full; 0 disables it"),
     ("disk.low_bytes", "Free bytes below which new work is refused; computed from the other sizes when not given"),
-    ("disk.reserve_bytes", "Free bytes below which everything but reads is refused"),
+    ("disk.reserve_bytes", "Free bytes below which everything but reads, revoking access and stopping charges is refused"),
     ("disk.quota_bytes", "Maximum size of the data directory; the whole disk if unset"),
     ("disk.sync_slow_ms", "Median log fsync latency, in ms, above which the leader transfers leadership to a faster node"),
     ("disk.scrub_period_s", "Scrub period in seconds: how often data at rest is checked for corruption; 0 disables it"),

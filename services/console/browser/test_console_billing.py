@@ -145,6 +145,10 @@ def test_expired_credit_is_not_usage(page):
     expect(page.locator("#usage rect title")).to_have_text(re.compile(r"Charged: 0\.002$"))
     assert page.locator("#usage rect").bounding_box()["height"] > 100, "a small amount fills its chart"
     expect(page.locator("#verdict")).to_contain_text("Cannot pay: no funds are available")
+    find(page, "trial")
+    expect(page.locator(".unused")).to_have_text(re.compile(f"^5.00 USD of this credit expired .* on {TIME}.$"))
+    find(page, "welcome")
+    expect(page.locator(".unused")).to_have_count(0)
 
 
 def test_a_customer_is_answered_on_the_first_screen(page, tmp_path):
@@ -179,6 +183,8 @@ def test_a_customer_that_cannot_pay_is_told_why(page, ledger):
         ("limit set guests:1 --per day --amount 0 --spender bot", "The spender bot cannot pay"),
         ("limit set guests:1 --per day --amount 0", "Cannot pay: its spending limit is reached"),
         ("account freeze guests:1", "Cannot pay: the account is frozen"),
+        ("account unfreeze guests:1", "its spending limit is reached"),
+        ("account freeze guests:1 --description '<b>Card stolen'", "UTC: “<b>Card stolen”. Money still arrives"),
     ]:
         ledger.json(command)
         page.goto("accounts/guests:1")
@@ -205,6 +211,11 @@ def test_finance_opens_on_this_month(page, ledger, tmp_path):
     assert figures(page, ".figures") == {"Paid": "600.00 USD (1)", "Waiting": "120.00 USD (1)", "Bank fees": "0.20 USD"}
     follow(page, "600.00 USD")
     assert (heading(page), figures(page)["Run"]) == ("600.00 USD Paid", run[0])
+    payout = page.url
+    find(page, figures(page)["Order"])
+    assert page.url == payout
+    find(page, run[0])
+    assert heading(page) == f"{run[0]} Waiting"
 
 
 def test_a_range_and_filters_survive_a_change_of_tab(page):
@@ -301,6 +312,20 @@ def test_every_page_of_support_and_finance_is_usable(page, ledger):
         page.emulate_media(color_scheme=["light", "dark"][number % 2])
         assert page.goto(path).ok, path
         assert_usable(page)
+
+
+def test_a_wallet_that_pays_and_earns_shows_the_quantities_that_it_paid_for(page, ledger):
+    ledger.json("wallet create --ledger 840 sellers:sam")
+    for command in [
+        "transaction create --key sale --debit bank --credit sellers:sam --amount 10 --share revenue-share=20% "
+        "--quantity tokens=5000",
+        "payment refund key:sale --amount 1 --quantity tokens=500",
+        "transaction create --key own-use --debit sellers:sam --credit revenue-share --amount 2 --quantity tokens=70",
+        "payment refund key:own-use --amount 1 --quantity tokens=30",
+    ]:
+        ledger.json(command)
+    page.goto("accounts/sellers:sam")
+    assert figures(page, "#usage")["tokens"] == "40"
 
 
 def test_a_batch_of_settlements_hides_no_payment_and_later_credit_is_explained(page, tmp_path):

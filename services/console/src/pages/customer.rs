@@ -22,7 +22,7 @@ use super::filter::Filter;
 use super::links::{account_id, first_of};
 use super::parts::{facts, figures, incomplete, metadata};
 use super::payments::Found;
-use super::verdict::verdict;
+use super::verdict::{freeze, verdict};
 use super::{Console, Failed, declines, wallet};
 use crate::sums::sum;
 use crate::text::{amount, moment, number, scaled};
@@ -47,8 +47,9 @@ pub(super) async fn page(
         }),
         ..Default::default()
     };
-    let (wallet, usage, declines, payments) = tokio::join!(
+    let (wallet, freeze, usage, declines, payments) = tokio::join!(
         billing.wallet(id),
+        freeze(&billing, &view),
         usage(&billing, &view, shared.now()),
         OptionFuture::from(
             Viewer::has(|viewer| viewer.may_support).then(|| declines::recent(&billing, id))
@@ -57,7 +58,7 @@ pub(super) async fn page(
     );
     let wallet = Wallet::<Plain>::from(wallet?.unwrap_or_default());
     let contents = html! {
-        (verdict(&view, &wallet, shared.now()))
+        (verdict(&view, &wallet, freeze.as_ref(), shared.now()))
         (funds(&view, &wallet))
         div.columns {
             @if is_wallet(&view) { div #usage { h2 { "Usage this month" } (section(usage)) } }
@@ -115,6 +116,7 @@ async fn usage(billing: &Billing, view: &AccountView, now: u64) -> Result<Markup
             ..Default::default()
         }),
         range: Some(dates.range(period)),
+        only_paid_quantities: true,
         ..Default::default()
     };
     let mut days = Budget::SECTION.read(billing.stream(request)).await?;
@@ -128,9 +130,7 @@ async fn usage(billing: &Billing, view: &AccountView, now: u64) -> Result<Markup
         return Ok(html! { p.note { "None." } });
     }
     let mut quantities = BTreeMap::<&String, Vec<&String>>::new();
-    // A provider's rows have the quantities of the calls that it was paid for.
-    let charged = days.rows.iter().filter(|day| !is_zero(&day.debits));
-    for (name, quantity) in charged.flat_map(|day| &day.quantities) {
+    for (name, quantity) in days.rows.iter().flat_map(|day| &day.quantities) {
         quantities.entry(name).or_default().push(quantity);
     }
     let received = sum(days.rows.iter().map(|day| &day.credits));

@@ -1,4 +1,4 @@
-//! The search box: an id, a name or part of one, an idempotency key, or a metadata pair.
+//! The search box: an id, a name or part of one, an idempotency key, a bank's reference, or a metadata pair.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
@@ -7,12 +7,16 @@ use std::time::Duration;
 use axum::Extension;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use farthing_client::Error;
 use farthing_client::billing::{
     AccountView, Billing, ListAccountsRequest, ListTransfersRequest, PageRequest, PaymentView,
+    TransferFilter,
 };
+use farthing_client::{Client, Error, parse_id};
 use farthing_ledger::billing::{KEY_BYTES_MAX, METADATA_KEY_BYTES_MAX};
+use farthing_rails::workflow::order_key_of;
+use farthing_rails::workflow::schedule::Schedules;
 use farthing_support::time::Zone;
+use farthing_views::PayoutRun;
 use futures::TryStreamExt as _;
 use maud::{Markup, html};
 
@@ -23,7 +27,7 @@ use super::layout::document;
 use super::links::account_id;
 use super::payment::{self, Located};
 use super::payments::{Found, PAYMENTS, no_declines};
-use super::transfers::Leg;
+use super::transfers::{Leg, Newest};
 use super::{Console, Failed, ROWS, account, accounts, id_of};
 use crate::text::id;
 
@@ -94,7 +98,10 @@ pub(super) async fn page(Extension(shared): Console, filter: Filter) -> Result<R
         &matches.entries[..],
         &matches.decline,
     ) {
-        ([], [], _) if pair.is_none() => matches.add_names(&billing, text).await?,
+        ([], [], _) if pair.is_none() => match payout_path(shared.client(), text).await {
+            Some(path) => return Ok(Redirect::to(&path).into_response()),
+            None => matches.add_names(&billing, text).await?,
+        },
         _ if !matches.is_complete() => {}
         ([], [_], Some(decline)) => {
             return Ok(payment::render(&billing, decline).await.into_response());
@@ -231,6 +238,31 @@ impl Matches {
         };
         (status, document(&format!("Results for {text}"), &contents)).into_response()
     }
+}
+
+/// The payout run with this id, or the payout whose order has this id or bank reference.
+async fn payout_path(client: &Client, text: &str) -> Option<String> {
+    if let Ok(run) = Schedules::new(client).run(text).await {
+        return Some(format!("/runs/{}", PayoutRun::from(run).id));
+    }
+    let reference =
+        parse_id(text).map_or_else(|_| text.to_owned(), |order| format!("{order:032x}"));
+    let request = ListTransfersRequest {
+        filter: Some(TransferFilter {
+            user_data_64: Some(order_key_of(&reference)?),
+            ..Default::default()
+        }),
+        ..Default::default()
+    };
+    let found = Newest::read(&client.billing(), &request, ROWS, "")
+        .await
+        .ok()?;
+    // Any client can choose a transfer's user data.
+    let leg = found
+        .legs
+        .iter()
+        .find(|leg| !leg.view.payout_id.is_empty())?;
+    Some(format!("/payouts/{}", leg.view.payout_id))
 }
 
 /// The accounts whose name starts with the text, and those that have it anywhere in their name, label or description.

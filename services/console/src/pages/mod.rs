@@ -67,7 +67,6 @@ pub(super) fn router() -> Router {
         .route("/find", get(find::page))
         .route("/payments", get(payments::page))
         .route("/payments/{id}", get(payment::page))
-        // Tickets have links to this address of earlier releases.
         .route("/accounts", get(accounts::page))
         .route("/accounts/{id}", get(customer::page))
         .route("/accounts/{id}/{tab}", get(account::tab))

@@ -16,7 +16,7 @@ use super::layout::entity_document;
 use super::links::account_link;
 use super::parts::{facts, figures, head, metadata, quantities, tone, unless_zero};
 use super::transfers::Leg;
-use super::{Console, Failed, declines, id_of};
+use super::{Console, Failed, declines, id_of, wallet};
 use crate::text::{amount, id, moment, words};
 
 /// What an id leads to.
@@ -77,11 +77,13 @@ pub(super) async fn render(billing: &Billing, payment: &PaymentView) -> Markup {
         .filter_map(Leg::of);
     let (own, others): (Vec<Leg>, Vec<Leg>) = legs.partition(|leg| leg.id() == payment.id);
     let related = section(related(billing, payment, &others).await);
+    let unused = section(wallet::unused_credit(billing, own.first()).await);
     let contents = html! {
         @match &payment.decline {
             Some(decline) => p.banner.bad role="status" { (declines::reason(decline)) " Nothing was booked. " (declines::remedy(decline)) },
             None => (amounts(payment)),
         }
+        (unused)
         div.columns {
             div {
                 h2 { "Timeline" }

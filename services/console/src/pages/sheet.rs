@@ -84,22 +84,13 @@ impl Column {
         })
     }
 
-    /// The same for all its cells, so that their points line up.
-    fn decimals(&self) -> usize {
-        let needed = self
-            .cells
-            .iter()
-            .map(|cell| significant_decimals(&cell.text));
-        needed.fold(2, usize::max)
-    }
-
-    fn total(&self, rows: &[usize]) -> String {
+    fn total(&self, rows: &[usize], decimals: usize) -> String {
         match self.kind {
             Kind::Text | Kind::Number => String::new(),
             Kind::Unit => self.cells[rows[0]].text.clone(),
             Kind::Sum | Kind::OptionalSum => {
                 let total = sum(rows.iter().map(|row| &self.cells[*row].text));
-                number(&total, self.decimals())
+                number(&total, decimals)
             }
         }
     }
@@ -180,10 +171,19 @@ impl Sheet {
         }
     }
 
+    /// The same for all amounts, so that they compare at a glance.
+    fn decimals(&self) -> usize {
+        let numbers = self.columns.iter().filter(|column| column.is_number());
+        let cells = numbers.flat_map(|column| &column.cells);
+        cells
+            .map(|cell| significant_decimals(&cell.text))
+            .fold(2, usize::max)
+    }
+
     /// The table without its empty columns, and a warning if rows are missing.
     pub(super) fn html(&self, id: &str) -> Markup {
         let columns = self.columns.iter().filter(|column| column.is_shown());
-        let columns = Vec::from_iter(columns.map(|column| (column, column.decimals())));
+        let (columns, decimals) = (Vec::from_iter(columns), self.decimals());
         html! {
             @match self.end {
                 End::Complete => @if self.row_count == 0 { p.note { "None." } },
@@ -192,18 +192,18 @@ impl Sheet {
             }
             @if self.row_count > 0 {
                 div.wide tabindex="0" { table id=(id) {
-                    thead { tr { @for (column, _) in &columns {
+                    thead { tr { @for column in &columns {
                         th.number[column.is_number()] scope="col" { (column.name.trim_start_matches("quantity:")) }
                     } } }
-                    tbody { @for row in 0..self.row_count { tr { @for (column, decimals) in &columns {
+                    tbody { @for row in 0..self.row_count { tr { @for column in &columns {
                         @match &column.cells[row] {
-                            Cell { text, .. } if column.is_number() => td.number { (number(text, *decimals)) },
+                            Cell { text, .. } if column.is_number() => td.number { (number(text, decimals)) },
                             Cell { text, shown } => td.text[text.len() > 40].long[text.len() > 40] { @if let Some(shown) = shown { (shown) } @else { (text) } },
                         }
                     } } } }
                     tfoot { @for rows in self.totalled_rows() { tr {
                         td { "Total" }
-                        @for (column, _) in columns.iter().skip(1) { td.number[column.is_number()] { (column.total(&rows)) } }
+                        @for column in columns.iter().skip(1) { td.number[column.is_number()] { (column.total(&rows, decimals)) } }
                     } } }
                 } }
             }

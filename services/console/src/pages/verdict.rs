@@ -1,10 +1,13 @@
 //! Whether an account can pay now, and if not, why.
 
-use farthing_client::billing::AccountView;
+use farthing_client::billing::{AccountView, Billing, ListTransfersRequest, TransferFilter};
+use farthing_ledger::billing::FREEZE_CODE;
 use farthing_views::{Decimal, Plain, SpendingLimit, Wallet, is_zero};
 use maud::{Markup, html};
 
 use super::account::is_wallet;
+use super::links::account_id;
+use super::transfers::{Leg, Newest};
 use super::wallet::period;
 use crate::sums::units;
 use crate::text::{amount, moment, scaled};
@@ -28,13 +31,47 @@ fn reached(limit: &SpendingLimit<Plain>, currency: &str) -> String {
     )
 }
 
+/// The transfer that froze a frozen account. `None` if it is archived or cannot be read, because the verdict stands without it.
+pub(super) async fn freeze(billing: &Billing, view: &AccountView) -> Option<Leg> {
+    if view.state != "frozen" {
+        return None;
+    }
+    let request = ListTransfersRequest {
+        filter: Some(TransferFilter {
+            account_id: account_id(view).to_owned(),
+            code: FREEZE_CODE.into(),
+            ..Default::default()
+        }),
+        ..Default::default()
+    };
+    let newest = Newest::read(billing, &request, 1, "")
+        .await
+        .ok()?
+        .legs
+        .pop();
+    // Only Farthing's own transfers have a label.
+    newest.filter(|leg| !leg.view.label.is_empty())
+}
+
 /// Empty for an open account that is no wallet, because nothing limits it.
-pub(super) fn verdict(view: &AccountView, wallet: &Wallet<Plain>, now: u64) -> Markup {
+pub(super) fn verdict(
+    view: &AccountView,
+    wallet: &Wallet<Plain>,
+    freeze: Option<&Leg>,
+    now: u64,
+) -> Markup {
     match view.state.as_str() {
         "frozen" => {
-            let why =
-                "Money still arrives, and earlier holds still settle. Only an unfreeze ends it.";
-            return banner("bad", "Cannot pay: the account is frozen", why);
+            let mut why = String::new();
+            if let Some(leg) = freeze {
+                why += &format!("It was frozen on {}", moment(leg.transfer.timestamp));
+                why += &match leg.view.description.as_str() {
+                    "" => ". ".to_owned(),
+                    reason => format!(": “{reason}”. "),
+                };
+            }
+            why += "Money still arrives, and earlier holds still settle. Only an unfreeze ends it.";
+            return banner("bad", "Cannot pay: the account is frozen", &why);
         }
         "closed" => {
             return banner(

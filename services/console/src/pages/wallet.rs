@@ -1,14 +1,17 @@
 //! A wallet's budgets, credit grants and alert.
 
-use farthing_client::billing::Billing;
-use farthing_client::{AccountId, parse_id};
+use farthing_client::billing::{Billing, LegKind, ListTransfersRequest, TransferFilter};
+use farthing_client::{AccountId, Error, parse_id};
+use farthing_ledger::billing::wallet::{GRANT_CODE, RETURN_CODE};
 use farthing_views::{Plain, SpendingLimit, Wallet};
 use maud::{Markup, html};
 
+use super::budget::{Budget, End};
 use super::filter::Filter;
 use super::links::Names;
-use super::parts::head;
-use crate::text::{amount, moment};
+use super::parts::{head, incomplete};
+use super::transfers::Leg;
+use crate::text::{amount, id, moment};
 
 /// Budgets on the first screen. The rest are folded away.
 const BUDGETS_SHOWN: usize = 3;
@@ -100,6 +103,35 @@ pub(super) async fn grants(billing: &Billing, wallet: &Wallet<Plain>) -> Markup 
             } } }
         } }
     } }
+}
+
+/// What expired or was revoked of the credit that this transfer granted. Empty for any other transfer.
+pub(super) async fn unused_credit(billing: &Billing, first: Option<&Leg>) -> Result<Markup, Error> {
+    let Some(grant) = first.filter(|leg| leg.transfer.code == GRANT_CODE) else {
+        return Ok(html! {});
+    };
+    let request = ListTransfersRequest {
+        filter: Some(TransferFilter {
+            account_id: id(grant.transfer.credit_account_id.0),
+            code: RETURN_CODE.into(),
+            timestamp_min: grant.transfer.timestamp,
+            ..Default::default()
+        }),
+        ..Default::default()
+    };
+    let returns = Budget::SECTION.read(billing.stream(request)).await?;
+    let legs = returns.rows.into_iter().filter_map(Leg::of);
+    Ok(html! {
+        @for leg in legs.filter(|leg| leg.view.kind() != LegKind::Refund) {
+            @for part in leg.view.draw.iter().flat_map(|draw| &draw.grants).filter(|part| part.grant_id == grant.id()) {
+                p.banner.unused {
+                    (amount(&part.amount, &leg.view.currency)) " of this credit expired or was revoked on "
+                    a href={ "/transfers/" (leg.id()) } { (moment(leg.transfer.timestamp)) } "."
+                }
+            }
+        }
+        @if returns.end != End::Complete { (incomplete("The wallet has too many later grants to show all that expired of this one.")) }
+    })
 }
 
 /// Empty without an alert.

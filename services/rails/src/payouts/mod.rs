@@ -69,6 +69,7 @@ pub use self::lessons::Lessons;
 pub use self::open::Open;
 pub use self::payment::{Payment, PaymentError, units_per_minor};
 pub use self::progress::Progress;
+pub use self::returns::key_of as order_key_of;
 pub use self::routed::{Routed, Worth};
 pub use self::routing::Routing;
 pub use self::state::{Attempt, Note, Phase, Workflow};

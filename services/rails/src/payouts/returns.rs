@@ -34,7 +34,9 @@ pub(crate) fn order_key(order: u128) -> u64 {
         .unwrap_or(0)
 }
 
-pub(crate) fn key_of(reference: &str) -> Option<u64> {
+/// The `user_data_64` of the transfers of the order that a bank calls by this end-to-end id or ACH identification.
+#[must_use]
+pub fn key_of(reference: &str) -> Option<u64> {
     u64::from_str_radix(identification_of(reference).get(..12)?, 32)
         .ok()
         .filter(|key| *key != 0)
