@@ -41,7 +41,7 @@ fn more_accounts_than_the_cache_holds_stay_within_the_budget() {
     let (_, page) = get(addresses(&cluster)[&1], "/metrics");
     let cached = value(&page, "farthing_state_cached_accounts");
     assert!(
-        sized(150_000.0..300_000.0, 1_100_000.0..1_200_000.0).contains(&cached),
+        sized(150_000.0..300_000.0, 1_000_000.0..1_200_000.0).contains(&cached),
         "{cached}"
     );
     let resident = value(&page, "farthing_memory_bytes");

@@ -214,11 +214,15 @@ fn payments_are_made_once_while_workers_are_killed() {
         for number in 0..count as u64 {
             let (id, amount) = (ids::new(), 100 + number);
             // Who pays names the payment to the rail, so that the rail's records can be counted by payment.
-            let payment = Payment {
+            let mut payment = Payment {
                 remittance: format!("{id:032x}"),
                 // Longer than the test may run, so that a slow machine fails no payment.
                 ..payment(amount, 86_400)
             };
+            // One invalid destination would suspend a shared bank account, and fail all later payouts.
+            let account = 370_400_440_532_013_000 + u128::from(number);
+            let check = 98 - (account * 1_000_000 + 131_400) % 97;
+            payment.creditor.account = format!("DE{check:02}{account}");
             assert!(desk.start(id, &payment, START).await.unwrap());
             assert!(
                 !desk.start(id, &payment, START).await.unwrap(),

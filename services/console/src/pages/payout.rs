@@ -14,7 +14,7 @@ use maud::{Markup, html};
 use super::layout::entity_document;
 use super::links::{account_link, first_of};
 use super::parts::{facts, status_words, tone};
-use super::transfers::{Leg, Newest};
+use super::transfers::Newest;
 use super::{Console, Failed, ROWS, id_of, runs};
 use crate::need::{Need, need};
 use crate::shared::Shared;
@@ -70,7 +70,7 @@ pub(super) async fn page(
         @if transfers.next.is_some() && first.is_none() { p.note { "Older transfers are not shown." } }
     };
     let payout = billing.find_payout(&sought).await;
-    if let Some(first) = first.as_ref().filter(|_| is_denied(&payout)) {
+    if let Some(first) = first.filter(|_| is_denied(&payout)) {
         let contents = html! { p.banner { "The status of a payout needs the " code { "support" } " permission." } (transfers) };
         return Ok(entity_document("Payout", &first.amount(), "", &contents));
     }
@@ -80,7 +80,7 @@ pub(super) async fn page(
         (advice(&payout, workflow.as_ref(), shared.now()))
         div.columns {
             div { h2 { "Timeline" } (timeline(&payout, workflow.as_ref())) }
-            div { h2 { "Details" } (details(&payout, first.as_ref())) @if let Some(workflow) = &workflow { (attempts(workflow, shared.now())) } }
+            div { h2 { "Details" } (details(&payout)) @if let Some(workflow) = &workflow { (attempts(workflow, shared.now())) } }
         }
         (transfers)
     };
@@ -170,8 +170,7 @@ fn failure(note: &Note) -> Markup {
     } }
 }
 
-/// `first` is its first hold, unless that is archived.
-fn details(payout: &PayoutView, first: Option<&Leg>) -> Markup {
+fn details(payout: &PayoutView) -> Markup {
     facts(&[
         (
             "From",
@@ -183,10 +182,6 @@ fn details(payout: &PayoutView, first: Option<&Leg>) -> Markup {
         ("Rail", &payout.rail),
         ("Attempts", &payout.attempts),
         ("Last failure", &words(&payout.last_failure)),
-        (
-            "Idempotency key",
-            &first.map_or("", |leg| leg.view.key.as_str()),
-        ),
         ("Id", &payout.id),
     ])
 }
