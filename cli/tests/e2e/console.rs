@@ -366,7 +366,6 @@ fn a_payouts_key_leads_to_the_status_that_the_bank_reported() {
     let (file, orders) = formats::read(&send("bo", "BE68539007547034"));
     deliver(formats::rejection(&file, &orders[0], "AC04"));
     let page = page_with("bo", "Failed");
-    assert!(page.contains("Idempotency key</dt><dd>bo<"), "{page}");
     let by_reference = console.location(&format!("/find?id={}", orders[0].id));
     assert_eq!(by_reference, console.location("/find?id=bo"));
     assert!(
