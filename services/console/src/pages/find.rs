@@ -30,6 +30,7 @@ use super::payments::{Found, PAYMENTS, no_declines};
 use super::transfers::{Leg, Newest};
 use super::{Console, Failed, ROWS, account, accounts, id_of};
 use crate::text::id;
+use crate::viewer::Viewer;
 
 /// No index covers the middle of a name, so that search scans.
 const NAMES: Budget = Budget {
@@ -242,7 +243,10 @@ impl Matches {
 
 /// The payout run with this id, or the payout whose order has this id or bank reference.
 async fn payout_path(client: &Client, text: &str) -> Option<String> {
-    if let Ok(run) = Schedules::new(client).run(text).await {
+    // A denied read would appear in the audit log.
+    if Viewer::has(|viewer| viewer.may_see_runs)
+        && let Ok(run) = Schedules::new(client).run(text).await
+    {
         return Some(format!("/runs/{}", PayoutRun::from(run).id));
     }
     let reference =
