@@ -3,7 +3,7 @@
 import pytest
 from decoded_support import events, kinds, newest
 from edge_support import Edge, payment
-from gateway_support import unique
+from gateway_support import unique, wait_until
 from test_wallets import funds, grant, limit
 
 
@@ -37,14 +37,19 @@ def test_a_payment_has_its_key_and_metadata_and_can_be_refunded(cluster, api, bo
     cluster.run("verify")
 
 
-def test_a_receipt_is_refundable_although_a_decline_used_up_its_id(cluster, api, books):
+@pytest.mark.parametrize("settles_while_frozen", [False, True])
+def test_a_receipt_is_refundable_although_a_decline_used_up_its_id(cluster, api, books, settles_while_frozen):
     with Edge(cluster) as edge, Edge(cluster) as other:
         edge.allow(books)
         paid = edge.pay(books, "order", "5")["id"]
         cluster.run("account", "freeze", books.wallet)
+        if settles_while_frozen:
+            edge.run("edge", "settle")
         other.pay(books, "order", "5", status=1)
         cluster.run("account", "unfreeze", books.wallet)
         edge.run("edge", "release")
+        # An edge also settles when it learns of a freeze. The payment then waits for a retry.
+        wait_until(lambda: not edge.run("edge", "unpaid"))
         assert other.pay(books, "order", "5")["id"] == paid
     assert api.get(f"transfers/{paid}")["amount"] == "5.00"
     cluster.run("transaction", "create", f"--leg=refund={paid}")
