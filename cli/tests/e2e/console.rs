@@ -67,20 +67,25 @@ impl Console {
         let (_, key) = self.cookie.split_once('=').unwrap();
         let address = format!("http://{}{path}?key={key}", self.address);
         let profile = tempfile::tempdir().unwrap();
-        let dumped = Command::new("chromium-headless-shell")
-            .args(
-                rustix::process::geteuid()
-                    .is_root()
-                    .then_some("--no-sandbox"),
-            )
-            .args([
-                "--disable-background-networking",
-                "--disable-gpu",
-                "--dump-dom",
-                &address,
-            ])
-            .arg(format!("--user-data-dir={}", profile.path().display()))
-            .output();
+        let dump = |browser: &str| {
+            Command::new(browser)
+                .args(
+                    rustix::process::geteuid()
+                        .is_root()
+                        .then_some("--no-sandbox"),
+                )
+                .args([
+                    "--headless",
+                    "--disable-background-networking",
+                    "--disable-gpu",
+                    "--dump-dom",
+                    &address,
+                ])
+                .arg(format!("--user-data-dir={}", profile.path().display()))
+                .output()
+        };
+        // `.ci/deps` accepts either.
+        let dumped = dump("chromium-headless-shell").or_else(|_| dump("chromium"));
         match dumped {
             Ok(output) => String::from_utf8(output.stdout).unwrap(),
             Err(error) if std::env::var_os("CI").is_some() => panic!("Chromium: {error}"),
