@@ -90,8 +90,9 @@ class Site:
 
     @contextlib.contextmanager
     def following(self, flags="", url=None):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            address = f"127.0.0.1:{free.getsockname()[1]}"
+        host = os.environ["FARTHING_LOOPBACK"]
+        with socket.create_server((host, 0)) as free:
+            address = f"{host}:{free.getsockname()[1]}"
 
         def age():
             with urllib.request.urlopen(f"http://{address}/metrics") as page:

@@ -17,8 +17,6 @@ from sdk_driver import ROOT, Driver, Json
 
 TOOL = Path(os.environ.get("FARTHING_BIN") or ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "debug/farthing")
 SMALL = {"FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608", "FARTHING_NODE_DISK_BALLAST_BYTES": "0"}
-# With its own address, a test process cannot lose the ports of a stopped node to another process.
-_LOOPBACK = f"127.77.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}"
 _NOT_REACHABLE = 3
 _numbers = itertools.count(1000)
 
@@ -56,7 +54,7 @@ class Cluster:
         self.directory = directory
         # These two would send the commands to the user's own cluster.
         inherited = {k: v for k, v in os.environ.items() if k not in ("FARTHING_ENDPOINTS", "FARTHING_IDENTITY")}
-        self._environment = inherited | {"FARTHING_DEADLINE": "60s", "FARTHING_LOOPBACK": _LOOPBACK} | settings
+        self._environment = inherited | {"FARTHING_DEADLINE": "60s"} | settings
         self._killed: list[int] = []
 
     @contextlib.contextmanager

@@ -1,7 +1,6 @@
 //! Members that come and go while payments are being imported.
 
 use std::fs;
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -179,8 +178,9 @@ fn a_node_on_another_machine_takes_the_place_of_one() {
     let cluster = Cluster::start();
     let way = cluster.way();
     cluster.ok(["cluster", "kill", "3"]);
-    let ports = [0; 3].map(|_| TcpListener::bind("127.0.0.1:0").unwrap());
-    let [clients, peers, admin] = ports.map(|port| port.local_addr().unwrap().port().to_string());
+    let addresses = [0; 3].map(|_| crate::port::free_address());
+    let (host, clients) = addresses[0].split_once(':').unwrap();
+    let (_, peers) = addresses[1].split_once(':').unwrap();
     let endpoints = way.endpoints.join(",");
     let mut replace = cluster.command_of(&[
         "--endpoints",
@@ -189,11 +189,11 @@ fn a_node_on_another_machine_takes_the_place_of_one() {
         "replace",
         "3",
         "--host",
-        "127.0.0.1",
+        host,
         "--client-port",
-        &clients,
+        clients,
         "--peer-port",
-        &peers,
+        peers,
     ]);
     let replacing = replace.stdout(Stdio::piped()).stderr(Stdio::piped());
     let replacing = replacing.spawn().unwrap();
@@ -210,7 +210,7 @@ fn a_node_on_another_machine_takes_the_place_of_one() {
     node.env("FARTHING_NODE_DIR", cluster.path().join("elsewhere"));
     let certificates = cluster.path().join("cluster/certs/node-4");
     node.env("FARTHING_NODE_CERTIFICATES", certificates);
-    node.env("FARTHING_NODE_ADMIN_ADDRESS", format!("127.0.0.1:{admin}"));
+    node.env("FARTHING_NODE_ADMIN_ADDRESS", &addresses[2]);
     node.stdin(Stdio::null()).stdout(Stdio::null());
     let mut node = Process(node.stderr(Stdio::null()).spawn().unwrap());
     let said = succeeded(replacing.wait_with_output().unwrap());

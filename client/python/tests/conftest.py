@@ -16,8 +16,6 @@ import pytest
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 # Nodes that set little of the disk aside, as those of the other tests.
 SMALL = {"FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608", "FARTHING_NODE_DISK_BALLAST_BYTES": "0"}
-# With its own address, a test process cannot lose the ports of a stopped node to another process.
-LOOPBACK = {"FARTHING_LOOPBACK": f"127.77.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}"}
 
 
 def _program() -> pathlib.Path:
@@ -39,7 +37,7 @@ class Cluster:
 
     def run(self, *arguments: str) -> str:
         command = [*self._command, *arguments]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=120, env=os.environ | SMALL | LOOPBACK)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=120, env=os.environ | SMALL)
         assert done.returncode == 0, f"farthing {' '.join(arguments)}: {done.stderr}"
         return done.stdout
 

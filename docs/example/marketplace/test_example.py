@@ -31,9 +31,11 @@ CALLS = int(os.environ.get("FARTHING_EXAMPLE_CALLS", SHORT))
 
 def simulate(directory: Path, calls: int) -> Path:
     command = [sys.executable, "-m", "simulation", directory, f"--calls={calls}", "--kill"]
-    done = subprocess.run(command, cwd=EXAMPLE, env=ENVIRONMENT, stdout=subprocess.PIPE, text=True)
-    print(done.stdout)
-    assert done.returncode == 0 and "and the bank agree" in done.stdout
+    done = subprocess.run(command, cwd=EXAMPLE, env=ENVIRONMENT, capture_output=True, text=True)
+    print(done.stdout, done.stderr)
+    # The summary of a test run shows only a message's first line.
+    assert done.returncode == 0, " ".join(done.stderr.split())[-800:]
+    assert "and the bank agree" in done.stdout
     assert set(re.findall(r"Killing the (\w+)", done.stdout)) == set(VICTIMS)
     assert int(re.findall(r"(\d+) of them after a low-balance notice", done.stdout)[0]) >= 8
     return directory

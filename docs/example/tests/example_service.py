@@ -66,8 +66,7 @@ class Service:
             "PATH": f"{Path(os.environ['FARTHING_BIN']).parent}:{os.environ['PATH']}",
             "FARTHING_NODE_DISK_BALLAST_BYTES": "0",
             "FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608",
-            # With its own address, a stopped node cannot lose its ports to another test.
-            "FARTHING_LOOPBACK": f"127.78.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}",
+            "FARTHING_LOOPBACK": os.environ["FARTHING_LOOPBACK"],
         }
 
     def __enter__(self) -> "Service":

@@ -69,9 +69,7 @@ mod tests {
                 tokio::spawn(async move { tokio::io::copy(&mut read, &mut write).await });
             }
         });
-        let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let here = free.local_addr().unwrap();
-        drop(free);
+        let here = SocketAddr::from(([127, 0, 0, 1], farthing_testkit::servers::free_port()));
         let proxy = start(here, there, 1, Sources::Clients(Pids::default()), links)
             .await
             .unwrap();

@@ -9,7 +9,8 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 const FIRST: u32 = 10_000;
-const COUNT: u32 = 22_000;
+/// `farthing cluster up` picks its ports from 20,000.
+const COUNT: u32 = 10_000;
 
 static NEXT: AtomicU32 = AtomicU32::new(0);
 

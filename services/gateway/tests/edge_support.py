@@ -34,7 +34,8 @@ def call(cluster: Cluster, address: str, role: str, method: str, request: Any, r
 class Edge(contextlib.AbstractContextManager):
     def __init__(self, cluster: Cluster, *flags: Any, grant: str = EDGE_GRANT) -> None:
         name = unique()
-        self.cluster, self.address, self.directory = cluster, "127.0.0.1:0", cluster.directory.parent / name
+        self.cluster, self.directory = cluster, cluster.directory.parent / name
+        self.address = f"{ENVIRONMENT['FARTHING_LOOPBACK']}:0"
         self.log = cluster.directory.parent / f"{name}.log"
         cluster.run("cert", "edge", name)
         cluster.run("role", "set", "edge", *grant.split(";"))

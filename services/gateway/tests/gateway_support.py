@@ -21,7 +21,7 @@ ENVIRONMENT = {
     "FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608",
     "FARTHING_NODE_DISK_BALLAST_BYTES": "0",
     "PATH": f"{pathlib.Path(TOOL).parent}:{os.environ['PATH']}",
-    "no_proxy": "127.0.0.1",
+    "no_proxy": f"127.0.0.1,{os.environ['FARTHING_LOOPBACK']}",
 }
 EVERYTHING = "read,transfer,open_accounts,register_ledgers,follow,settle,manage_wallets,record_debt"
 TIMEOUT_S = 60

@@ -25,8 +25,9 @@ def test_a_sink_leaves_a_node_that_is_cut_off(tmp_path):
         cluster.run("cluster", "kill", 3)
         # On another port, the node reaches its peers but they do not reach it.
         config = cluster.directory / "node-3/node.toml"
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            moved = f'peer_address = "127.0.0.1:{free.getsockname()[1]}"'
+        host = ENVIRONMENT["FARTHING_LOOPBACK"]
+        with socket.create_server((host, 0)) as free:
+            moved = f'peer_address = "{host}:{free.getsockname()[1]}"'
         config.write_text(re.sub(r'peer_address = ".*"', moved, config.read_text(), count=1))
         subprocess.run(cluster.command("cluster", "restart", 3, "--wait", "3s"), env=ENVIRONMENT, capture_output=True)
         cluster.run("ledger", "create", 840, "--currency", "USD", "--scale", 2)

@@ -1,7 +1,7 @@
 //! An edge's program, started beside a cluster.
 
 use std::io::{BufRead as _, BufReader};
-use std::net::{TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -66,9 +66,7 @@ pub(crate) fn settling_every(cluster: &Cluster, name: &str, ms: &str) -> Command
 /// What an edge tells scrapers.
 pub(crate) fn metrics(cluster: &Cluster) -> String {
     cluster.ok(["cert", "edge", "oslo"]);
-    let free = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = free.local_addr().unwrap();
-    drop(free);
+    let address: SocketAddr = crate::port::free_address().parse().unwrap();
     let served = [
         "--address",
         "127.0.0.1:0",

@@ -6,8 +6,7 @@ use farthing_tls::Principal;
 
 use super::layout::{Description, Layout, NodeEntry, write_whole};
 use super::node_config;
-pub use super::ports::free_addresses;
-use super::ports::{client_port, fixed_addresses};
+use super::ports::{client_port, fixed_addresses, free_addresses};
 use crate::certificates::OPERATOR;
 use crate::failure::{Code, Failure};
 
@@ -89,7 +88,7 @@ fn describe_on_port(nodes: u64, insecure: bool, port: Option<u16>) -> Result<Des
     }
     let addresses = match port {
         Some(first) => fixed_addresses(first, nodes)?,
-        None => free_addresses(3 * nodes as usize)?,
+        None => free_addresses(&[], 3 * nodes as usize)?,
     };
     let entries = (1..=nodes)
         .zip(addresses.chunks_exact(3))

@@ -16,7 +16,7 @@ use super::health::Asker;
 use super::layout::{Description, Layout, NodeEntry, write_whole};
 use super::node_config;
 use super::operate::{UpOptions, resolve};
-use super::ports::free_addresses_beside;
+use super::ports::free_addresses;
 use super::start::start_nodes;
 use super::stop::stop_nodes;
 use super::target::Target;
@@ -192,7 +192,7 @@ async fn new_entry(client: &Client, description: &Description) -> Result<NodeEnt
         [Some(node.client_address), Some(node.peer_address), admin]
     });
     let taken: Vec<_> = taken.flatten().collect();
-    let addresses = free_addresses_beside(&taken, 3)?;
+    let addresses = free_addresses(&taken, 3)?;
     Ok(NodeEntry {
         id: client.allot_node_id().await.map_err(failure)?,
         client_address: addresses[0],

@@ -1,8 +1,15 @@
 //! Free ports on loopback.
 
+use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::ops::Range;
+
+use rand::seq::SliceRandom as _;
 
 use crate::failure::{Code, Failure};
+
+/// A node keeps its ports, so they are below the ephemeral range. The system gives those to other programs while the node is down.
+const PORTS: Range<u16> = 20_000..30_000;
 
 /// Names the address that new local nodes listen on. Clusters on different addresses cannot take each other's ports while a node is down.
 const LOOPBACK_VARIABLE: &str = "FARTHING_LOOPBACK";
@@ -22,39 +29,30 @@ fn loopback(named: Option<&str>) -> Result<Ipv4Addr, Failure> {
         })
 }
 
-/// The same without those that somebody has already: a node that is down gets its own back when it starts.
+/// Picks distinct, free loopback addresses at random. `taken` lists those of members, which may be down.
+/// Another program may still bind one before the node does, which the node reports when it starts.
 ///
 /// # Errors
-/// As [`free_addresses`].
-pub(crate) fn free_addresses_beside(
+/// [`Code::Process`] when too few ports are free.
+pub(super) fn free_addresses(
     taken: &[SocketAddr],
     wanted: usize,
 ) -> Result<Vec<SocketAddr>, Failure> {
-    let mut free = free_addresses(wanted + taken.len())?;
-    free.retain(|address| !taken.contains(address));
-    free.truncate(wanted);
-    Ok(free)
-}
-
-/// Finds that many different free loopback addresses. All are held until the last is found, so that none comes twice;
-/// another program may still take one before a node does, which the node then reports when it starts.
-///
-/// # Errors
-/// [`Code::Process`] when the machine gives out no more ports.
-pub fn free_addresses(wanted: usize) -> Result<Vec<SocketAddr>, Failure> {
     let host = loopback(std::env::var(LOOPBACK_VARIABLE).ok().as_deref())?;
-    let mut held = Vec::with_capacity(wanted);
+    let failure = || Failure::new(Code::Process, format!("cannot find a free port on {host}"));
+    let mut ports: Vec<u16> = PORTS.collect();
+    ports.shuffle(&mut rand::rng());
     let mut addresses = Vec::with_capacity(wanted);
-    for _ in 0..wanted {
-        let listener = TcpListener::bind((host, 0));
-        let address = listener.and_then(|listener| {
-            let address = listener.local_addr()?;
-            held.push(listener);
-            Ok(address)
-        });
-        addresses.push(address.map_err(|error| {
-            Failure::new(Code::Process, format!("cannot find a free port on {host}")).because(error)
-        })?);
+    while addresses.len() < wanted {
+        let address = SocketAddr::from((host, ports.pop().ok_or_else(failure)?));
+        if taken.contains(&address) {
+            continue;
+        }
+        match TcpListener::bind(address) {
+            Ok(_) => addresses.push(address),
+            Err(error) if error.kind() == ErrorKind::AddrInUse => {}
+            Err(error) => return Err(failure().because(error)),
+        }
     }
     Ok(addresses)
 }
@@ -111,18 +109,26 @@ mod tests {
 
     #[test]
     fn addresses_are_loopback_and_different() {
-        let addresses = free_addresses(16).unwrap();
+        let addresses = free_addresses(&[], 16).unwrap();
         let different: std::collections::BTreeSet<_> = addresses.iter().collect();
         assert_eq!(different.len(), 16);
         assert!(addresses.iter().all(|address| address.ip().is_loopback()));
     }
 
     #[test]
+    fn ports_are_below_the_ephemeral_range() {
+        let addresses = free_addresses(&[], 64).unwrap();
+        assert!(addresses.iter().all(|address| address.port() < 32_768));
+    }
+
+    #[test]
     fn the_address_of_who_is_down_is_not_given_away() {
-        // Most likely to be given out next.
-        let taken = free_addresses(64).unwrap();
-        let beside = free_addresses_beside(&taken, 8).unwrap();
-        assert_eq!(beside.len(), 8);
-        assert!(beside.iter().all(|address| !taken.contains(address)));
+        let host = free_addresses(&[], 1).unwrap()[0].ip();
+        let all: Vec<_> = PORTS.map(|port| SocketAddr::new(host, port)).collect();
+        let (left, taken) = all.split_at(1_000);
+        let addresses = free_addresses(taken, 8).unwrap();
+        assert_eq!(addresses.len(), 8);
+        assert!(addresses.iter().all(|address| left.contains(address)));
+        assert!(free_addresses(taken, 1_001).is_err());
     }
 }

@@ -40,12 +40,14 @@ ROLES = {
     "client/gateway": [],
     "edge/scorer": ["read,reserve,follow"],
 }
+LOOPBACK = os.environ.get("FARTHING_LOOPBACK", "127.0.0.1")
 # Settings such as FARTHING_ENDPOINTS would point the commands at another cluster.
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("FARTHING_")} | {
+    "FARTHING_LOOPBACK": LOOPBACK,
     "FARTHING_NODE_DISK_BALLAST_BYTES": "0",
     "FARTHING_NODE_LOG_SEGMENT_BYTES": "8388608",
-    "no_proxy": "127.0.0.1",
-    "NO_PROXY": "127.0.0.1",
+    "no_proxy": f"127.0.0.1,{LOOPBACK}",
+    "NO_PROXY": f"127.0.0.1,{LOOPBACK}",
 }
 
 
