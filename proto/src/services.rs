@@ -25,6 +25,8 @@ pub const RESTORED: (u32, &[u8]) = (8, b"restored");
 pub const CURSOR_OWNERS_PREFIX: &str = "owners/";
 /// In the allowance namespace, this prefix and an account id hold the ids of the account's capped allowances.
 pub const CAPS_PREFIX: &[u8] = b"caps/";
+/// Starts the key of the record which says that a client paid by key at an edge before it had a role.
+pub const OWN_KEYS_PREFIX: &[u8] = b"own-keys/";
 
 /// The account of a kind, such as `rail`, on a ledger. `docs/internals/disk.md` lists the kinds.
 #[must_use]

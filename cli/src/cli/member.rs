@@ -2,8 +2,10 @@
 
 use farthing_client::Client;
 use farthing_client::access::{Member, former_holder_key};
+use farthing_client::edge::own_keys_key;
 
 use super::key_spaces::{Assignments, RoleNames};
+use crate::connect::failure;
 use crate::failure::{Code, Failure};
 use crate::roles::{read, write};
 
@@ -42,12 +44,28 @@ pub(super) async fn assign(
         None if roles.is_empty() => return Ok(()),
         None => {
             if holder.starts_with("client/") {
+                check_edge_keys(client, holder).await?;
                 let chosen = Assignments::read(client).await?.key_space_for(&roles);
                 member.key_space = Some(chosen.map_err(|why| unclear_key_space(holder, why))?);
             }
         }
     }
     write(client, holder, Some(&member.write())).await
+}
+
+/// Refuses a first role for a client whose edge payments have keys outside any key space.
+async fn check_edge_keys(client: &Client, holder: &str) -> Result<(), Failure> {
+    let keys = Vec::from_iter(own_keys_key(holder));
+    let found = client.lookup_records(&keys).await.map_err(failure)?;
+    if found.iter().all(Option::is_none) {
+        return Ok(());
+    }
+    Err(Failure::new(
+        Code::Usage,
+        format!("{holder} has paid by key at an edge without a role"),
+    )
+    .because("those keys are in no key space, so with a role it would pay them again at the ledger or at another edge")
+    .advise("once it repeats none of those payments, add --key-space with `company` or its tenant's name"))
 }
 
 fn unclear_key_space(holder: &str, why: String) -> Failure {

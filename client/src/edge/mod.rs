@@ -39,8 +39,8 @@ pub use keyed::{Payment, Receipt, is_keyed_id, keyed_id};
 pub use lessons::{Lesson, LessonRow, lesson_key, lesson_values, read_lessons, seed_key};
 pub use pay::Paid;
 pub use records::{
-    ALLOWANCE_NAMESPACE, RecordValue, State, VerdictRow, caps_key, read_verdicts, record_key,
-    verdict_values,
+    ALLOWANCE_NAMESPACE, RecordValue, State, VerdictRow, caps_key, own_keys_key, read_verdicts,
+    record_key, verdict_values,
 };
 pub use right::{RIGHT_BYTES_MAX, Right, RightError, RightLimits, RightScope};
 pub use terms::{AllowanceId, Cap, Terms, TermsError, reserve_account, second_id};

@@ -2,8 +2,9 @@
 //! of each payment. The newest turn stands there; earlier ones are in the events.
 
 use farthing_ledger::{AccountId, RecordKey};
-use farthing_proto::services::CAPS_PREFIX;
+use farthing_proto::services::{CAPS_PREFIX, OWN_KEYS_PREFIX};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 
 /// The namespace of these records.
 pub const ALLOWANCE_NAMESPACE: u32 = 7;
@@ -30,6 +31,15 @@ pub fn caps_key(account: AccountId) -> Option<RecordKey> {
     RecordKey::new(
         ALLOWANCE_NAMESPACE,
         &[CAPS_PREFIX, &account.0.to_be_bytes()].concat(),
+    )
+}
+
+/// The record which says that this client has paid by key at an edge while it had no role, and so no key space.
+#[must_use]
+pub fn own_keys_key(principal: &str) -> Option<RecordKey> {
+    RecordKey::new(
+        ALLOWANCE_NAMESPACE,
+        &[OWN_KEYS_PREFIX, &Sha256::digest(principal)[..16]].concat(),
     )
 }
 

@@ -49,6 +49,9 @@ def test_a_client_without_a_role_has_keys_of_its_own(cluster: Cluster, api: Api,
     with Edge(cluster) as edge:
         token = cluster.run("edge", "narrow", edge.allow(books), "--payee", books.shop)
         paid = edge.pay(books, "order-1", "1", "--token", token, client=holder)
+        cluster.run("role", "set", holder, "read,transfer")
+        refusal = cluster.run("role", "assign", f"client/{holder}", holder, status=2)
+        assert "has paid by key at an edge without a role" in refusal
         cluster.key(name=holder)
         edge.restart()
         for _ in range(2):

@@ -6,8 +6,8 @@ use farthing_ledger::{
     Account, Ledger, RecordItem, RecordKey, SectionKind, Transfer, TransferFlags,
 };
 use farthing_proto::access::{NAMESPACE, Verb};
-use farthing_proto::services::CAPS_PREFIX;
 use farthing_proto::services::schedule::{PAYEES, SUSPENSIONS};
+use farthing_proto::services::{CAPS_PREFIX, OWN_KEYS_PREFIX};
 
 use super::{Rights, payees};
 
@@ -212,6 +212,11 @@ pub(in crate::server) fn lookup(rights: &Rights, key: &RecordKey) -> Option<Stri
         return None;
     }
     if payees::may_read(rights, key) {
+        return None;
+    }
+    // Whoever gives a client its first role checks this.
+    let is_own_keys = key.namespace() == ALLOWANCES && key.key().starts_with(OWN_KEYS_PREFIX);
+    if is_own_keys && rights.may(Verb::Govern) {
         return None;
     }
     let is_caps = key.namespace() == ALLOWANCES

@@ -119,7 +119,11 @@ impl EdgeService {
         };
         let was_used = self.handle.shared.lookups.key(transfer.id);
         let was_used = was_used.map_err(|error| status(error.into()))?.is_some();
-        let space = space.map_err(status)?.filter(|_| !was_used);
+        let space = space.map_err(status)?;
+        if is_permitted && space.is_none() {
+            self.handle.report_own_keys(&caller.principal).await;
+        }
+        let space = space.filter(|_| !was_used);
         let mut keyed = KeyedPayment {
             principal: caller.principal.clone(),
             payee_name: payee.name.clone(),

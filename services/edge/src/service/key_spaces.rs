@@ -1,30 +1,37 @@
 //! The key spaces of this edge's callers. A client keeps its key space, so the edge stores it and knows it during a partition.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use farthing_client::Reason;
+use farthing_client::edge::own_keys_key;
 
 use super::{Handle, Shared};
 use crate::error::Error;
 use crate::key::KeySpace;
+use crate::scorer::records;
 use crate::store::Write;
 
 /// It always has a key space, so the ledger withholds that only from an edge that may not act for clients.
 pub(crate) const PROBED_CLIENT: &str = "client/admin";
 const ASKED_EVERY: Duration = Duration::from_secs(3);
+const REPORT_AWAITED: Duration = Duration::from_millis(500);
 const CACHED_MAX: usize = 10_000;
 
 type Cached = HashMap<String, (Option<Arc<KeySpace>>, Instant)>;
 
-/// What the ledger said of each client, and when it was last asked.
 #[derive(Default)]
-pub(super) struct KeySpaces(Mutex<Cached>);
+pub(super) struct KeySpaces {
+    /// What the ledger said of each client, and when it was last asked.
+    cached: Mutex<Cached>,
+    /// The clients whose own keys this process has reported.
+    reported: Mutex<HashSet<String>>,
+}
 
 impl KeySpaces {
     fn lock(&self) -> MutexGuard<'_, Cached> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cached.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn keep(&self, principal: &str, space: Option<KeySpace>) -> Option<Arc<KeySpace>> {
@@ -115,6 +122,31 @@ impl Handle {
             return Ok(None);
         }
         store(shared, principal, ask(shared, principal).await?).await
+    }
+
+    /// Tells the ledger that a client pays without a key space. Its first role would make those keys pay again, so `farthing role`
+    /// then asks for a confirmation. During a partition this continues in the background.
+    pub(crate) async fn report_own_keys(&self, principal: &str) {
+        let is_first = self.shared.engine().acts_for_clients && {
+            let reported = self.shared.key_spaces.reported.lock();
+            let mut reported = reported.unwrap_or_else(PoisonError::into_inner);
+            if reported.len() >= CACHED_MAX {
+                reported.clear();
+            }
+            reported.insert(principal.to_owned())
+        };
+        let Some(key) = is_first.then(|| own_keys_key(principal)).flatten() else {
+            return;
+        };
+        let client = self.shared.client.clone();
+        let report = tokio::spawn(async move {
+            // A record that exists already is an outcome, not an error.
+            let item = [records::item(key.key(), b"1", 0)];
+            while client.write_records(&item).await.is_err() {
+                tokio::time::sleep(ASKED_EVERY).await;
+            }
+        });
+        let _ = tokio::time::timeout(REPORT_AWAITED, report).await;
     }
 
     /// Asks for these key spaces until it has them, so that a client's first call can come during a partition.
