@@ -93,10 +93,12 @@ impl Pay {
                 .advise("the key keeps its first result, so a new payment needs a new key"));
             }
         };
+        // An earlier call may have used the key at the edge, and then been refused by the ledger.
+        let is_booked_now = matches!(&receipt.paid, Paid::ByTheLedger(outcome) if outcome.status == CreateTransferStatus::Created);
         printer.print(&Payment {
             id: uuid(receipt.transfer_id.0),
             paid_by,
-            replayed: receipt.replayed,
+            replayed: receipt.replayed && !is_booked_now,
         })?;
         Ok(ExitCode::SUCCESS)
     }
