@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use farthing_ledger::billing::Usage;
+use farthing_ledger::billing::Transaction;
 use farthing_ledger::{Order, TransferFilter, TransferId};
 use farthing_proto::error::{Reason, Refused};
 use xxhash_rust::xxh3::Xxh3;
@@ -44,11 +44,19 @@ struct Totals {
     refund_count: usize,
 }
 
+/// The quantities of refunds that are not booked yet, by payment and then by the refund's id.
+pub(super) type Refunding = BTreeMap<TransferId, BTreeMap<u128, Vec<(String, u64)>>>;
+
+/// Counts the earlier refunds of the same request as booked.
 pub(super) fn check(
-    views: &Views<'_>,
-    usage: &Usage<'_>,
+    views: &mut Views<'_>,
+    refund: &Transaction<'_>,
     payments: &[Original],
 ) -> Result<(), Failure> {
+    let usage = &refund.usage;
+    let ids = payments.iter().map(|payment| payment.row.transfer.id);
+    let earlier = ids.clone().filter_map(|id| views.refunding.get(&id));
+    let earlier = BTreeMap::from_iter(earlier.flatten().filter(|(id, _)| **id != refund.id));
     let (mut paid, mut transactions) = (BTreeMap::<&str, u128>::new(), BTreeSet::new());
     let mut refunded = BTreeMap::<u128, BTreeMap<String, u128>>::new();
     for payment in payments {
@@ -66,13 +74,30 @@ pub(super) fn check(
         }
     }
     for (name, value) in &usage.quantities {
-        let refunded = refunded.values().filter_map(|sums| sums.get(*name)).sum();
+        let booked: u128 = refunded.values().filter_map(|sums| sums.get(*name)).sum();
+        let pending = earlier
+            .values()
+            .copied()
+            .flatten()
+            .filter(|it| it.0 == *name);
+        let refunded = booked + pending.map(|it| u128::from(it.1)).sum::<u128>();
         let left = paid
             .get(name)
             .map_or(0, |paid| paid.saturating_sub(refunded));
         if u128::from(*value) > left {
             let why = format!("the payment has only {left} of {name} left to refund");
             return Err(invalid("quantities", why));
+        }
+    }
+    // A repeat is in the totals already.
+    if views.reader.find_ids(&[TransferId(refund.id)])? == [None] {
+        let quantities = usage.quantities.iter();
+        let quantities = Vec::from_iter(quantities.map(|(name, it)| ((*name).to_owned(), *it)));
+        for id in ids {
+            let refunds = views.refunding.entry(id).or_default();
+            refunds
+                .entry(refund.id)
+                .or_insert_with(|| quantities.clone());
         }
     }
     Ok(())

@@ -94,8 +94,7 @@ pub(super) fn prepare<'a>(
         && !message.quantities.is_empty()
         && draft.declined.is_none()
         && archived.is_none()
-        && let Err(failure) =
-            refunded_quantities::check(views, &transaction.usage, &draft.originals)
+        && let Err(failure) = refunded_quantities::check(views, &transaction, &draft.originals)
     {
         return repeat_or(views, transaction, failure);
     }

@@ -40,6 +40,8 @@ pub(super) struct Views<'a> {
     pub(super) call: &'a Call,
     pub(super) labels: Labels<'a>,
     pub(super) booked: Option<&'a Booked>,
+    /// What the refunds that this write has resolved so far will subtract.
+    pub(super) refunding: super::refunded_quantities::Refunding,
     /// Whether any transfer has a draw to show, once read.
     has_draws: Option<bool>,
     verb: Verb,
@@ -64,6 +66,7 @@ impl<'a> Views<'a> {
             has_missed: false,
             is_write: false,
             booked: None,
+            refunding: BTreeMap::new(),
             has_draws: None,
             call,
             labels: Labels::new(reader),

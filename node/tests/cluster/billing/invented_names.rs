@@ -182,3 +182,25 @@ async fn many_refunds_leave_the_exact_rest_of_a_quantity() {
         }
     }
 }
+
+#[tokio::test]
+async fn refunds_in_one_request_share_what_is_left_of_a_quantity() {
+    let (_cluster, admin) = start(1).await;
+    let sale = with_tokens(100, keyed("sale", [pay("bank", "shop", "10")]));
+    let sale = admin.book(sale).await;
+    let refund_of = |key, tokens| with_tokens(tokens, keyed(key, [refund(&sale[0], Some("1"))]));
+    admin.book(refund_of("booked", 20)).await;
+    let sent = [("booked", 20), ("a", 60), ("a", 60), ("b", 21), ("c", 20)];
+    let reply = call!(
+        admin,
+        create_transactions,
+        CreateTransactionsRequest {
+            transactions: sent.map(|(key, tokens)| refund_of(key, tokens)).into(),
+            include_transfers: false
+        }
+    );
+    let results = reply.unwrap().results;
+    let statuses = Vec::from_iter(results.iter().map(|it| it.status.as_str()));
+    assert_eq!(statuses, ["ok", "ok", "ok", "refused", "ok"]);
+    assert!(format!("{:?}", results[3].refusal).contains("only 20 of tokens"));
+}
