@@ -115,11 +115,12 @@ pub(crate) async fn payees_of(
     let keys: Vec<Key> = wallets
         .iter()
         .zip(&payees)
-        .filter_map(|(wallet, payee)| Some(suspension::key(*wallet, &payee.as_ref()?.party)))
+        .filter_map(|(wallet, payee)| Some(suspension::keys(*wallet, &payee.as_ref()?.party)))
+        .flatten()
         .collect();
-    let suspensions = load_all(store, &keys).await?;
-    for (payee, suspension) in payees.iter_mut().flatten().zip(suspensions) {
-        payee.suspension = suspension.map(|record| record.value);
+    let mut suspensions = load_all(store, &keys).await?;
+    for (payee, found) in payees.iter_mut().flatten().zip(suspensions.chunks_mut(2)) {
+        payee.suspension = found.iter_mut().find_map(Option::take).map(|it| it.value);
     }
     Ok(payees)
 }
@@ -235,14 +236,18 @@ impl Payees {
             Some(_) => None,
             None => Some(self.get(account).await?.payee.party),
         };
-        let stored = stored.map(|party| suspension::key(wallet, &party));
+        let stored = stored.map(|party| suspension::keys(wallet, &party));
         let all: Vec<Stored<Suspension>> =
             list(&self.store.client, SUSPENSIONS, &wallet.key(), &[])
                 .try_collect()
                 .await?;
         let mut chain = Chain::default();
         for record in &all {
-            if payout == Some(record.value.payout) || stored.as_ref() == Some(&record.key) {
+            if payout == Some(record.value.payout)
+                || stored
+                    .as_ref()
+                    .is_some_and(|keys| keys.contains(&record.key))
+            {
                 chain.delete(record);
             }
         }
@@ -290,7 +295,7 @@ impl Payees {
             let is_recent = payee.is_none() && now < record.timestamp + LISTED_NS;
             let is_stored = payee
                 .and_then(|payee| payee.value.party)
-                .is_some_and(|party| suspension::key(wallet, &party) == record.key);
+                .is_some_and(|party| suspension::keys(wallet, &party).contains(&record.key));
             if is_stored || is_recent {
                 let view = client
                     .billing()

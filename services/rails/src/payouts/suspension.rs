@@ -16,7 +16,7 @@ use super::state::{Phase, Workflow};
 use super::step::Carrier;
 use super::store::Store;
 use crate::failure::{Class, Failure};
-use crate::files::records::{Key, Stored, load};
+use crate::files::records::{Key, Stored, load_all};
 use crate::order::Party;
 use crate::payee::compact;
 use crate::payee::stored::is_to_payee;
@@ -25,15 +25,21 @@ use crate::reasons::{RETURNED, concerns_payee, is_ach_return, is_curable};
 /// The message for a scheduled payout that was not sent because its wallet no longer has that payee.
 const OLD_PAYEE: &str = "its wallet no longer has this payee";
 
-/// The same for every spelling of a bank account. An IBAN names its bank, so a BIC beside it does not count.
-pub(crate) fn key(wallet: Wallet, payee: &Party) -> Key {
-    let account = compact(&payee.account);
-    let bank = match crate::iso20022::parties::is_iban(&account) {
-        true => String::new(),
-        false => compact(&payee.bank),
-    };
-    let hash = Sha256::digest(format!("{account}\0{bank}"));
-    Key::new(SUSPENSIONS, [&wallet.key(), &hash[..16]].concat())
+/// The key of a new suspension, which is the same for every spelling of a bank account, and then the key that release 0.5.0 gave
+/// this spelling. An IBAN names its bank, so a BIC beside it does not count.
+pub(crate) fn keys(wallet: Wallet, payee: &Party) -> [Key; 2] {
+    let (account, bank) = (compact(&payee.account), compact(&payee.bank));
+    let bare = |text: &str| text.replace(|it: char| !it.is_alphanumeric(), "");
+    let kind = payee
+        .account
+        .strip_suffix(payee.number())
+        .unwrap_or_default();
+    let number = compact(&[kind, bare(payee.number()).trim_start_matches('0')].concat());
+    [(number, bare(&bank)), (account, bank)].map(|(account, bank)| {
+        let is_iban = crate::iso20022::parties::is_iban(&account);
+        let hash = Sha256::digest(format!("{account}\0{}", if is_iban { "" } else { &bank }));
+        Key::new(SUSPENSIONS, [&wallet.key(), &hash[..16]].concat())
+    })
 }
 
 impl Payment {
@@ -50,9 +56,9 @@ pub(super) async fn find(
     store: &dyn Store,
     payment: &Payment,
 ) -> Result<Option<Stored<Suspension>>, Error> {
-    match load(store, key(payment.wallet(), &payment.creditor)).await {
+    match load_all(store, &keys(payment.wallet(), &payment.creditor)).await {
         Err(error) if error.reason() == Some(Reason::PermissionDenied) => Ok(None),
-        found => found,
+        found => Ok(found?.into_iter().flatten().next()),
     }
 }
 
@@ -98,7 +104,8 @@ pub(super) fn caused_by(payout: &Payout) -> Option<Stored<Suspension>> {
         code: code.to_owned(),
         account_ending: account_ending(&payment.creditor.account),
     };
-    (!payout.is_move()).then(|| Stored::new(key(payment.wallet(), &payment.creditor), suspension))
+    let [key, _] = keys(payment.wallet(), &payment.creditor);
+    (!payout.is_move()).then(|| Stored::new(key, suspension))
 }
 
 /// Says what a suspension with this code rests on.

@@ -143,7 +143,7 @@ impl Totals {
 }
 
 impl ReportLine {
-    fn add_payout(&mut self, payout: &Payout) {
+    pub(in crate::workflow) fn add_payout(&mut self, payout: &Payout) {
         let workflow = &payout.workflow;
         let status = match &workflow.phase {
             Phase::Divided { .. } => return,
@@ -175,10 +175,12 @@ impl ReportLine {
         {
             self.retriable.push(workflow.id);
         }
-        let has_failure = !matches!(
-            workflow.phase,
-            Phase::Sent(_) | Phase::Paid { .. } | Phase::Cancelled { .. }
-        );
+        let has_failure = match workflow.phase {
+            // The bank has blocked its order, or its outcome is overdue.
+            Phase::Sent(_) => payout.needs_operator(),
+            Phase::Paid { .. } | Phase::Cancelled { .. } => false,
+            _ => true,
+        };
         if status >= self.status {
             let note = workflow.history.last().filter(|_| has_failure);
             self.status = status;

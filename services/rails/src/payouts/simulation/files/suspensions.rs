@@ -85,3 +85,20 @@ async fn an_operators_return_suspends_the_payee_and_a_correction_does_not() {
         assert_eq!(site.suspension().await.is_some(), suspends);
     }
 }
+
+#[test]
+fn every_spelling_of_an_account_has_one_suspension() {
+    let keys = |account: &str, bank: &str| {
+        let mut payment = payment(1, true);
+        (payment.creditor.account, payment.creditor.bank) = (account.into(), bank.into());
+        suspension::keys(payment.wallet(), &payment.creditor)
+    };
+    let [plain, released] = keys("555003", "021000021");
+    assert_eq!(plain, released);
+    for account in ["555-003", "555 003", "00555003", "555.003"] {
+        assert_eq!(keys(account, "021-000-021")[0], plain, "{account}");
+    }
+    assert_ne!(keys("savings:555003", "021000021")[0], plain);
+    assert_ne!(keys("555004", "021000021")[0], plain);
+    assert_ne!(keys("555003", "011000015")[0], plain);
+}

@@ -36,6 +36,9 @@ async fn no_timer_pays_an_order_that_the_bank_holds_back() {
         site.end_day().await;
         let is_flagged = reason.is_some() && reason != pending;
         let payout = site.world.payout(1).await.unwrap();
+        let mut line = crate::workflow::schedule::ReportLine::default();
+        line.add_payout(&payout);
+        assert_eq!(line.reason, reason.filter(|_| is_flagged), "{levels:?}");
         assert_eq!(
             (
                 site.phase(1).await,
