@@ -1,4 +1,7 @@
-//! The command line `farthing`; everything is in the library.
+//! The command line `farthing`; its commands are in `farthing-commands`.
+
+#[cfg(feature = "connectors")]
+mod connectors;
 
 use std::process::ExitCode;
 
@@ -7,5 +10,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     farthing_support::private::restrict_new_files();
-    farthing_cluster::cli::main_with_version(farthing_version::version!())
+    #[cfg(feature = "connectors")]
+    connectors::ALL.install();
+    farthing_commands::cli::main_with_version(farthing_version::version!())
 }

@@ -196,7 +196,7 @@ fn small_payments_are_collected_until_they_are_worth_a_fee() {
 async fn the_worked_example_has_an_adapter_for_each_rail() {
     let text = include_str!("../../services/rails/rails.example.toml");
     let registry = farthing_rails::registry::Registry::load(text).unwrap();
-    let adapters = farthing_cluster::settle::adapters(&registry).unwrap();
+    let adapters = farthing_commands::settle::adapters(&registry).unwrap();
     assert_eq!(adapters.len(), registry.rails.len());
 }
 

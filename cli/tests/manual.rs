@@ -118,7 +118,7 @@ fn commands_in_sh_blocks_parse() {
         for words in page.blocks("sh").into_iter().flat_map(farthing_commands) {
             checked += 1;
             // clap reports --help and --version as errors that go to standard output.
-            if let Err(error) = farthing_cluster::cli::command().try_get_matches_from(&words)
+            if let Err(error) = farthing_commands::cli::command().try_get_matches_from(&words)
                 && error.use_stderr()
             {
                 wrong.push(format!("{}: {}\n{error}", page.name, words.join(" ")));

@@ -300,7 +300,7 @@ fn write_flags(page: &mut String, flags: Vec<Flag>, shared: &[SharedSet]) {
 }
 
 fn page() -> String {
-    let mut root = farthing_cluster::cli::command();
+    let mut root = farthing_commands::cli::command();
     root.build();
     let help = root.render_help().to_string();
     let sections = sections(&help);

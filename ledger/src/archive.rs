@@ -8,7 +8,7 @@ use std::ops::Range;
 use crate::billing::dated;
 use crate::billing::wallet::{Draw, DrawKind};
 use crate::custody::{OWED_CODE, TRANSIT_CODE};
-use crate::invariants::Rows;
+use crate::rows::Rows;
 use crate::{NS_PER_S, Pending, PendingStatus, TransferFlags, TransferId, TransferRow};
 
 /// The feature level that these settings need.

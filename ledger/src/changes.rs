@@ -2,12 +2,12 @@
 
 use crate::account::{Account, Balances};
 use crate::bytes::{field, put};
+use crate::clock::Clock;
 use crate::event::Event;
 use crate::ids::TransferId;
 use crate::ledger::Ledger;
 use crate::pending::Pending;
 use crate::record::{NamespaceTotals, Record, RecordKey};
-use crate::state::Clock;
 use crate::transfer::Transfer;
 
 /// An account that is new or differs after the entry.

@@ -62,7 +62,7 @@ pub fn unfrozen_guard(payer: AccountId) -> RecordItem<'static> {
 }
 
 /// The account of an [`unfrozen_guard`].
-pub(crate) fn guarded(item: &RecordItem<'_>) -> Option<AccountId> {
+pub fn guarded(item: &RecordItem<'_>) -> Option<AccountId> {
     (item.namespace == GUARD_NAMESPACE && item.reserved == GUARD_MARK)
         .then_some(AccountId(item.operation_id))
 }
@@ -77,7 +77,7 @@ pub fn limit_exemption(payer: AccountId) -> RecordItem<'static> {
 }
 
 /// The account of a [`limit_exemption`].
-pub(crate) fn exempted(item: &RecordItem<'_>) -> Option<AccountId> {
+pub fn exempted(item: &RecordItem<'_>) -> Option<AccountId> {
     let is_exemption =
         item.namespace == GUARD_NAMESPACE && item.reserved == EXEMPTION_MARK && item.key.is_empty();
     is_exemption.then_some(AccountId(item.operation_id))

@@ -67,7 +67,6 @@ pub fn details<'a>(
 
 /// An instruction for the transfers that follow it in a request.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Directive {
     /// They are a settlement. Its reservation takes at most a quarter of the account's spare funds, or one of these amounts.
     Settlement {
@@ -90,7 +89,7 @@ impl Directive {
         item.namespace == NAMESPACE && matches!(item.reserved, TRANSACTION | CREDIT)
     }
 
-    pub(crate) fn feature_level(&self) -> u16 {
+    pub fn feature_level(&self) -> u16 {
         match self {
             Self::Settlement { .. } | Self::Details(..) => POLICY_FEATURE_LEVEL,
             Self::Transaction(..) | Self::Credit(_) => PAYMENTS_FEATURE_LEVEL,
@@ -122,7 +121,7 @@ impl Directive {
         }
     }
 
-    pub(crate) fn read(item: &RecordItem<'_>) -> Option<Self> {
+    pub fn read(item: &RecordItem<'_>) -> Option<Self> {
         if item.namespace != NAMESPACE
             || item.flags != RecordFlags::default()
             || !item.key.is_empty()

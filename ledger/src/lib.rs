@@ -1,30 +1,9 @@
-//! The accounting core of Farthing: accounts, transfers, ledgers and records, the statuses they are answered with,
-//! and one pure function, [`apply`], that turns a replicated entry into results and changes.
+//! The types that every part of Farthing shares: accounts, transfers, ledgers and records, their statuses, and their bytes.
 //!
-//! It is deterministic by construction: equal state and equal entry bytes give equal results on every machine. For
-//! that it deliberately knows no clock, no randomness, no I/O, no threads, no floats and no unordered iteration, and
-//! it depends on the standard library only. It does not know how entries are replicated, how state is stored, what
-//! the wire looks like, or who the caller is: a principal is opaque bytes.
+//! It depends on the standard library only. It does not know how entries are applied, replicated or stored, what the wire looks
+//! like, or who the caller is: a principal is opaque bytes. The state machine is in `farthing-rules`.
 //!
-//! Where to start reading: [`Transfer`] and [`CreateTransferStatus`] for the model, [`entry`] for the bytes that are
-//! replicated, [`state`] for `apply` and the one file per command behind it, [`MemoryState`] for the smallest state
-//! that works.
-//!
-//! ```
-//! use farthing_ledger::{Account, AccountId, EntryBuilder, EntryReader, MemoryState, RequestBuilder, apply};
-//!
-//! let account = Account { id: AccountId(1), ledger: 700, code: 10, ..Account::default() };
-//! let mut builder = EntryBuilder::new(1_000);
-//! builder.push(&RequestBuilder::new(b"").accounts(&[account]).finish()?)?;
-//! let bytes = builder.finish();
-//!
-//! let mut state = MemoryState::new();
-//! let applied = apply(&state, &EntryReader::new(&bytes)?)?;
-//! assert_eq!(applied.results[0].sections[0][0].status, 0);
-//! state.absorb(&applied.changes);
-//! assert_eq!(state.accounts().len(), 1);
-//! # Ok::<(), Box<dyn std::error::Error>>(())
-//! ```
+//! Where to start reading: [`Transfer`] and [`CreateTransferStatus`] for the model, and [`entry`] for the bytes that are replicated.
 
 // A float, a silent cast or an unwrapped option has no business near money.
 #![deny(
@@ -41,6 +20,7 @@ pub mod archive;
 pub mod billing;
 mod bytes;
 mod changes;
+mod clock;
 pub mod custody;
 #[doc(hidden)]
 pub mod edge;
@@ -51,16 +31,14 @@ mod filter;
 mod flags;
 pub mod id_index;
 mod ids;
-pub mod invariants;
 mod ledger;
-mod memory;
 pub mod packed;
 mod pending;
 mod planted;
 mod record;
 mod result;
+mod rows;
 mod setting;
-pub mod state;
 mod status;
 mod transfer;
 
@@ -69,6 +47,7 @@ pub use changes::{
     AccountChange, Changes, LedgerChange, NamespaceChange, PendingChange, RecordChange,
     SettingChange, TransferRow,
 };
+pub use clock::Clock;
 pub use entry::{
     EntryBuilder, EntryError, EntryReader, Request, RequestBuilder, Section, SectionKind,
 };
@@ -77,7 +56,6 @@ pub use event_filter::{EventFilter, KIND_TRANSFER};
 pub use filter::{AccountFilter, Order, Sides, TransferFilter};
 pub use ids::{AccountId, TransferId};
 pub use ledger::{Ledger, LedgerFlags, SCALE_MAX};
-pub use memory::MemoryState;
 pub use pending::{Pending, PendingStatus};
 #[cfg(feature = "planted")]
 pub use planted::plant;
@@ -88,8 +66,10 @@ pub use record::{
     VERSION_ANY,
 };
 pub use result::{ItemResult, RequestResults};
-pub use setting::{FEATURE_LEVEL_FIRST, FEATURE_LEVEL_MAX, SETTING_FEATURE_LEVEL, Setting};
-pub use state::{Applied, Applier, Broken, Clock, DecodedEntry, Due, Keys, Seen, View, apply};
+pub use rows::Rows;
+pub use setting::{
+    FEATURE_LEVEL_FIRST, FEATURE_LEVEL_MAX, POLICY_FEATURE_LEVEL, SETTING_FEATURE_LEVEL, Setting,
+};
 pub use status::{
     CreateAccountStatus, CreateLedgerStatus, CreateTransferStatus, SettingStatus, WriteRecordStatus,
 };

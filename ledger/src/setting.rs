@@ -9,7 +9,7 @@ pub const SETTING_FEATURE_LEVEL: u32 = 1;
 pub const FEATURE_LEVEL_FIRST: u16 = 1;
 
 /// From this feature level on, an exemption or restriction of one leg does not extend to the others in its chain.
-pub(crate) const POLICY_FEATURE_LEVEL: u16 = 4;
+pub const POLICY_FEATURE_LEVEL: u16 = 4;
 
 /// The highest feature level this code can apply. A newer one comes into the log only when every node knows it.
 pub const FEATURE_LEVEL_MAX: u16 =

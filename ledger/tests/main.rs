@@ -2,12 +2,4 @@
 #![allow(clippy::unwrap_used)] // a panic is how a test fails
 
 mod amounts;
-mod billing;
 mod golden;
-mod invariants;
-mod model;
-mod naive;
-mod properties;
-mod support;
-mod table;
-mod tables;

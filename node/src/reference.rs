@@ -1,5 +1,5 @@
 //! Two pages of the reference, written from what the program itself goes by: a node's settings, and its calls with what they need.
-//! `REWRITE_GOLDEN=1 cargo test --release -p farthing-node --lib reference` writes them anew.
+//! `REWRITE_GOLDEN=1 make test CRATE=farthing-node ONLY=reference` writes them anew.
 
 use std::fmt::Write as _;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! The load generator.
 //!
-//! `farthing-cluster` holds the command line, and re-exports the public modules under the same paths.
+//! `farthing-commands` holds the command line, and re-exports the public modules under the same paths.
 
 pub mod bench;
 

@@ -23,6 +23,12 @@ const ROWS: &[Row] = &[
         others: false,
     },
     Row {
+        folder: "ledger/rules",
+        ours: &["farthing-ledger"],
+        never: &["tokio", "rocksdb", "openraft"],
+        others: false,
+    },
+    Row {
         folder: "ledger/proofs",
         ours: &["farthing-version", "farthing-ledger"],
         never: &["tokio", "tonic", "prost", "openraft", "rocksdb"],
@@ -102,8 +108,70 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
+        folder: "node/base",
+        ours: &["farthing-ledger", "farthing-support"],
+        never: &["openraft", "rocksdb", "tonic"],
+        others: true,
+    },
+    Row {
+        folder: "node/log",
+        ours: &["farthing-node-base"],
+        never: &["openraft", "rocksdb", "tokio", "tonic"],
+        others: true,
+    },
+    Row {
+        folder: "node/storage",
+        ours: &[
+            "farthing-node-base",
+            "farthing-ledger",
+            "farthing-proofs",
+            "farthing-proto",
+            "farthing-rules",
+            "farthing-support",
+        ],
+        never: &["openraft", "tonic"],
+        others: true,
+    },
+    Row {
+        folder: "node/consensus",
+        ours: &[
+            "farthing-node-base",
+            "farthing-node-log",
+            "farthing-node-storage",
+            "farthing-ledger",
+            "farthing-listener",
+            "farthing-proto",
+            "farthing-tls",
+        ],
+        never: &["rocksdb"],
+        others: true,
+    },
+    Row {
+        folder: "node/server",
+        ours: &[
+            "farthing-node-base",
+            "farthing-node-log",
+            "farthing-node-storage",
+            "farthing-node-consensus",
+            "farthing-ledger",
+            "farthing-listener",
+            "farthing-proofs",
+            "farthing-proto",
+            "farthing-support",
+            "farthing-tls",
+        ],
+        never: &["openraft", "rocksdb", "rust_decimal"],
+        others: true,
+    },
+    Row {
         folder: "node",
         ours: &[
+            "farthing-features",
+            "farthing-node-base",
+            "farthing-node-log",
+            "farthing-node-storage",
+            "farthing-node-consensus",
+            "farthing-node-server",
             "farthing-version",
             "farthing-support",
             "farthing-ledger",
@@ -124,6 +192,8 @@ const ROWS: &[Row] = &[
     Row {
         folder: "services/sinks",
         ours: &[
+            // Its tests run the NATS sink.
+            "farthing-brokers",
             "farthing-support",
             "farthing-client",
             "farthing-ledger",
@@ -140,9 +210,46 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
+        folder: "services/sinks/brokers",
+        ours: &["farthing-sinks", "farthing-client"],
+        never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
+        others: true,
+    },
+    Row {
+        folder: "services/rails/sftp",
+        ours: &["farthing-rails"],
+        never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
+        others: true,
+    },
+    Row {
+        folder: "support/features",
+        ours: &[],
+        never: &[],
+        others: true,
+    },
+    Row {
+        folder: "support/everyday",
+        ours: &[
+            "farthing-brokers",
+            "farthing-commands",
+            "farthing-hostile",
+            "farthing-node",
+            "farthing-sftp",
+            "farthing-sim",
+        ],
+        never: &[],
+        others: true,
+    },
+    Row {
+        folder: "jepsen/models",
+        ours: &["farthing-ledger", "farthing-rules"],
+        never: &["tokio", "tonic", "openraft", "rocksdb"],
+        others: true,
+    },
+    Row {
         folder: "jepsen/testkit",
         // The ledger's tests use it and must compile quickly.
-        ours: &["farthing-ledger", "farthing-process"],
+        ours: &["farthing-process"],
         never: &["tokio", "tonic", "openraft", "rocksdb"],
         others: true,
     },
@@ -302,9 +409,8 @@ const ROWS: &[Row] = &[
         others: true,
     },
     Row {
-        folder: "cli",
+        folder: "cli/commands",
         ours: &[
-            "farthing-version",
             "farthing-support",
             "farthing-common",
             "farthing-manage",
@@ -316,7 +422,6 @@ const ROWS: &[Row] = &[
             "farthing-console",
             "farthing-gateway",
             "farthing-edge",
-            "farthing-test-bank",
             "farthing-ledger",
             "farthing-proofs",
             "farthing-rails",
@@ -327,6 +432,25 @@ const ROWS: &[Row] = &[
             "farthing-tls",
             "farthing-treasury",
             "farthing-views",
+        ],
+        never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
+        others: true,
+    },
+    Row {
+        folder: "cli",
+        // The program, and the end-to-end tests.
+        ours: &[
+            "farthing-features",
+            "farthing-commands",
+            "farthing-brokers",
+            "farthing-sftp",
+            "farthing-support",
+            "farthing-version",
+            "farthing-ledger",
+            "farthing-client",
+            "farthing-rails",
+            "farthing-treasury",
+            "farthing-test-bank",
         ],
         never: &["openraft", "rocksdb", "bincode", "tonic", "prost"],
         others: true,
@@ -358,7 +482,11 @@ const ROWS: &[Row] = &[
             "farthing-rails",
             "farthing-risk",
             "farthing-node",
-            "farthing-cluster",
+            "farthing-node-base",
+            "farthing-node-log",
+            "farthing-node-storage",
+            "farthing-rules",
+            "farthing-import",
             "farthing-jepsen",
         ],
         never: &["openraft", "rocksdb", "bincode"],
@@ -366,7 +494,15 @@ const ROWS: &[Row] = &[
     },
     Row {
         folder: "jepsen/sim",
-        ours: &["farthing-ledger", "farthing-node"],
+        ours: &[
+            "farthing-ledger",
+            "farthing-rules",
+            "farthing-node-base",
+            "farthing-node-log",
+            "farthing-node-storage",
+            "farthing-node-consensus",
+            "farthing-node-server",
+        ],
         never: &["openraft", "rocksdb", "bincode"],
         others: true,
     },
@@ -402,8 +538,10 @@ fn violations_of(row: &Row, manifest: &toml::Table) -> Vec<String> {
         };
         for name in dependencies.keys().map(String::as_str) {
             let is_ours = name.starts_with("farthing-");
-            let allowed = if name == "farthing-testkit" {
+            let allowed = if matches!(name, "farthing-testkit" | "farthing-models") {
                 section == "dev-dependencies" || row.folder.starts_with("jepsen")
+            } else if name == "farthing-rules" && section == "dev-dependencies" {
+                true
             } else if is_ours {
                 row.ours.contains(&name)
             } else {
@@ -431,6 +569,9 @@ fn an_arrow_the_wrong_way_is_found() {
             "ledger: [dependencies] must not name tokio"
         ]
     );
-    let cluster = ROWS.iter().find(|row| row.folder == "cli").unwrap();
+    let cluster = ROWS
+        .iter()
+        .find(|row| row.folder == "cli/commands")
+        .unwrap();
     assert!(violations_of(cluster, &manifest).is_empty());
 }

@@ -6,13 +6,13 @@ use super::source::{Source, line, positions};
 const DOORS: &[(&str, &[&str], &str)] = &[
     (
         "openraft::",
-        &["node/src/consensus/"],
+        &["node/consensus/"],
         "its API is unstable: one folder changes when it does",
     ),
     (
         "rocksdb::",
         &[
-            "node/src/storage/",
+            "node/storage/",
             "node/tests/cluster/ageing.rs",
             "services/edge/src/store/tables.rs",
         ],
@@ -20,7 +20,7 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "bincode::",
-        &["node/src/", "cluster/backup/src/manifest.rs"],
+        &["node/", "cluster/backup/src/manifest.rs"],
         "cold metadata of a node is its only use",
     ),
     (
@@ -51,17 +51,23 @@ const DOORS: &[(&str, &[&str], &str)] = &[
     ),
     (
         "async_nats::",
-        &["services/sinks/src/nats/", "services/sinks/tests/nats.rs"],
+        &[
+            "services/sinks/brokers/src/nats/",
+            "services/sinks/tests/nats.rs",
+        ],
         "what each place promises is decided in one folder",
     ),
     (
         "rdkafka::",
-        &["services/sinks/src/kafka/", "cli/tests/sinks/kafka.rs"],
+        &[
+            "services/sinks/brokers/src/kafka/",
+            "cli/tests/sinks/kafka.rs",
+        ],
         "what each place promises is decided in one folder",
     ),
     (
         "ssh2::",
-        &["services/rails/worker/src/settle/sftp.rs"],
+        &["services/rails/sftp/"],
         "host keys are checked in one place",
     ),
     (
@@ -82,7 +88,7 @@ const DOORS: &[(&str, &[&str], &str)] = &[
 /// In the node, the wire is known to these only.
 const WIRE: (&str, &[&str]) = (
     "farthing_proto::",
-    &["node/src/server/", "node/src/consensus/"],
+    &["node/server/", "node/consensus/", "node/tests/"],
 );
 
 /// Text of ids is no message: configuration and logs show the same UUIDs as the wire.
@@ -155,7 +161,7 @@ pub(crate) fn violations(sources: &[Source]) -> Vec<String> {
             }
         }
         let (path, folders) = WIRE;
-        if source.path.starts_with("node/src/")
+        if source.path.starts_with("node/")
             && !folders.iter().any(|folder| source.path.starts_with(folder))
         {
             name_all(
@@ -165,7 +171,7 @@ pub(crate) fn violations(sources: &[Source]) -> Vec<String> {
                 &mut wrong,
             );
         }
-        if source.path.starts_with("ledger/src/") {
+        if source.path.starts_with("ledger/src/") || source.path.starts_with("ledger/rules/src/") {
             for path in NEVER_IN_LEDGER {
                 name_all(
                     source,
@@ -229,16 +235,19 @@ fn a_name_outside_its_door_is_found() {
     };
     let wrong = violations(&[
         source(
-            "node/src/consensus/adapter/types.rs",
+            "node/consensus/src/adapter/types.rs",
             "use openraft::Raft; use farthing_proto::v1;",
         ),
-        source("node/src/admission/mod.rs", "use x;\nuse openraft::Raft;"),
         source(
-            "node/src/storage/runs.rs",
+            "node/server/src/admission/mod.rs",
+            "use x;\nuse openraft::Raft;",
+        ),
+        source(
+            "node/storage/src/runs.rs",
             "use rocksdb::DB; use farthing_proto::v1; use farthing_proto::convert::id::parse_id;",
         ),
         source(
-            "ledger/src/state/mod.rs",
+            "ledger/rules/src/state/mod.rs",
             "let now = std::time::Instant::now(); let f64_like = 1;",
         ),
         source("cli/src/lib.rs", "use rust_decimal::Decimal;"),
@@ -258,9 +267,9 @@ fn a_name_outside_its_door_is_found() {
     assert_eq!(
         places,
         [
-            "node/src/admission/mod.rs:2",
-            "node/src/storage/runs.rs:1",
-            "ledger/src/state/mod.rs:1",
+            "node/server/src/admission/mod.rs:2",
+            "node/storage/src/runs.rs:1",
+            "ledger/rules/src/state/mod.rs:1",
             "cli/src/lib.rs:1",
             "services/reconcile/src/camt/document.rs:2",
             "services/reconcile/src/camt/document.rs:1",

@@ -23,7 +23,7 @@ pub(crate) fn differences(root: &Path) -> Vec<String> {
     let tried = listed(root, "jepsen/src/nemesis/failpoints.rs", "POINTS");
     let mut differences = Vec::new();
     for (file, constant) in [
-        ("node/src/storage/error.rs", "FAILPOINTS"),
+        ("node/storage/src/error.rs", "FAILPOINTS"),
         ("node/tests/cluster/log_failpoints.rs", "POINTS"),
     ] {
         let there = listed(root, file, constant);
@@ -31,9 +31,13 @@ pub(crate) fn differences(root: &Path) -> Vec<String> {
         let left_out = there.difference(&tried);
         differences.extend(left_out.map(|point| format!("{point} of {file} is never tried")));
     }
-    let sources = super::source::read_tree(&root.join("node/src"));
-    let text = |path: &str| std::fs::read_to_string(root.join("node/src").join(path)).unwrap();
-    let node: String = sources.iter().map(|source| text(&source.path)).collect();
+    let sources = super::source::read_tree(&root.join("node"));
+    let text = |path: &str| std::fs::read_to_string(root.join("node").join(path)).unwrap();
+    let node: String = sources
+        .iter()
+        .filter(|source| !source.path.starts_with("tests/"))
+        .map(|source| text(&source.path))
+        .collect();
     let gone = tried
         .iter()
         .filter(|point| !node.contains(&format!("\"{point}\"")));

@@ -1,4 +1,4 @@
-//! Keeps the arrows of ARCHITECTURE.md true: which crate may import which, which layer of the node may call which,
+//! Keeps the arrows of ARCHITECTURE.md true: which crate may import which, which features each build has,
 //! and where the libraries that must stay behind one door may be named. It reads the sources, so that an arrow the
 //! wrong way fails here and not in a review.
 #![allow(clippy::unwrap_used)]
@@ -7,7 +7,7 @@ mod crates;
 mod documents;
 mod doors;
 mod failpoints;
-mod layers;
+mod features;
 mod planted;
 mod source;
 
@@ -23,12 +23,6 @@ fn root() -> PathBuf {
 #[test]
 fn crates_import_only_what_their_row_allows() {
     let wrong = crates::violations(&root());
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-}
-
-#[test]
-fn layers_of_the_node_call_only_those_below() {
-    let wrong = layers::violations(&source::read_tree(&root().join("node/src")));
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 

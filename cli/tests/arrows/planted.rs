@@ -19,12 +19,12 @@ pub(crate) fn differences(root: &Path) -> Vec<String> {
     let list = std::fs::read_to_string(root.join("jepsen/src/planted/mod.rs")).unwrap();
     let mut hunted = quoted_after(&list, "    bug(\"");
     // The simulator hunts those that the node lists for it.
-    let node = std::fs::read_to_string(root.join("node/src/planted.rs")).unwrap();
+    let node = std::fs::read_to_string(root.join("node/base/src/planted.rs")).unwrap();
     let (_, simulated) = node.split_once("NAMES: [&str;").unwrap();
     let (simulated, _) = simulated.split_once("];").unwrap();
     hunted.extend(quoted_after(simulated, "    \""));
     let mut there = BTreeSet::new();
-    for folder in ["ledger/src", "node/src"] {
+    for folder in ["ledger", "node"] {
         for source in super::source::read_tree(&root.join(folder)) {
             let text = std::fs::read_to_string(root.join(folder).join(&source.path)).unwrap();
             there.extend(quoted_after(&text, "planted(\""));

@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::process::{Command, Output};
 use std::time::Duration;
 
-use farthing_cluster::cli;
+use farthing_commands::cli;
 use serde_json::json;
 
 use super::support::{Cluster, node_environment, succeeded};

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use farthing_client::{Account, AccountId, Client};
-use farthing_cluster::connect::Way;
+use farthing_commands::connect::Way;
 use farthing_testkit::sized;
 use tokio::runtime::Runtime;
 

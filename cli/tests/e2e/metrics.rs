@@ -7,8 +7,8 @@ use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use farthing_client::events::Cursor;
-use farthing_cluster::cli::metrics::{BackupMetrics, SinkMetrics};
-use farthing_cluster::local::Layout;
+use farthing_commands::cli::metrics::{BackupMetrics, SinkMetrics};
+use farthing_commands::local::Layout;
 use farthing_support::metrics::page;
 
 use super::edge::process;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-use farthing_cluster::connect::Way;
-use farthing_cluster::import::Plan;
+use farthing_commands::connect::Way;
+use farthing_commands::import::Plan;
 use farthing_ledger::{AccountId, TransferId};
 
 /// One request's worth of ids.

@@ -1,6 +1,6 @@
 //! Nodes size themselves from the machine and keep to their memory budget.
 
-use farthing_cluster::local::Layout;
+use farthing_commands::local::Layout;
 use farthing_testkit::sized;
 
 use super::metrics::{addresses, get, value};

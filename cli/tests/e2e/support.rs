@@ -6,7 +6,7 @@ use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
 use farthing_client::{AccountId, Transfer, TransferId};
-use farthing_cluster::connect::Way;
+use farthing_commands::connect::Way;
 use farthing_testkit::sized;
 use serde_json::Value;
 use tempfile::TempDir;

@@ -139,7 +139,7 @@ fn payments_that_wait_for_each_other_are_settled_with_a_look() {
 
 #[test]
 fn a_rejected_way_is_replaced_by_another_until_an_operator_resumes_it() {
-    use farthing_cluster::settle;
+    use farthing_commands::settle;
 
     let rail = |name: &str, account: &str, condition: &str| {
         format!(
@@ -162,9 +162,14 @@ fn a_rejected_way_is_replaced_by_another_until_an_operator_resumes_it() {
     runtime.block_on(async {
         let client = cluster.way().client().connect().await.unwrap();
         prepare(&client).await;
-        let (adapters, _) = settle::connect(&client, &registry, &Clock::of_cluster().into())
-            .await
-            .unwrap();
+        let (adapters, _) = settle::connect(
+            &client,
+            &registry,
+            &Clock::of_cluster().into(),
+            farthing_sftp::open,
+        )
+        .await
+        .unwrap();
         settle::open_accounts(&client, &registry).await.unwrap();
         fund(&client, rail_account("main", EUR), 500_000).await;
         let chooser = settle::chooser(registry, Worth::default()).unwrap();

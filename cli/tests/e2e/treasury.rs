@@ -172,7 +172,7 @@ fn an_empty_pool_is_filled_once_and_within_the_limits() {
     cluster.ok(["treasury", "reject", &pending()]);
     cluster.json(["treasury", "run", "--once"]);
     // Once the cool-down has passed it is planned again, and only once.
-    let mover = farthing_cluster::settle::LedgerMover::new(
+    let mover = farthing_commands::settle::LedgerMover::new(
         &client,
         1,
         farthing_rails::workflow::Clock::of_cluster().into(),

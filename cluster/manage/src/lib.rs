@@ -1,6 +1,6 @@
 //! Creates, operates and verifies clusters and their certificates.
 //!
-//! `farthing-cluster` holds the command line, and re-exports the public modules under the same paths.
+//! `farthing-commands` holds the command line, and re-exports the public modules under the same paths.
 
 pub mod certificates;
 pub mod inspect;

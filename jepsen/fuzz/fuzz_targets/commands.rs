@@ -1,5 +1,5 @@
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    farthing_testkit::commands::run(bytes);
+    farthing_models::commands::run(bytes);
 });

@@ -14,8 +14,8 @@ use farthing_ledger::{
     AMOUNT_MAX, Account, AccountFlags, AccountId, RequestBuilder, Transfer, TransferFlags,
     TransferId,
 };
-use farthing_testkit::billing::{Batch, Workload};
-use farthing_testkit::wallets::{LEVEL, PAYMENTS_LEVEL, Payments};
+use farthing_models::billing::{Batch, Workload};
+use farthing_models::wallets::{LEVEL, PAYMENTS_LEVEL, Payments};
 
 use crate::messages::{Order, Reply};
 use crate::node::host;

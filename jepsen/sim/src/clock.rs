@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Instant;
 
-use farthing_node::consensus::clocks::Clock;
+use farthing_node_consensus::clocks::Clock;
 
 use crate::trace;
 

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use farthing_node::consensus::Role;
+use farthing_node_consensus::Role;
 use turmoil::Sim;
 
 use crate::caller::{self, Callers};
@@ -83,7 +83,7 @@ impl Cluster {
             let dir = root.join(host(id));
             std::fs::create_dir_all(&dir)?;
             if id == 1 {
-                std::fs::write(dir.join(farthing_node::consensus::INIT_PERMIT), "")?;
+                std::fs::write(dir.join(farthing_node_consensus::INIT_PERMIT), "")?;
             }
             let machine = Machine::new(id, Arc::clone(&plan), dir);
             let process = machine.clone();

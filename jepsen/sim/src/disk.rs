@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use farthing_node::disk::{Crash, Disk, DiskFile, MemoryDisk, OpenMode, Survival};
+use farthing_node_base::disk::{Crash, Disk, DiskFile, MemoryDisk, OpenMode, Survival};
 
 use crate::random::Random;
 use crate::trace;

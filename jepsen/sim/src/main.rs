@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use farthing_sim::run;
 
-/// Mistakes of the simulator's own nodes, beside those of `farthing_node::planted`.
+/// Mistakes of the simulator's own nodes, beside those of `farthing_node_base::planted`.
 const OWN_MISTAKES: [&str; 1] = ["apply-twice"];
 
 #[derive(Debug, Parser)]
@@ -91,7 +91,7 @@ fn main() -> ExitCode {
 }
 
 fn mistakes() -> impl Iterator<Item = &'static str> {
-    farthing_node::planted::NAMES
+    farthing_node_base::planted::NAMES
         .into_iter()
         .chain(OWN_MISTAKES)
 }

@@ -11,12 +11,13 @@ use std::collections::BTreeMap;
 
 use farthing_ledger::billing::{BillingEvent, BillingStatus};
 use farthing_ledger::{
-    Account, AccountId, CreateTransferStatus, EntryReader, EventBody, MemoryState, RequestResults,
-    SectionKind, TransferFlags, invariants,
+    Account, AccountId, CreateTransferStatus, EntryReader, EventBody, RequestResults, SectionKind,
+    TransferFlags,
 };
-use farthing_node::storage::{AppliedState, LogId};
-use farthing_testkit::billing::Batch;
-use farthing_testkit::wallets::Checker;
+use farthing_models::billing::Batch;
+use farthing_models::wallets::Checker;
+use farthing_node_storage::{AppliedState, LogId};
+use farthing_rules::{MemoryState, invariants};
 
 pub use self::archive::Boundary;
 use crate::clock;
@@ -62,7 +63,7 @@ thread_local! {
 pub fn begin(planted: &'static str) {
     ORACLE.set(Oracle::default());
     PLANTED.set(planted);
-    farthing_node::planted::activate(planted);
+    farthing_node_base::planted::activate(planted);
 }
 
 /// Whether this mistake of the simulator's own is to be made.
@@ -278,7 +279,7 @@ impl Oracle {
         if ahead_ns > AHEAD_MAX_NS {
             return Err(format!("its time is {} ms ahead", ahead_ns / 1_000_000));
         }
-        let applied = farthing_ledger::apply(&self.model, &entry);
+        let applied = farthing_rules::apply(&self.model, &entry);
         let applied = applied.map_err(|broken| broken.to_string())?;
         if applied.results != results {
             return Err(format!(

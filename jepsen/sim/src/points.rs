@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use farthing_testkit::wallets;
+use farthing_models::wallets;
 
 /// Seeds from which on a campaign that misses a point has failed.
 pub const SEEDS_MIN: u64 = 200;

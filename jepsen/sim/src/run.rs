@@ -35,7 +35,7 @@ pub fn run(seed: u64, planted: &'static str, out: Option<Box<dyn Write>>) -> Out
     trace::begin(out);
     wire::set_closed(false);
     oracle::begin(planted);
-    farthing_node::consensus::runtime::seed(seed);
+    farthing_node_consensus::runtime::seed(seed);
     let plan = Plan::new(seed);
     crate::trace!("{plan:?}");
     let mut healed_in = Duration::ZERO;

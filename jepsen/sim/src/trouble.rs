@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use farthing_node::consensus::clocks::SAMPLE_AGE_MAX;
+use farthing_node_consensus::clocks::SAMPLE_AGE_MAX;
 
 use crate::cluster::Cluster;
 use crate::messages::Order;

@@ -53,11 +53,33 @@ pub(crate) fn parents(children: &[[u8; HASH_BYTES]]) -> Vec<[u8; HASH_BYTES]> {
 
 /// SHA-256 of a byte and each of the messages behind it.
 fn hashes(first: u8, messages: &[&[u8]]) -> Vec<[u8; HASH_BYTES]> {
-    if messages.len() < TOGETHER_MIN {
+    // Development builds do not optimise the vector code, which would take two minutes.
+    if messages.len() < TOGETHER_MIN || cfg!(debug_assertions) {
         let alone = |message: &&[u8]| crate::hash::of(first, message).0;
         return messages.iter().map(alone).collect();
     }
+    together(first, messages)
+}
+
+fn together(first: u8, messages: &[&[u8]]) -> Vec<[u8; HASH_BYTES]> {
     let mut hashes = vec![[0; HASH_BYTES]; messages.len()];
     tape_sha256::hash_many_prefixed(&[first], messages, &mut hashes);
     hashes
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn messages_have_the_same_hashes_together_as_alone() {
+        let bytes = Vec::from_iter((0..4_000_u32).map(|at| (at * 31 % 251) as u8));
+        for count in (1..70).chain([512]) {
+            let equal = Vec::from_iter((0..count).map(|at| &bytes[at..at + 64]));
+            let mixed =
+                Vec::from_iter((0..count).map(|at| &bytes[at..at + (at * 37 + count) % 700]));
+            for (first, messages) in [(1, equal), (0, mixed)] {
+                let alone = messages.iter().map(|it| crate::hash::of(first, it).0);
+                assert_eq!(super::together(first, &messages), Vec::from_iter(alone));
+            }
+        }
+    }
 }

@@ -60,7 +60,6 @@ layout!(UpdateAccount<'a>: id, fingerprint, account, expected_version, name, ove
 
 /// A billing command. Its first result has its status; the result of a declined leg repeats that status.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Command<'a> {
     /// Stores this secret, unless there is one. One item.
     Setup(u128),
@@ -93,7 +92,7 @@ impl<'a> Command<'a> {
     }
 
     /// Whether it needs [`super::PAYMENTS_FEATURE_LEVEL`]. Such a command has no options.
-    pub(crate) fn is_typed(&self) -> bool {
+    pub fn is_typed(&self) -> bool {
         matches!(
             self,
             Self::Transaction(_) | Self::Import(_) | Self::Wallet(_)

@@ -66,7 +66,7 @@ pub fn ids(seconds: Range<u64>) -> Range<u128> {
 /// The value of [`SETTING_FROM`] for a raise at `now` (ns).
 ///
 /// Below feature level 5, a key of this form is permanent. If the cluster has taken keys, a day passes before a retry of one could be misread.
-pub(crate) fn first_second(now: u64, has_taken_keys: bool) -> u64 {
+pub fn first_second(now: u64, has_taken_keys: bool) -> u64 {
     match has_taken_keys {
         true => now / NS_PER_S + DAY_S,
         false => (now / NS_PER_S).saturating_sub(DAY_S),

@@ -80,7 +80,7 @@ impl EdgeTransaction<'_> {
     }
 
     /// Removes the void of an unpaid hold, and returns it without its key. That has no legs if there is no void.
-    pub(crate) fn take_void(&mut self) -> Transaction<'static> {
+    pub fn take_void(&mut self) -> Transaction<'static> {
         let legs = &mut self.transaction.legs;
         Transaction {
             id: self.other_id.0,
@@ -91,7 +91,7 @@ impl EdgeTransaction<'_> {
     }
 
     /// A node authorises only the items, so the legs must do nothing that those do not show.
-    pub(crate) fn is_valid(&self) -> bool {
+    pub fn is_valid(&self) -> bool {
         let (sent, is_unpaid) = (&self.transaction, self.kind == EdgeKind::Unpaid);
         let is_bounded = |shortfall| matches!(shortfall, Shortfall::Decline | Shortfall::Collect);
         let has_form = match &Vec::from_iter(sent.legs.iter().map(|leg| &leg.intent))[..] {

@@ -179,7 +179,8 @@ macro_rules! layout {
                 self.encode_with(&<$tail>::default())
             }
 
-            pub(crate) fn encode_with(&self, tail: &$tail) -> Vec<u8> {
+#[doc(hidden)]
+            pub fn encode_with(&self, tail: &$tail) -> Vec<u8> {
                 let mut out = Vec::with_capacity(384);
                 $crate::billing::encoding::Field::put(self, &mut out);
                 if *tail != <$tail>::default() {

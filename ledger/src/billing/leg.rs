@@ -84,7 +84,8 @@ impl Route {
         }
     }
 
-    pub(crate) fn post(&self, hold: TransferId, amount: u128) -> Transfer {
+    #[doc(hidden)]
+    pub fn post(&self, hold: TransferId, amount: u128) -> Transfer {
         Transfer {
             pending_id: hold,
             flags: TransferFlags::POST_PENDING_TRANSFER,
@@ -92,7 +93,8 @@ impl Route {
         }
     }
 
-    pub(crate) fn void(&self, hold: TransferId) -> Transfer {
+    #[doc(hidden)]
+    pub fn void(&self, hold: TransferId) -> Transfer {
         Transfer {
             pending_id: hold,
             flags: TransferFlags::VOID_PENDING_TRANSFER,
@@ -100,7 +102,8 @@ impl Route {
         }
     }
 
-    pub(crate) fn closing_hold(&self) -> Transfer {
+    #[doc(hidden)]
+    pub fn closing_hold(&self) -> Transfer {
         Transfer {
             flags: TransferFlags::PENDING.with(TransferFlags::CLOSING_CREDIT),
             ..self.transfer(0)
@@ -210,7 +213,8 @@ pub struct Hold {
 layout!(@fields Hold: amount, credit, collects, timeout_s, payee_controls);
 
 impl Hold {
-    pub(crate) fn transfer(&self, route: &Route) -> Transfer {
+    #[doc(hidden)]
+    pub fn transfer(&self, route: &Route) -> Transfer {
         Transfer {
             flags: TransferFlags::PENDING,
             timeout: self.timeout_s,
@@ -304,7 +308,8 @@ pub struct Grant {
 layout!(@fields Grant: amount, expiry, is_relative, priority, payees, remainder, suspense, starts_at);
 
 impl Grant {
-    pub(crate) fn transfer(&self, route: &Route) -> Transfer {
+    #[doc(hidden)]
+    pub fn transfer(&self, route: &Route) -> Transfer {
         Transfer {
             code: GRANT_CODE,
             user_data_128: self.remainder.map_or(0, |account| account.0),
@@ -312,7 +317,8 @@ impl Grant {
         }
     }
 
-    pub(crate) fn terms(&self) -> NewGrant {
+    #[doc(hidden)]
+    pub fn terms(&self) -> NewGrant {
         NewGrant {
             expiry: self.expiry,
             is_relative: self.is_relative,
@@ -460,7 +466,7 @@ impl Leg {
     }
 
     /// Whether the wallet rules apply even to accounts without a wallet row.
-    pub(crate) fn needs_wallets(&self) -> bool {
+    pub fn needs_wallets(&self) -> bool {
         self.shortfall() != Shortfall::Decline
             || match &self.intent {
                 Intent::Pay(pay) => !pay.fallbacks.is_empty(),

@@ -41,7 +41,7 @@ pub use notes::{
 pub use rows::{
     AccountDetails, BillingEvent, DeclinedPayment, Outcome, Refunds, Row, Setup, TransactionDetails,
 };
-pub(crate) use share::proportion;
+pub use share::proportion;
 pub use share::{PERCENT_DECIMALS, PERCENT_WHOLE, SHARES_MAX, Share, ShareSize};
 pub use stream::{
     RATE_DECIMALS, STREAM_CODE, Stream, StreamAction, StreamChange, StreamReceipt, StreamState,

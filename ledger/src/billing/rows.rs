@@ -71,7 +71,7 @@ pub enum Row<'a> {
 
 impl Row<'_> {
     /// Bytes of a name that its key contains. A longer name is completed by its hash.
-    pub(crate) const NAME_BYTES: usize = 47;
+    pub const NAME_BYTES: usize = 47;
 
     /// The record key.
     pub fn key(self) -> RecordKey {
@@ -272,7 +272,6 @@ layout!(Outcome: fingerprint, status, leg);
 
 /// A declined transaction in the list of one of its accounts, from feature level 4.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-#[non_exhaustive]
 pub struct DeclinedPayment<'a> {
     /// The transaction's id.
     pub id: u128,

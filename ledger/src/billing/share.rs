@@ -41,7 +41,7 @@ impl Share {
 }
 
 /// `amount * part / whole`, rounded down, with `part` cut to `whole`. The product may exceed 128 bits.
-pub(crate) fn proportion(amount: u128, part: u128, whole: u128) -> u128 {
+pub fn proportion(amount: u128, part: u128, whole: u128) -> u128 {
     if part >= whole {
         return amount;
     }

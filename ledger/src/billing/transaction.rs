@@ -55,11 +55,12 @@ impl Transaction<'_> {
     }
 
     /// Whether the wallet rules apply even to accounts without a wallet row.
-    pub(crate) fn needs_wallets(&self) -> bool {
+    pub fn needs_wallets(&self) -> bool {
         !self.spenders.is_empty() || self.legs.iter().any(Leg::needs_wallets)
     }
 
-    pub(crate) fn is_valid(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_valid(&self) -> bool {
         let expires = |leg: &Leg| matches!(leg.intent, Intent::Expire(_));
         self.id != 0
             && self.id.is_multiple_of(LEGS_MAX as u128)

@@ -48,7 +48,7 @@ impl Usage<'_> {
     }
 
     /// Keeps the time of use between the oldest that is allowed and `now` (ns), which readers rely on.
-    pub(crate) fn bound(&mut self, now: u64) {
+    pub fn bound(&mut self, now: u64) {
         if self.used_at != 0 {
             self.used_at = self
                 .used_at

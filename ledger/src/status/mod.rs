@@ -32,7 +32,7 @@ macro_rules! statuses {
             /// The answer of this status with a timestamp, ns.
             #[inline]
             #[allow(dead_code)] // Transfers report through `LegResult`.
-            pub(crate) const fn at( self, timestamp: u64) -> crate::result::ItemResult {
+            pub const fn at( self, timestamp: u64) -> crate::result::ItemResult {
                 crate::result::ItemResult { timestamp, status: self.code() }
             }
 

@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use farthing_node::storage::FAILPOINTS;
+use farthing_node_storage::FAILPOINTS;
 use farthing_proto::packed::transfers_section;
 use farthing_proto::v1;
 use farthing_proto::v1::admin_client::AdminClient;

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::sync::mpsc::sync_channel;
 
 use bytes::Bytes;
-use farthing_node::disk::MemoryDisk;
-use farthing_node::log::{Config, Entry, EntryKind, Log, LogId};
+use farthing_node_base::disk::MemoryDisk;
+use farthing_node_log::{Config, Entry, EntryKind, Log, LogId};
 
 const POINTS: [&str; 8] = [
     "log.append.before_write",

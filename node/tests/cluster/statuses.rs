@@ -1,6 +1,6 @@
 //! Each kind of item reaches the ledger, and its status and timestamp come back.
 //!
-//! The rules behind the statuses are tested in `ledger/tests/tables`, and the conversions in `proto/tests`.
+//! The rules behind the statuses are tested in `ledger/rules/tests/tables`, and the conversions in `proto/tests`.
 
 use farthing_ledger::{AccountFlags, TransferFlags};
 use farthing_proto::packed::transfers_section;

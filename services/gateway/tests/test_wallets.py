@@ -1,4 +1,4 @@
-"""Credit, limits, settlements and alerts over HTTP and the command line. `ledger/tests` has the rules in detail."""
+"""Credit, limits, settlements and alerts over HTTP and the command line. `ledger/rules` tests the rules."""
 
 import http.server
 import json

@@ -45,15 +45,15 @@ impl Cause {
     }
 
     /// A message that starts with this cause, because the public [`Error::Transient`] cannot gain a field for it.
-    pub(crate) fn message(self, detail: impl Display) -> String {
+    pub fn message(self, detail: impl Display) -> String {
         format!("{}: {detail}", self.as_str())
     }
 
-    pub(crate) fn error(self, detail: impl Display) -> Error {
+    pub fn error(self, detail: impl Display) -> Error {
         Error::transient(self.message(detail))
     }
 
-    pub(crate) fn of(message: &str) -> Self {
+    pub fn of(message: &str) -> Self {
         let name = message.split(':').next();
         let found = Self::ALL.iter().find(|cause| Some(cause.as_str()) == name);
         found.copied().unwrap_or(Self::Unavailable)
@@ -67,7 +67,7 @@ impl Serialize for Cause {
 }
 
 /// Reports that a sink goes back.
-pub(crate) fn lost_after(sequence: u64) -> Error {
+pub fn lost_after(sequence: u64) -> Error {
     Cause::Changed.error(format!(
         "events after {sequence} are missing from the destination and will be delivered again"
     ))

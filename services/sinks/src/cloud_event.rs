@@ -48,14 +48,14 @@ impl Origin {
     }
 
     /// The format and filters, without the cluster id, which a restore changes.
-    pub(crate) fn selection(&self) -> &str {
+    pub fn selection(&self) -> &str {
         self.0
             .find(DECODED_PATH)
             .map_or("", |start| &self.0[start..])
     }
 
     /// Whether its sequences have gaps, as those of decoded events do.
-    pub(crate) fn has_gaps(&self) -> bool {
+    pub fn has_gaps(&self) -> bool {
         self.0.contains(DECODED_PATH)
     }
 
@@ -66,7 +66,7 @@ impl Origin {
     }
 
     /// Holds what lies in a sink to this origin: two ledgers must not be mixed up in one place.
-    pub(crate) fn check(&self, found: &str, place: &str) -> Result<(), Error> {
+    pub fn check(&self, found: &str, place: &str) -> Result<(), Error> {
         if found == self.as_str() {
             return Ok(());
         }
@@ -99,7 +99,7 @@ pub struct CloudEvent<'a> {
 /// The version of the specification.
 pub(crate) const SPEC_VERSION: &str = "1.0";
 /// What `data` is.
-pub(crate) const DATA_CONTENT_TYPE: &str = "application/json";
+pub const DATA_CONTENT_TYPE: &str = "application/json";
 
 impl<'a> CloudEvent<'a> {
     /// Of an event.
@@ -172,7 +172,7 @@ impl Stored<'_> {
 }
 
 /// The kind with dots, as types and subjects have it: `transfer.created`.
-pub(crate) fn dotted(delivery: &Delivery) -> String {
+pub fn dotted(delivery: &Delivery) -> String {
     match delivery.kind {
         EventKind::Decoded => decoded::kind(&delivery.data).unwrap_or_default().to_owned(),
         kind => kind.name().replace('_', "."),
@@ -180,7 +180,7 @@ pub(crate) fn dotted(delivery: &Delivery) -> String {
 }
 
 /// Reads the `time` attribute as nanoseconds since 1970.
-pub(crate) fn parse_time(text: &str) -> Option<u64> {
+pub fn parse_time(text: &str) -> Option<u64> {
     DateTime::parse_from_rfc3339(text)
         .ok()?
         .timestamp_nanos_opt()?

@@ -34,7 +34,7 @@ pub enum Error {
 
 impl Error {
     /// What may pass.
-    pub(crate) fn transient(message: impl Into<String>) -> Error {
+    pub fn transient(message: impl Into<String>) -> Error {
         Error::Transient {
             message: message.into(),
             retry_after: None,
@@ -42,7 +42,7 @@ impl Error {
     }
 
     /// What a person must look at.
-    pub(crate) fn permanent(message: impl Into<String>, advice: impl Into<String>) -> Error {
+    pub fn permanent(message: impl Into<String>, advice: impl Into<String>) -> Error {
         Error::Permanent {
             message: message.into(),
             advice: advice.into(),

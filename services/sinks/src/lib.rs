@@ -10,23 +10,27 @@
 //! sink delivers events again or stops. Every sink also saves the position that it has examined in a cursor, which holds
 //! back archiving.
 //!
+//! The sinks for Kafka and NATS are in `farthing-brokers`.
+//!
 //! What is delivered are CloudEvents 1.0 ([`CloudEvent`]) around the JSON of exported histories, or of [`Decoded`] events.
 //!
 //! It deliberately knows no node and no wire, only the SDK, and prints nothing: progress goes to whoever calls. Start
 //! reading at [`Sink`], then [`run`], then [`mod@file`] as the simplest sink. `docs/services/sinks.md` says what each promises.
 
 mod backoff;
-mod cause;
-mod cloud_event;
+#[doc(hidden)]
+pub mod cause;
+#[doc(hidden)]
+pub mod cloud_event;
 mod decoded;
 mod delivery;
 mod error;
 pub mod file;
-pub mod kafka;
-pub mod nats;
-mod place;
+#[doc(hidden)]
+pub mod place;
 mod progress;
-mod record;
+#[doc(hidden)]
+pub mod record;
 mod run;
 mod sink;
 mod source;
@@ -41,3 +45,6 @@ pub use progress::Progress;
 pub use run::{Options, run};
 pub use sink::Sink;
 pub use source::{Events, Source};
+
+/// The most partitions of Kafka whose checkpoint fits in one ledger record.
+pub const PARTITIONS_MAX: u8 = 250;

@@ -20,18 +20,18 @@ const CLIENT_CHARS_MAX: usize = 34;
 
 /// A cursor under the sink's name. The sink that opened it last owns it: one that opened it earlier is fenced when it saves.
 #[derive(Debug)]
-pub(crate) struct Place {
+pub struct Place {
     /// `None` if the position is kept only in memory.
     client: Option<Client>,
     cursor: Option<Cursor>,
     /// The fingerprint of this sink's destination.
     destination: u64,
     /// Another destination whose position this sink may continue from.
-    pub(crate) replaces: Option<u64>,
+    pub replaces: Option<u64>,
     /// Every event up to here was delivered or is not selected.
     position: u64,
     /// Where the destination ends at that position. It is saved atomically with the cursor.
-    pub(crate) checkpoint: Vec<u64>,
+    pub checkpoint: Vec<u64>,
     saved_checkpoint: Vec<u64>,
     /// Delivered since the last save, cursors not counted.
     unsaved: u64,
@@ -39,7 +39,7 @@ pub(crate) struct Place {
 }
 
 impl Place {
-    pub(crate) fn new(client: Option<&Client>, destination: u64) -> Place {
+    pub fn new(client: Option<&Client>, destination: u64) -> Place {
         Place {
             client: client.cloned(),
             cursor: None,
@@ -54,11 +54,11 @@ impl Place {
     }
 
     /// The client, unless the position is kept only in memory.
-    pub(crate) fn client(&self) -> Option<&Client> {
+    pub fn client(&self) -> Option<&Client> {
         self.client.as_ref()
     }
 
-    pub(crate) fn position(&self) -> u64 {
+    pub fn position(&self) -> u64 {
         self.position
     }
 
@@ -67,7 +67,7 @@ impl Place {
     }
 
     /// Takes the cursor over and loads the position. Later calls do nothing.
-    pub(crate) async fn open(&mut self, name: &str) -> Result<(), Error> {
+    pub async fn open(&mut self, name: &str) -> Result<(), Error> {
         let (Some(client), None) = (&self.client, &self.cursor) else {
             return Ok(());
         };
@@ -118,11 +118,7 @@ impl Place {
 
     /// Where to resume in a destination that ends with the event `last`, or 0. `checkpoint` describes that end, and
     /// starts with the fingerprint of the events' source and with `last`.
-    pub(crate) async fn resume_at(
-        &mut self,
-        last: u64,
-        checkpoint: Vec<u64>,
-    ) -> Result<u64, Error> {
+    pub async fn resume_at(&mut self, last: u64, checkpoint: Vec<u64>) -> Result<u64, Error> {
         // The position skips no selected event only if the destination still ends where it did.
         let position = match self.checkpoint.get(..2) == checkpoint.get(..2) {
             true => self.position.max(last),
@@ -134,13 +130,13 @@ impl Place {
     }
 
     /// Saves a position that the destination reported.
-    pub(crate) async fn move_to(&mut self, sequence: u64) -> Result<(), Error> {
+    pub async fn move_to(&mut self, sequence: u64) -> Result<(), Error> {
         self.position = sequence;
         self.save().await
     }
 
     /// These were delivered, and must be saved soon.
-    pub(crate) fn handled(&mut self, batch: &[Delivery]) {
+    pub fn handled(&mut self, batch: &[Delivery]) {
         self.advance(batch.last().map_or(0, |event| event.sequence));
         self.unsaved += batch.iter().filter(|event| !event.is_cursor).count() as u64;
         if self.unsaved > 0 && self.due.is_none() {
@@ -149,12 +145,12 @@ impl Place {
     }
 
     /// Moves to a position that needs saving only so that it does not delay archiving.
-    pub(crate) fn advance(&mut self, sequence: u64) {
+    pub fn advance(&mut self, sequence: u64) {
         self.position = self.position.max(sequence);
     }
 
     /// Saves when it is time. With [`Error::Fenced`] another sink owns the name.
-    pub(crate) async fn save_if_due(&mut self) -> Result<(), Error> {
+    pub async fn save_if_due(&mut self) -> Result<(), Error> {
         let skipped = self
             .cursor
             .as_ref()
@@ -171,7 +167,7 @@ impl Place {
     }
 
     /// Saves whatever has changed.
-    pub(crate) async fn save(&mut self) -> Result<(), Error> {
+    pub async fn save(&mut self) -> Result<(), Error> {
         if let Some(cursor) = &mut self.cursor {
             let saved = if self.checkpoint == self.saved_checkpoint {
                 cursor.save(self.position).await
@@ -194,7 +190,7 @@ impl Place {
 }
 
 /// A name for a sink that was given none. It starts with the client's name, as a restricted role requires.
-pub(crate) async fn default_name(client: &Client, kind: &str, id: u64) -> Result<String, Error> {
+pub async fn default_name(client: &Client, kind: &str, id: u64) -> Result<String, Error> {
     let principal = client.billing().identify().await.map_err(from_client)?;
     let suffix = format!("{kind}-{:012x}", id >> 16);
     Ok(match principal.rsplit_once('/') {

@@ -13,12 +13,12 @@ pub(crate) fn target_key(cursor: &str) -> String {
 }
 
 /// The key of the record that says where the destination ended when a cursor was saved.
-pub(crate) fn checkpoint_key(cursor: &str) -> String {
+pub fn checkpoint_key(cursor: &str) -> String {
     format!("resume/{cursor}")
 }
 
 /// A record's value as little-endian 64-bit words; empty if there is no record.
-pub(crate) async fn read(client: &Client, key: &str) -> Result<Vec<u64>, Error> {
+pub async fn read(client: &Client, key: &str) -> Result<Vec<u64>, Error> {
     let key = RecordKey::new(CURSOR_NAMESPACE, key.as_bytes())
         .ok_or_else(|| Error::permanent("the sink's name is too long", "use 1 to 52 bytes"))?;
     let mut found = client.lookup_records(&[key]).await.map_err(from_client)?;
@@ -29,12 +29,12 @@ pub(crate) async fn read(client: &Client, key: &str) -> Result<Vec<u64>, Error> 
     Ok(words.iter().copied().map(u64::from_le_bytes).collect())
 }
 
-pub(crate) fn value(words: &[u64]) -> Vec<u8> {
+pub fn value(words: &[u64]) -> Vec<u8> {
     words.iter().flat_map(|word| word.to_le_bytes()).collect()
 }
 
 /// Identifies a destination without storing its address, which may contain a secret. Stored values depend on this function.
-pub(crate) fn fingerprint(parts: &[&str]) -> u64 {
+pub fn fingerprint(parts: &[&str]) -> u64 {
     let digest = Sha256::digest(parts.join("\n"));
     digest
         .iter()

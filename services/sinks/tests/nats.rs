@@ -6,7 +6,7 @@ use crate::support;
 use std::time::Duration;
 
 use async_nats::jetstream;
-use farthing_sinks::nats::{Config, JetStream};
+use farthing_brokers::nats::{Config, JetStream};
 use farthing_sinks::{Error, Options, Sink, run};
 use farthing_testkit::servers::{Program, free_port, read};
 use serde_json::Value;

@@ -3,9 +3,10 @@
 #![allow(clippy::unwrap_used)]
 
 use farthing_ledger::{
-    AccountFlags, AccountId, CreateTransferStatus, EntryBuilder, EntryReader, MemoryState,
-    RequestBuilder, Transfer, TransferFlags, TransferId, apply,
+    AccountFlags, AccountId, CreateTransferStatus, EntryBuilder, EntryReader, RequestBuilder,
+    Transfer, TransferFlags, TransferId,
 };
+use farthing_rules::{MemoryState, apply};
 use farthing_treasury::gridlock::{
     Account, Order, Participant, Payment, Settings, Settlement, resolve,
 };

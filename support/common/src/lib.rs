@@ -1,6 +1,6 @@
 //! Errors, output and connections shared by the parts of the `farthing` tool.
 //!
-//! `farthing-cluster` holds the command line, and re-exports the public modules under the same paths.
+//! `farthing-commands` holds the command line, and re-exports the public modules under the same paths.
 
 pub mod connect;
 pub mod display;

@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use farthing_client::{Account, AccountId, Client, Ledger, Transfer, ids};
-use farthing_cluster::settle;
+use farthing_commands::settle;
 use farthing_rails::files::{FileRail, quarantine};
 use farthing_rails::order::Party;
 use farthing_rails::registry::Registry;
@@ -137,7 +137,7 @@ impl Site {
 
     async fn open(&self, rails: &str) -> Arc<FileRail> {
         let registry = Registry::load(rails).unwrap();
-        settle::connect(&self.client, &registry, &self.clock)
+        settle::connect(&self.client, &registry, &self.clock, farthing_sftp::open)
             .await
             .unwrap()
             .1
@@ -147,9 +147,10 @@ impl Site {
     /// Starts a worker that exchanges no files, so that the test decides when that happens.
     async fn work(&self, rails: &str) -> Arc<FileRail> {
         let registry = Registry::load(rails).unwrap();
-        let (adapters, mut files) = settle::connect(&self.client, &registry, &self.clock)
-            .await
-            .unwrap();
+        let (adapters, mut files) =
+            settle::connect(&self.client, &registry, &self.clock, farthing_sftp::open)
+                .await
+                .unwrap();
         let chooser = Arc::new(settle::chooser(registry, Worth::default()).unwrap());
         let config = Config {
             clock: Arc::clone(&self.clock),

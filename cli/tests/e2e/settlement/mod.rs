@@ -16,7 +16,7 @@ use farthing_client::settlement::{ProgressHandle, SettlementProgress};
 use farthing_client::{
     Account, AccountId, Client, Ledger, Pending, PendingStatus, Transfer, TransferFlags, TransferId,
 };
-use farthing_cluster::connect::Way;
+use farthing_commands::connect::Way;
 
 const PATIENCE: Duration = Duration::from_secs(120);
 const LEDGER: u32 = 840;

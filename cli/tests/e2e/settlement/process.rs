@@ -7,7 +7,7 @@ use std::time::Duration;
 use farthing_client::events::EventFilter;
 use farthing_client::settlement::{BoxError, Decision, PendingTransfer, SettlementWorker};
 use farthing_client::{Amount, Client};
-use farthing_cluster::connect::Way;
+use farthing_commands::connect::Way;
 use farthing_testkit::Process;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::runtime::Runtime;

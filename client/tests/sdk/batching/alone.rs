@@ -1,7 +1,8 @@
 //! Merged or not, the ledger's judgement is the same.
 
 use farthing_client::*;
-use farthing_ledger::{EntryBuilder, EntryReader, MemoryState, RequestBuilder, apply};
+use farthing_ledger::{EntryBuilder, EntryReader, RequestBuilder};
+use farthing_rules::{MemoryState, apply};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 

@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use farthing_client::{Builder, Client};
-use farthing_ledger::{EntryBuilder, EntryReader, MemoryState, RequestResults, View, apply};
+use farthing_ledger::{EntryBuilder, EntryReader, RequestResults};
 use farthing_proto::error::Refused;
 use farthing_proto::limits::MESSAGE_BYTES_MAX;
 use farthing_proto::packed;
@@ -27,6 +27,7 @@ use farthing_proto::v1::ledgers_server::LedgersServer;
 use farthing_proto::v1::packed_server::PackedServer;
 use farthing_proto::v1::records_server::RecordsServer;
 use farthing_proto::v1::{LookupRequest, SubmitReply, SubmitRequest};
+use farthing_rules::{MemoryState, View, apply};
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio_stream::wrappers::TcpListenerStream;

@@ -11,12 +11,12 @@ use std::pin::Pin;
 use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use farthing_ledger::{Seen, View};
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{Reason, Refused};
 use farthing_proto::metadata;
 use farthing_proto::packed::{LookupAnswer, check_lookup, read_results, write_results};
 use farthing_proto::v1::*;
+use farthing_rules::{Seen, View};
 use futures::Stream;
 use tonic::{Request, Response, Status};
 

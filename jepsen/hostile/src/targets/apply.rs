@@ -1,6 +1,7 @@
 //! Entries applied to a ledger: whatever a request says, the books balance.
 
-use farthing_ledger::{Applier, EntryReader, MemoryState, invariants};
+use farthing_ledger::EntryReader;
+use farthing_rules::{Applier, MemoryState, invariants};
 
 use super::Part;
 use crate::corpus;
@@ -27,7 +28,7 @@ fn run(bytes: &[u8]) {
         if entry.proposed_time() > farthing_ledger::TIMESTAMP_MAX / 2 {
             continue;
         }
-        let applied = applier.apply(&state, farthing_ledger::DecodedEntry::new(&entry));
+        let applied = applier.apply(&state, farthing_rules::DecodedEntry::new(&entry));
         state.absorb(&applied.expect("no request can break the state").changes);
         invariants::check_all(&state).expect("books that balance");
     }

@@ -1,7 +1,7 @@
 //! The archived log of a backup: what is read is written the same again, and never costs more than there is.
 
-use farthing_node::log::archive::{BlockBuilder, Mark, Record, read_block};
-use farthing_node::log::{Entry, EntryKind, LogId};
+use farthing_node_log::archive::{BlockBuilder, Mark, Record, read_block};
+use farthing_node_log::{Entry, EntryKind, LogId};
 
 use super::Part;
 use crate::budget::within;

@@ -1,7 +1,7 @@
 //! Cold metadata: the commit record and memberships; the small files beside log and state; a snapshot's manifest.
 
-use farthing_node::cold::{Kind, MAGIC, VERSION};
 use farthing_node::fuzzing::{Form, Row, reread};
+use farthing_node_base::cold::{Kind, MAGIC, VERSION};
 
 use super::Part;
 use crate::budget::within;

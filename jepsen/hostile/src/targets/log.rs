@@ -7,8 +7,8 @@ use std::sync::{Arc, OnceLock};
 
 use arbitrary::{Result, Unstructured};
 use bytes::Bytes;
-use farthing_node::disk::{Disk, MemoryDisk, OpenMode};
-use farthing_node::log::{Config, Driver, Entry, EntryKind, Log, LogId, OpenError, Vote};
+use farthing_node_base::disk::{Disk, MemoryDisk, OpenMode};
+use farthing_node_log::{Config, Driver, Entry, EntryKind, Log, LogId, OpenError, Vote};
 
 use super::Part;
 use crate::budget::within;

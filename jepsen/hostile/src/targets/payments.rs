@@ -2,7 +2,7 @@
 
 use std::io::Cursor;
 
-use farthing_cluster::import::{Plan, read_rows};
+use farthing_import::import::{Plan, read_rows};
 
 use super::Part;
 use crate::budget::within;

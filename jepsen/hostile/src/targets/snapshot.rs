@@ -4,8 +4,8 @@ use std::path::Path;
 
 use arbitrary::{Result, Unstructured};
 use farthing_node::fuzzing::receive;
-use farthing_node::storage::snapshot::{Manifest, ManifestFile};
-use farthing_node::storage::{Digest, LogId};
+use farthing_node_storage::snapshot::{Manifest, ManifestFile};
+use farthing_node_storage::{Digest, LogId};
 
 use super::Part;
 use crate::budget::within;

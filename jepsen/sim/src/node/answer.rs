@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use farthing_ledger::AccountId;
-use farthing_node::admission::{self, Priority, Refusal};
-use farthing_node::consensus::clocks::Clock as _;
+use farthing_node_consensus::clocks::Clock as _;
+use farthing_node_server::admission::{self, Priority, Refusal};
 use http::{Request, Response};
 use tonic::Status;
 use tonic::body::Body;

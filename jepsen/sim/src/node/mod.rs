@@ -9,8 +9,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use farthing_node::consensus::{self, Member};
-use farthing_node::log::Log;
+use farthing_node_consensus::{self as consensus, Member};
+use farthing_node_log::Log;
 
 use crate::clock::SimClock;
 use crate::disk::SimDisk;

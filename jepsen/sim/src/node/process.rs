@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use farthing_node::admission;
-use farthing_node::consensus::{self, Ended, Suspicion};
-use farthing_node::log::{self, Driver, Log, OpenError};
-use farthing_node::{state, vitals};
+use farthing_node_consensus::{self as consensus, Ended, Suspicion, vitals};
+use farthing_node_log::{self as log, Driver, Log, OpenError};
+use farthing_node_server::admission;
+use farthing_node_storage::state;
 
 use super::{Machine, Running, member};
 use crate::oracle;

@@ -10,9 +10,10 @@ use farthing_ledger::billing::wallet::GRANT_CODE;
 use farthing_ledger::billing::{BillingStatus, Command, decode};
 use farthing_ledger::custody::RAIL_CODE;
 use farthing_ledger::{
-    AccountId, Applied, Changes, CreateTransferStatus as Status, EntryReader, PendingStatus,
-    SettingStatus, Transfer, TransferFlags, TransferId,
+    AccountId, Changes, CreateTransferStatus as Status, EntryReader, PendingStatus, SettingStatus,
+    Transfer, TransferFlags, TransferId,
 };
+use farthing_rules::Applied;
 
 use crate::trace;
 

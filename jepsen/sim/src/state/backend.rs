@@ -3,9 +3,10 @@
 use std::path::PathBuf;
 
 use bytes::Bytes;
-use farthing_ledger::{Applied, EntryReader};
-use farthing_node::state::{Backend, Error as StateError};
-use farthing_node::storage::{Error, LogId, Manifest, SealTicket};
+use farthing_ledger::EntryReader;
+use farthing_node_storage::state::{Backend, Error as StateError};
+use farthing_node_storage::{Error, LogId, Manifest, SealTicket};
+use farthing_rules::Applied;
 
 use super::machine::Machine;
 use super::{Input, Memory, lock};

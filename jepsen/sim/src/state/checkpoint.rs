@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use farthing_node::storage::{Error, Manifest, ManifestFile, SnapshotSink, SnapshotSource};
+use farthing_node_storage::{Error, Manifest, ManifestFile, SnapshotSink, SnapshotSource};
 
 use super::machine::Machine;
 use super::{Durable, lock};

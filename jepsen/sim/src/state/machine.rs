@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use farthing_ledger::{Changes, EntryReader, RequestResults};
-use farthing_node::storage::{AppliedState, Digest, LogId};
+use farthing_node_storage::{AppliedState, Digest, LogId};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::pruned::PrunedLedger;
@@ -71,7 +71,7 @@ impl Machine {
     ) -> Result<Vec<RequestResults>, String> {
         self.check_order(log_id)?;
         let entry = EntryReader::new(bytes).map_err(|error| error.to_string())?;
-        let applied = farthing_ledger::apply(&self.ledger, &entry);
+        let applied = farthing_rules::apply(&self.ledger, &entry);
         let applied = applied.map_err(|broken| broken.to_string())?;
         self.ledger.rows.absorb(&applied.changes);
         self.applied.digest = digest_after(self.applied.digest, &applied.changes);

@@ -16,8 +16,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use farthing_ledger::archive::SETTING_ARCHIVED;
-use farthing_ledger::{Account, AccountId, View as _};
-use farthing_node::log::{Driver, Log};
+use farthing_ledger::{Account, AccountId};
+use farthing_node_log::{Driver, Log};
+use farthing_rules::View as _;
 
 use self::checkpoint::Checkpoint;
 use self::machine::Machine;

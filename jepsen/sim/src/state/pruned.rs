@@ -7,10 +7,11 @@ use farthing_ledger::archive::{
 };
 use farthing_ledger::billing::{Row, dated};
 use farthing_ledger::{
-    Account, AccountChange, AccountId, Changes, Clock, Ledger, LedgerChange, MemoryState,
-    NamespaceChange, NamespaceTotals, Pending, PendingChange, Record, RecordChange, RecordKey,
-    SETTING_FEATURE_LEVEL, Seen, SettingChange, TransferId, View,
+    Account, AccountChange, AccountId, Changes, Clock, Ledger, LedgerChange, NamespaceChange,
+    NamespaceTotals, Pending, PendingChange, Record, RecordChange, RecordKey,
+    SETTING_FEATURE_LEVEL, SettingChange, TransferId,
 };
+use farthing_rules::{MemoryState, Seen, View};
 
 use crate::trace;
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use farthing_node::storage::{
+use farthing_node_storage::{
     AppliedState, Error, HeldFile, LogId, Manifest, Pace, Room, SealTicket, SnapshotSink,
     SnapshotSource, Store,
 };

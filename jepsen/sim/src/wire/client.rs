@@ -1,7 +1,7 @@
 //! The end that calls.
 
 use bytes::Bytes;
-use farthing_node::consensus::channel::{CallError, Channel, Dial};
+use farthing_node_consensus::channel::{CallError, Channel, Dial};
 use http::{Request, Response};
 use tokio::sync::oneshot;
 use tonic::Status;

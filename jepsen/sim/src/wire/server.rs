@@ -3,7 +3,7 @@
 use std::pin::Pin;
 use std::sync::Arc;
 
-use farthing_node::consensus::channel::Channel;
+use farthing_node_consensus::channel::Channel;
 use http::{HeaderMap, Request, Response};
 use tonic::Status;
 use tonic::body::Body;

@@ -81,7 +81,8 @@ options! {
 }
 
 impl Options {
-    pub(crate) fn suspense_of(&self, leg: u8) -> Option<AccountId> {
+    #[doc(hidden)]
+    pub fn suspense_of(&self, leg: u8) -> Option<AccountId> {
         let found = self.suspense.iter().find(|(number, _)| *number == leg);
         found.map(|(_, account)| AccountId(*account))
     }

@@ -21,7 +21,7 @@ layout!(NewGrant: expiry, is_relative, priority, payee);
 
 impl NewGrant {
     /// ns. Its expiry if it is granted at `now`.
-    pub(crate) fn expires_at(&self, now: u64) -> u64 {
+    pub fn expires_at(&self, now: u64) -> u64 {
         if self.is_relative {
             now.saturating_add(self.expiry)
         } else {
@@ -152,7 +152,8 @@ impl Notice {
         Some((AccountId(u128::from_be_bytes(id.try_into().ok()?)), notice?))
     }
 
-    pub(crate) fn into_bytes(self) -> Vec<u8> {
+    #[doc(hidden)]
+    pub fn into_bytes(self) -> Vec<u8> {
         let mut out = Vec::new();
         match self {
             Self::Granted(grant) => (1_u8, grant).put(&mut out),

@@ -186,12 +186,12 @@ impl Limit {
     }
 
     /// Whether usage at `used_at` (ns, or 0 for now) belongs to an earlier window, whose counter is gone.
-    pub(crate) fn is_later_than(&self, used_at: u64) -> bool {
+    pub fn is_later_than(&self, used_at: u64) -> bool {
         used_at != 0 && self.schedule.next_reset(self.period, used_at) < self.resets_at
     }
 
     /// Changes how much of `spent` is posted, after `spent` has changed.
-    pub(crate) fn update_posted(&mut self, update: impl FnOnce(u128) -> u128) {
+    pub fn update_posted(&mut self, update: impl FnOnce(u128) -> u128) {
         if let Some(thresholds) = &mut self.thresholds {
             // Holds that were open when the thresholds were set count as posted already.
             thresholds.posted = update(thresholds.posted).min(self.spent);
@@ -199,11 +199,12 @@ impl Limit {
     }
 
     /// The thresholds that are reached and not yet reported.
-    pub(crate) fn due(&self) -> impl Iterator<Item = u8> + use<> {
+    pub fn due(&self) -> impl Iterator<Item = u8> + use<> {
         self.thresholds.unwrap_or_default().due(self.amount)
     }
 
-    pub(crate) fn mark_reported(&mut self) {
+    #[doc(hidden)]
+    pub fn mark_reported(&mut self) {
         if let (Some(highest), Some(thresholds)) = (self.due().last(), &mut self.thresholds) {
             thresholds.reported = highest;
         }

@@ -16,8 +16,10 @@ pub use limit::{Exceeded, Limit, Period, Schedule};
 pub use payees::{LISTED_PAYEES, PAYEES_MAX, Payee};
 pub use posted::PostedCredit;
 pub use rows::{Cause, Decline, Draw, DrawKind, Lapse, Part};
-pub(crate) use rows::{Counted, CountedDebit, GrantState, Sale, StreamCredit};
-pub(crate) use spender::{SHORT_SPENDER_BYTES_MAX, spender_hash};
+#[doc(hidden)]
+pub use rows::{Counted, CountedDebit, GrantState, Sale, StreamCredit};
+#[doc(hidden)]
+pub use spender::{SHORT_SPENDER_BYTES_MAX, spender_hash};
 pub use spender::{
     SPENDER_BYTES_MAX, SPENDERS_MAX, SpenderLimits, is_client, is_spender, spender_of,
 };
@@ -46,7 +48,7 @@ const ALERT_MARK: u32 = 2;
 const SPENDERS_MARK: u32 = 4;
 const LISTED_PAYEES_MARK: u32 = 8;
 /// The only mark that an account without a wallet row can have.
-pub(crate) const FROZEN_MARK: u32 = 16;
+pub const FROZEN_MARK: u32 = 16;
 
 /// Where the remainder of sold credit goes, from the transfer that granted it. `None` for credit that was given.
 pub fn remainder_account(grant: &Transfer) -> Option<AccountId> {
@@ -61,7 +63,7 @@ impl Account {
     }
 
     /// Whether its wallet has an alert. Without one, an incoming payment does not read the row.
-    pub(crate) fn has_alert(&self) -> bool {
+    pub fn has_alert(&self) -> bool {
         self.reserved & ALERT_MARK != 0
     }
 }
@@ -135,7 +137,8 @@ impl Grant {
         self.payee == Some(LISTED_PAYEES)
     }
 
-    pub(crate) fn is_spent(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_spent(&self) -> bool {
         self.remaining == 0 && self.held == 0
     }
 
@@ -196,7 +199,7 @@ layout!(@fields WalletExtension: displaced, alert_ignores_holds, alert_is_new, e
 
 impl Wallet {
     /// The `reserved` field of its account.
-    pub(crate) fn marks(&self, account: &Account) -> u32 {
+    pub fn marks(&self, account: &Account) -> u32 {
         let has_listed = self.grants.iter().any(Grant::has_listed_payees);
         WALLET_MARK
             | (account.reserved & FROZEN_MARK)
@@ -247,7 +250,7 @@ impl Wallet {
     }
 
     /// The same, including what holds reserve.
-    pub(crate) fn posted_funds(&self, account: &Account, now: u64) -> u128 {
+    pub fn posted_funds(&self, account: &Account, now: u64) -> u128 {
         let held = self.grants.iter().map(|grant| grant.held).sum();
         self.funds(
             &Account {

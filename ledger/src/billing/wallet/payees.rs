@@ -34,14 +34,15 @@ impl Payee {
     }
 
     /// A single account needs no further row, so most charges read none.
-    pub(crate) fn in_wallet_row(payees: &[Self]) -> u128 {
+    pub fn in_wallet_row(payees: &[Self]) -> u128 {
         match payees {
             [Self::Account(only)] => only.0,
             _ => LISTED_PAYEES,
         }
     }
 
-    pub(crate) fn is_valid(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_valid(&self) -> bool {
         match self {
             Self::Account(id) => *id != AccountId::MAX,
             Self::Prefix(prefix) => (1..=NAME_BYTES_MAX).contains(&prefix.len()),

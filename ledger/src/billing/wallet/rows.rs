@@ -84,28 +84,29 @@ layout!(Lapse: account, part, is_done);
 
 /// The row of a grant that was sold, that lists its payees, or that had to make room for another.
 #[derive(Default)]
-pub(crate) struct GrantState {
+pub struct GrantState {
     /// It is fully spent and not in its wallet's row, but has not ended. A refund puts it back.
-    pub(crate) parked: Option<Grant>,
-    pub(crate) sale: Option<Sale>,
+    pub parked: Option<Grant>,
+    #[doc(hidden)]
+    pub sale: Option<Sale>,
     /// Empty unless the grant has [`super::LISTED_PAYEES`].
-    pub(crate) payees: Vec<Payee>,
+    pub payees: Vec<Payee>,
 }
 layout!(GrantState, usually 128: parked, sale; payees);
 
 /// The credit in a stream's escrow.
 #[derive(Default)]
-pub(crate) struct StreamCredit {
+pub struct StreamCredit {
     /// What the stream had accrued at that point.
-    pub(crate) accrued: u128,
+    pub accrued: u128,
     /// In spending order.
-    pub(crate) parts: Vec<Part>,
+    pub parts: Vec<Part>,
 }
 layout!(StreamCredit, usually 64: accrued, parts);
 
 impl StreamCredit {
     /// What is left once the stream has accrued this much.
-    pub(crate) fn after(mut self, accrued: u128) -> Self {
+    pub fn after(mut self, accrued: u128) -> Self {
         super::posted::spend(&mut self.parts, accrued.saturating_sub(self.accrued));
         Self { accrued, ..self }
     }
@@ -113,29 +114,32 @@ impl StreamCredit {
 
 /// What a refund of sold credit must know.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Sale {
+pub struct Sale {
     /// What the remainder account has received and not paid back.
-    pub(crate) returned: u128,
+    pub returned: u128,
     /// What refunds have taken from the wallet's cash. Credit that comes back or ends later repays that first.
-    pub(crate) covered: u128,
+    pub covered: u128,
     /// What refunds of charges have therefore given back as cash.
-    pub(crate) repaid: Part,
+    pub repaid: Part,
 }
 layout!(@fields Sale: returned, covered, repaid);
 
 /// What limits have counted for a stream or payout, and would get back if the money returned.
 #[derive(Default)]
-pub(crate) struct Counted {
+pub struct Counted {
     /// Oldest first.
-    pub(crate) debits: Vec<CountedDebit>,
+    pub debits: Vec<CountedDebit>,
 }
 layout!(Counted, usually 64: debits);
 
-pub(crate) struct CountedDebit {
+#[doc(hidden)]
+pub struct CountedDebit {
     /// ns.
-    pub(crate) admitted_at: u64,
-    pub(crate) amount: u128,
-    pub(crate) spenders: Vec<String>,
+    pub admitted_at: u64,
+    #[doc(hidden)]
+    pub amount: u128,
+    #[doc(hidden)]
+    pub spenders: Vec<String>,
 }
 layout!(@fields CountedDebit: admitted_at, amount, spenders);
 

@@ -8,7 +8,7 @@ pub const SPENDER_BYTES_MAX: usize = 100;
 /// Labels of one transaction.
 pub const SPENDERS_MAX: usize = 6;
 /// Bytes of a spender that the key of its row contains in full. Below feature level 5, none was longer.
-pub(crate) const SHORT_SPENDER_BYTES_MAX: usize = 47;
+pub const SHORT_SPENDER_BYTES_MAX: usize = 47;
 
 /// Whether `text` is a valid label.
 pub fn is_spender(text: &str) -> bool {
@@ -31,7 +31,7 @@ pub fn spender_of(principal: &str) -> Option<&str> {
 }
 
 /// FNV-1a with 128 bits. A client that forges a collision only reaches a label of the same wallet, which it could name anyway.
-pub(crate) fn spender_hash(spender: &str) -> u128 {
+pub fn spender_hash(spender: &str) -> u128 {
     const BASIS: u128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d;
     const PRIME: u128 = (1 << 88) + 0x13b;
     spender.bytes().fold(BASIS, |hash, byte| {

@@ -55,7 +55,7 @@ layout!(@fields Thresholds: percents, posted, reported);
 
 impl Thresholds {
     /// Those that are reached and not yet reported, for a limit of `amount`.
-    pub(crate) fn due(self, amount: u128) -> impl Iterator<Item = u8> {
+    pub fn due(self, amount: u128) -> impl Iterator<Item = u8> {
         let reached = proportion(100, self.posted, amount);
         self.percents
             .each()

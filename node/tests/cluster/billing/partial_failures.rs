@@ -64,7 +64,7 @@ async fn one_wrong_clock_changes_no_charge() {
     cluster.make_leader(wrong).await;
     assert_fair_stream(&cluster, async {
         cluster.node(3).kill();
-        sleep(farthing_node::consensus::clocks::SAMPLE_AGE_MAX).await;
+        sleep(farthing_node_consensus::clocks::SAMPLE_AGE_MAX).await;
     })
     .await;
 }

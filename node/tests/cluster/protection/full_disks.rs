@@ -38,7 +38,7 @@ pub(crate) fn fill(node: &Node, free: u64) {
         .open(node.dir.join("others"))
         .unwrap();
     let taken = file.metadata().unwrap().len();
-    let used = farthing_node::storage::used_bytes(&node.dir) / MIB;
+    let used = farthing_node_storage::used_bytes(&node.dir) / MIB;
     let more = (QUOTA - used - free) * MIB;
     fallocate(&file, FallocateFlags::empty(), taken, more).unwrap();
 }

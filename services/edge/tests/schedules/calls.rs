@@ -14,8 +14,9 @@ use farthing_ledger::billing::{
 };
 use farthing_ledger::edge::{has_reservation_mark, second_transaction_id};
 use farthing_ledger::{
-    AccountId, CreateTransferStatus as Status, PendingStatus, TransferFlags, TransferId, invariants,
+    AccountId, CreateTransferStatus as Status, PendingStatus, TransferFlags, TransferId,
 };
+use farthing_rules::invariants;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 

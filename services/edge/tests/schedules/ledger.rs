@@ -7,10 +7,11 @@ use farthing_ledger::billing::wallet::{Draw, DrawKind, SUSPENSE_CODE, Wallet};
 use farthing_ledger::billing::{self, Command, FREEZE_CODE, Intent, Route, Row};
 use farthing_ledger::edge::{Directive, has_reservation_mark};
 use farthing_ledger::{
-    Account, AccountFlags, AccountId, CreateTransferStatus, EntryBuilder, EntryReader, MemoryState,
+    Account, AccountFlags, AccountId, CreateTransferStatus, EntryBuilder, EntryReader,
     PendingStatus, RecordFlags, RecordItem, RequestBuilder, SETTING_FEATURE_LEVEL, Setting,
-    Transfer, TransferFlags, TransferId, View as _, WriteRecordStatus, apply,
+    Transfer, TransferFlags, TransferId, WriteRecordStatus,
 };
+use farthing_rules::{MemoryState, View as _, apply};
 
 pub(crate) const LEDGER: u32 = 840;
 /// Gives payers their money.

@@ -1,6 +1,6 @@
 //! Connects payout workflows, bank adapters and the treasury, and serves their metrics.
 //!
-//! `farthing-cluster` holds the command line, and re-exports the public modules under the same paths.
+//! `farthing-commands` holds the command line, and re-exports the public modules under the same paths.
 
 pub mod settle;
 

@@ -1,9 +1,7 @@
 //! The models there are to choose from, each a function from what was to what comes.
 
-use augurs_core::{Fit, Predict};
-use augurs_ets::AutoETS;
-use augurs_mstl::stlrs::MstlParams;
 use serde::{Deserialize, Serialize};
+use stlrs::MstlParams;
 
 use super::season::Season;
 use super::{Error, smoothing, theta};
@@ -20,8 +18,6 @@ pub enum Model {
     DynamicTheta(usize),
     /// Exponential smoothing with and without a trend, weighted by fit, without its season.
     Smoothing(usize),
-    /// Exponential smoothing in the one form that explains the series best (Hyndman and others 2002), without its season. Slow.
-    BestSmoothing(usize),
     /// Several seasons taken out by local regressions (MSTL; Bandara, Hyndman and Bergmeir 2021), the rest smoothed.
     Decomposition(Vec<usize>),
     /// The mean of what several models forecast. Those that fail are left out.
@@ -45,9 +41,6 @@ impl Model {
             Model::Smoothing(season) => without_season(values, *season, horizon, |rest| {
                 smoothing::forecast(rest, horizon)
                     .ok_or_else(|| failed("smoothing", "it needs 5 values"))
-            }),
-            Model::BestSmoothing(season) => without_season(values, *season, horizon, |rest| {
-                best_smoothing(rest, horizon)
             }),
             Model::Decomposition(seasons) => decomposition(values, seasons, horizon),
             Model::Mean(models) => mean(
@@ -76,7 +69,6 @@ impl Model {
             Model::Theta(_) => "theta",
             Model::DynamicTheta(_) => "dynamic_theta",
             Model::Smoothing(_) => "smoothing",
-            Model::BestSmoothing(_) => "best_smoothing",
             Model::Decomposition(_) => "decomposition",
             Model::Mean(_) => "mean",
         }
@@ -130,16 +122,6 @@ fn without_season(
 
 fn standard(values: &[f64], kind: theta::Kind, horizon: usize) -> Result<Vec<f64>, Error> {
     theta::forecast(values, kind, horizon).ok_or_else(|| failed("theta", "it needs 4 values"))
-}
-
-fn best_smoothing(values: &[f64], horizon: usize) -> Result<Vec<f64>, Error> {
-    let fitted = AutoETS::non_seasonal()
-        .fit(values)
-        .map_err(|error| failed("best_smoothing", error))?;
-    Ok(fitted
-        .predict(horizon, None)
-        .map_err(|error| failed("best_smoothing", error))?
-        .point)
 }
 
 fn decomposition(values: &[f64], seasons: &[usize], horizon: usize) -> Result<Vec<f64>, Error> {

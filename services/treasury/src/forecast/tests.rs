@@ -281,6 +281,5 @@ proptest! {
         prop_assert!(forecast.point.iter().all(|value| value.is_finite()));
         prop_assert!(forecast.quantile(0.95).unwrap().iter().all(|value| value.is_finite()));
         forecast.prefunding(0.95, horizon).unwrap();
-        let _ = Model::BestSmoothing(season).forecast(series.values(), horizon);
     }
 }

@@ -1,9 +1,9 @@
 //! Ledgers, page by page.
 
-use farthing_ledger::View;
 use farthing_proto::convert;
 use farthing_proto::v1::ledgers_server::Ledgers;
 use farthing_proto::v1::*;
+use farthing_rules::View;
 use tonic::{Request, Response, Status};
 
 use super::{Node, unsupported};

@@ -1,11 +1,11 @@
 //! Lookups of records.
 
-use farthing_ledger::View;
 use farthing_proto::convert;
 use farthing_proto::convert::consistency::Consistency;
 use farthing_proto::error::{FieldError, Refused};
 use farthing_proto::v1::records_server::Records;
 use farthing_proto::v1::*;
+use farthing_rules::View;
 use tonic::{Request, Response, Status};
 
 use super::{Node, unsupported};

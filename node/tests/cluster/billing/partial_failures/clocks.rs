@@ -163,7 +163,7 @@ async fn two_voters_write_again_once_a_paused_machine_has_its_clock_corrected() 
         lag_s(&cluster, &bank).await;
     }
     cluster.node(3).kill();
-    sleep(farthing_node::consensus::clocks::SAMPLE_AGE_MAX).await;
+    sleep(farthing_node_consensus::clocks::SAMPLE_AGE_MAX).await;
     clock.set("lost 3000 -3000");
     wait_for_probe(&probe, &["503", "clocks"]).await;
     clock.set("lost 3000 0");

@@ -1,6 +1,6 @@
 //! Single cases, each with its right result.
 
-use farthing_ledger::View as _;
+use farthing_rules::View as _;
 use farthing_test_bank::Faults;
 
 use super::world::{CENTS, HOUR_MS, RAILS, World};

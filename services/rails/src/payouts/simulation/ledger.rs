@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use farthing_client::{Error, Outcome, SectionOutcomes, Status, StoredRecord};
 use farthing_ledger::{
-    Account, AccountId, EntryBuilder, EntryReader, ItemResult, MemoryState, Pending, RecordItem,
-    RecordKey, RequestBuilder, Transfer, TransferId, View as _, apply,
+    Account, AccountId, EntryBuilder, EntryReader, ItemResult, Pending, RecordItem, RecordKey,
+    RequestBuilder, Transfer, TransferId,
 };
+use farthing_rules::{MemoryState, View as _, apply};
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
 

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use farthing_client::{Error, LookedUpTransfer, SectionOutcomes};
-use farthing_ledger::{
-    Account, AccountId, Pending, RequestBuilder, Seen, Transfer, TransferId, View as _,
-};
+use farthing_ledger::{Account, AccountId, Pending, RequestBuilder, Transfer, TransferId};
+use farthing_rules::{Seen, View as _};
 use farthing_treasury::operate::storage::{Storage, Stored};
 use farthing_treasury::operate::{
     Entry, Journal, MOVES_CODE, Round, Rules, Treasurer, TreasuryError,

@@ -8,9 +8,10 @@ use farthing_client::places::Place;
 use farthing_client::services::RESTORED;
 use farthing_ledger::billing::{self, Command, FREEZE_CODE, Intent, Route};
 use farthing_ledger::{
-    Account, AccountId, MemoryState, RecordFlags, RecordItem, RequestBuilder,
-    SETTING_FEATURE_LEVEL, Setting, VERSION_ANY, View as _,
+    Account, AccountId, RecordFlags, RecordItem, RequestBuilder, SETTING_FEATURE_LEVEL, Setting,
+    VERSION_ANY,
 };
+use farthing_rules::{MemoryState, View as _};
 use farthing_test_bank::{Bank, Faults};
 use futures::future::BoxFuture;
 use tokio::time::sleep;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use farthing_client::{AccountId, Client};
 use farthing_rails::adapter::Adapter;
 use farthing_rails::cash::bank_accounts;
-use farthing_rails::files::{Error, FileRail};
+use farthing_rails::files::{Error, FileRail, Transport};
 use farthing_rails::private::PrivateRail;
 use farthing_rails::registry::{Kind, Rail, Registry};
 use farthing_rails::route::{Config, Router};
@@ -22,6 +22,9 @@ use crate::failure::{Code, Failure};
 
 /// Who speaks to each rail, by its name.
 pub type Adapters = BTreeMap<String, Arc<dyn Adapter>>;
+
+/// Makes the transport for the `sftp` table of a rail, or says why it cannot.
+pub type OpenSftp = fn(toml::Value) -> Result<Arc<dyn Transport>, String>;
 
 /// Settings of a rail that is another Farthing cluster.
 #[derive(Debug, Deserialize)]
@@ -63,12 +66,17 @@ pub async fn connect(
     client: &Client,
     registry: &Registry,
     clock: &Arc<Clock>,
+    open_sftp: OpenSftp,
 ) -> Result<(Adapters, Vec<Arc<FileRail>>), Failure> {
     let registry = &bank_accounts::complete(registry).map_err(unusable)?;
     let (mut adapters, mut files) = (Adapters::new(), Vec::new());
     for rail in &registry.rails {
         if rail.settings.contains_key("files") {
-            let opened = Arc::new(Bank::of(rail).files(client, Arc::clone(clock)).await?);
+            let opened = Arc::new(
+                Bank::of(rail)
+                    .files(client, Arc::clone(clock), open_sftp)
+                    .await?,
+            );
             files.push(Arc::clone(&opened));
             adapters.insert(rail.name.clone(), opened);
         } else {

@@ -15,8 +15,8 @@ use farthing_rails::workflow::Clock;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use super::OpenSftp;
 use super::adapters::{adapter_settings, wrong};
-use super::sftp::Sftp;
 use crate::connect::failure;
 use crate::failure::Failure;
 use crate::output::tell;
@@ -124,6 +124,7 @@ impl<'a> Bank<'a> {
         mut self,
         client: &Client,
         clock: Arc<Clock>,
+        open_sftp: OpenSftp,
     ) -> Result<FileRail, Failure> {
         let rail = self.rail;
         let format = match rail.adapter {
@@ -132,9 +133,9 @@ impl<'a> Bank<'a> {
             _ => return Err(wrong(rail, "files: requires the ach or sepa adapter")),
         };
         let transport: Arc<dyn Transport> = match self.take("sftp")? {
-            Some(settings) => Arc::new(
-                Sftp::new(settings).map_err(|error| wrong(rail, format!("sftp: {error}")))?,
-            ),
+            Some(settings) => {
+                open_sftp(settings).map_err(|error| wrong(rail, format!("sftp: {error}")))?
+            }
             None => Arc::new(Spool),
         };
         let settings = self.take("files")?.unwrap_or_default();

@@ -4,7 +4,6 @@ mod adapters;
 mod banks;
 pub mod metrics;
 mod mover;
-mod sftp;
 
-pub use self::adapters::{Adapters, adapters, chooser, connect, open_accounts};
+pub use self::adapters::{Adapters, OpenSftp, adapters, chooser, connect, open_accounts};
 pub use self::mover::{BOOKS, LedgerMover};

@@ -25,8 +25,9 @@ use std::time::Duration;
 use farthing_client::services::schedule::Suspension;
 use farthing_ledger::billing::{Command, Name, OpenAccount};
 use farthing_ledger::{
-    Account, AccountFlags, AccountId, Ledger, RequestBuilder, Transfer, TransferId, View as _,
+    Account, AccountFlags, AccountId, Ledger, RequestBuilder, Transfer, TransferId,
 };
+use farthing_rules::View as _;
 use farthing_test_bank::Faults;
 use farthing_test_bank::files::FileBank;
 use farthing_test_bank::files::formats::{self, ACCOUNT, Entry, Mark, Order};
@@ -494,6 +495,6 @@ impl Site {
                 .violations(self.at_bank(), exceptions.iter().sum()),
             [""; 0]
         );
-        farthing_ledger::invariants::check_all(&lock(&self.world.ledger.state)).unwrap();
+        farthing_rules::invariants::check_all(&lock(&self.world.ledger.state)).unwrap();
     }
 }

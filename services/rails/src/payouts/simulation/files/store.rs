@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex};
 use farthing_client::places::Place;
 use farthing_ledger::billing::Row;
 use farthing_ledger::{
-    Account, AccountId, Balances, MemoryState, Pending, Transfer, TransferFilter, TransferId,
-    View as _,
+    Account, AccountId, Balances, Pending, Transfer, TransferFilter, TransferId,
 };
+use farthing_rules::{MemoryState, View as _};
 use farthing_testkit::Random;
 
 use super::super::ledger::Ledger;

@@ -98,7 +98,7 @@ impl Run {
                 .iter()
                 .map(|file| format!("quarantined: {file:?}")),
         );
-        farthing_ledger::invariants::check_all(&lock(&store.state)).unwrap();
+        farthing_rules::invariants::check_all(&lock(&store.state)).unwrap();
         if !self.violations.is_empty() && std::env::var_os("FARTHING_FILE_VERBOSE").is_some() {
             self.print().await;
         }

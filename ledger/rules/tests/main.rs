@@ -1,0 +1,11 @@
+//! The integration tests of this crate, in one binary so that they link once.
+#![allow(clippy::unwrap_used)] // a panic is how a test fails
+
+mod billing;
+mod invariants;
+mod model;
+mod naive;
+mod properties;
+mod support;
+mod table;
+mod tables;

@@ -1,3 +1,0 @@
-//! What the tests share: applying an entry to a view that knows only what was announced.
-
-pub(crate) use farthing_testkit::commands::step;

@@ -1,8 +1,0 @@
-//! Who belongs to the cluster, how that changes, and how each member is doing.
-
-pub(super) mod founding;
-pub(super) mod guard;
-pub(super) mod members;
-pub(crate) mod monitor;
-pub(super) mod roster;
-mod transfer;
