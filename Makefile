@@ -4,7 +4,7 @@ SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: help deps dev build package install up down status mixed otlp test test-full test-fresh test-systemd test-podman test-kubernetes test-alerts test-s3 test-litellm python-env lint-rust lint-sdks test-build test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
+.PHONY: help deps dev build package install up down status mixed otlp test test-rest test-times short-rust short-servers short-python test-full test-fresh test-systemd test-podman test-kubernetes test-alerts test-s3 test-litellm python-env lint-rust lint-sdks test-build test-crate test-rust test-doc test-sim test-python test-tools test-services test-sdks sdk-tools rust-driver test-deps compat lint verify arrows deny check-deploy fix bench pgo soak chaos chaos-partial chaos-wallets porcupine planted sim sim-planted fuzz fuzz-all fuzz-until fuzz-corpus clean-data
 
 # Where the local cluster lives, how many nodes a new one has (three if nobody says), and what `make up` imports.
 DIR ?= farthing-data
@@ -25,9 +25,11 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN := $(abspath $(TARGET))/debug
 FARTHING := $(BIN)/farthing
 TUNED := $(TARGET)/dist/farthing
-# Cargo compiles a dependency once for each set of features. Every everyday command therefore selects the whole workspace, and a
-# test or an example so that dev-dependencies count.
-EVERYDAY := --locked --workspace --features farthing-node/failpoints,farthing-sim/planted
+# Cargo compiles a dependency once for each set of features. Selecting support/everyday gives every command the same set.
+SHARED := --locked --features farthing-everyday/testing
+EVERYDAY := $(SHARED) --workspace
+# The cargo flags that select these crates alone.
+only = $(SHARED) $(addprefix -p ,farthing-everyday $(1))
 SIM := $(TARGET)/release/farthing-sim
 PREFIX ?= /usr/local
 BENCH_DIR ?= $(TARGET)/bench
@@ -36,12 +38,15 @@ PYTHON ?= python3
 PYTHON_ENV := $(abspath $(TARGET))/python
 # The tests start Python hundreds of times, so its bytecode is cached, outside the checkout.
 PYTEST := FARTHING_BIN="$(FARTHING)" PYTHONDONTWRITEBYTECODE= PYTHONPYCACHEPREFIX="$(PYTHON_ENV)/bytecode" \
-  "$(PYTHON_ENV)/bin/python" -m pytest -v -rsfE -c .ci/pytest.ini --rootdir .
+  $(PYTEST_RUNNER) "$(PYTHON_ENV)/bin/python" -m pytest -v -rsfE -c .ci/pytest.ini --rootdir .
 SDKS ?= rust python go typescript java
 # Those whose toolchains work. Evaluated once, at first use.
 USABLE_SDKS = $(eval USABLE_SDKS := $$(shell .ci/sdk-tools $(SDKS) 2>/dev/null))$(USABLE_SDKS)
 # The workspace's own targets lint and test Rust and Python.
 OTHER_SDKS = $(filter-out rust python,$(USABLE_SDKS))
+DRIVERS = FARTHING_SDKS="$(or $(USABLE_SDKS),python)" FARTHING_DRIVER_RUST="$(BIN)/examples/conformance" CARGO_TARGET_DIR="$(abspath $(TARGET))"
+
+include .ci/short.mk
 
 help: ## list these commands
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -50,7 +55,7 @@ deps: ## install missing system packages, or list what to install
 	@.ci/deps $(if $(filter test% lint% verify compat otlp bench,$(MAKECMDGOALS)),tests)
 	@.ci/rocksdb
 
-dev: deps ## build development binaries into target/debug
+dev: deps ## build all development binaries into target/debug, with Kafka, NATS and SFTP
 	$(CARGO) build $(EVERYDAY) --bins --example generate-sample --example conformance
 
 build: deps ## build optimised binaries into target/dist, for production and benchmarks (PGO=1 trains a profile first)
@@ -63,8 +68,10 @@ package: build ## build a tarball and a .deb in target/package
 install: $(if $(SUDO_USER),,build) ## install optimised binaries, man pages, completions and systemd units (PREFIX=/usr/local)
 	deploy/package/install "$(TARGET)/dist" "$(PREFIX)" "$(DESTDIR)"
 
+# It leaves out Kafka, NATS and SFTP, unless `make dev` has built them.
 up: deps ## start three nodes, import payments (FARTHING_PAYMENTS=FILE), verify the ledger
-	$(CARGO) build $(EVERYDAY) $(addprefix --bin ,farthing farthing-node farthing-edge farthing-verify) --example generate-sample
+	$(CARGO) build $(EVERYDAY) $(addprefix --bin ,farthing farthing-node farthing-edge farthing-verify) \
+	  $(if $(wildcard $(BIN)/jepsen),,--no-default-features)
 	@$(FARTHING) --dir $(DIR) cluster up $(if $(NODES),--nodes $(NODES))
 	@$(FARTHING) --dir $(DIR) import --top 5 $(IMPORT_ARGS) "$(FARTHING_PAYMENTS)"
 	@$(FARTHING) --dir $(DIR) verify
@@ -76,9 +83,28 @@ down: ## stop the local cluster; its data stays in DIR
 status: ## show the nodes of the local cluster
 	@$(FARTHING) --dir $(DIR) cluster status
 
-test: $(if $(ONLY),test-rust,test-deps) ## run the tests, or the Rust tests whose names contain ONLY
-	$(if $(ONLY),,@.ci/suites $(WITH))
-	$(if $(ONLY),,@.ci/sdk-tools $(SDKS) >/dev/null)
+test: $(if $(CRATE),test-crate,$(if $(ONLY),test-rust,test-deps)) ## run the main tests, or one crate's (CRATE=farthing-rules), or all Rust tests whose names contain ONLY
+	$(if $(CRATE)$(ONLY),,@CHAOS_CELLS=$(SHORT_CHAOS) CELLS_ONLY=1 .ci/suites main)
+	$(if $(CRATE)$(ONLY),,@.ci/sdk-tools $(SDKS) >/dev/null)
+
+test-rest: test-deps ## run the tests that `make test` leaves out; CI runs both
+	@NEXTEST_FILTER='not ($(SHORT_RUST) | $(SHORT_SERVERS))' \
+	  PYTEST_ADDOPTS="$(addprefix --deselect ,$(SHORT_COMPAT) $(SHORT_GATEWAY) $(SHORT_SDKS))" .ci/suites rest $(WITH)
+	@.ci/sdk-tools $(SDKS) >/dev/null
+
+short-rust:
+	NEXTEST_FILTER='$(SHORT_RUST)' .ci/nextest $(call only,$(SHORT_CRATES)) --tests
+
+short-servers:
+	NEXTEST_FILTER='$(SHORT_SERVERS)' .ci/nextest $(call only,$(SHORT_SERVER_CRATES)) --test cluster --test integration --test simulator
+
+short-python:
+	$(PYTEST) $(SHORT_COMPAT)
+	$(PYTEST) $(SHORT_GATEWAY)
+	$(DRIVERS) $(PYTEST) $(SHORT_SDKS)
+
+test-times: ## make OF="test test-rest", and print the CPU time of each crate that it compiles and each test
+	@$(PYTHON) .ci/cpu_times.py report $(MAKE) $(or $(OF),test test-rest)
 
 test-full: export NEXTEST_PROFILE := full
 test-full: export FARTHING_TEST_FULL := 1
@@ -86,7 +112,7 @@ test-full: export FARTHING_SDK_PAYMENTS := 100000
 test-full: export FARTHING_SDK_INSTALL_RUST := 1
 test-full: export FARTHING_SDK_OLDEST := 1
 test-full: export FARTHING_EXAMPLE_CALLS := 100000
-test-full: test compat mixed otlp test-litellm ## also run the long suites and those that need another build
+test-full: test test-rest compat mixed otlp test-litellm ## also run the long suites and those that need another build
 
 test-fresh: ## run `make up` and `make test` in a minimal Debian root (needs root)
 	.ci/fresh
@@ -121,15 +147,17 @@ test-deps: deps sdk-tools
 test-build: test-deps
 	$(CARGO) build $(EVERYDAY) --bins --tests --example generate-sample --example conformance
 
-# IN narrows what is compiled, for example IN="--test cluster" for the node's integration tests.
-test-rust: test-deps $(if $(IN),,test-build)
-	.ci/nextest $(EVERYDAY) $(or $(IN),--tests) $(ONLY)
+test-rust: test-deps test-build
+	.ci/nextest $(EVERYDAY) --tests $(ONLY)
+
+test-crate: deps
+	.ci/nextest $(call only,$(CRATE)) --tests $(ONLY)
 
 test-doc: deps
 	$(CARGO) test $(EVERYDAY) --doc
 
-test-sim: deps ## test the simulator with a few seeds and planted bugs; part of `make test`
-	.ci/nextest $(EVERYDAY) --test simulator
+test-sim: deps ## test the simulator with a few seeds and planted bugs
+	.ci/nextest $(call only,farthing-sim) --test simulator
 
 # Editable installs point at one checkout, and several checkouts can share CARGO_TARGET_DIR.
 ifneq ($(shell cat "$(PYTHON_ENV)/installed" 2>/dev/null),$(CURDIR))
@@ -158,14 +186,12 @@ test-services: test-deps dev $(PYTHON_ENV)/installed
 sdk-tools:
 	@.ci/sdk-tools $(SDKS) >/dev/null
 
-# Without --bins, Cargo compiles the SDK a second time.
 rust-driver: deps
-	$(CARGO) build $(EVERYDAY) --bins --example conformance
+	$(CARGO) build $(EVERYDAY) --example conformance
 
 test-sdks: test-deps sdk-tools dev $(PYTHON_ENV)/installed ## run the SDK conformance suite and install each package (SDKS="go java")
 	for sdk in $(OTHER_SDKS); do $(MAKE) -C client/$$sdk test; done
-	FARTHING_SDKS="$(or $(USABLE_SDKS),python)" FARTHING_DRIVER_RUST="$(BIN)/examples/conformance" \
-	  CARGO_TARGET_DIR="$(abspath $(TARGET))" $(PYTEST) client/conformance
+	$(DRIVERS) $(PYTEST) client/conformance
 
 compat: sdk-tools dev $(PYTHON_ENV)/installed ## test a rolling upgrade from the last release, under load from its SDKs (FROM=DIR has its binaries)
 	FARTHING_BIN="$(FARTHING)" FARTHING_SDKS="$(USABLE_SDKS)" PATH="$(PYTHON_ENV)/bin:$$PATH" cluster/compat/run $(FROM)
@@ -185,8 +211,8 @@ verify: lint arrows ## lint, and check dependency rules, documentation and licen
 	@if command -v cargo-deny >/dev/null 2>&1; then $(MAKE) --no-print-directory deny; else \
 	  echo "Skipped: licences and advisories. For that check: cargo install --locked cargo-deny && make deny"; fi
 
-arrows: deps ## check dependency rules between crates and layers
-	.ci/nextest $(EVERYDAY) --test integration arrows::
+arrows: deps ## check dependency rules between crates, and their features
+	.ci/nextest $(call only,farthing-cluster) --test integration arrows::
 
 deny: ## check licences, advisories, bans and sources of dependencies (needs cargo-deny)
 	$(CARGO) deny --locked --all-features check licenses bans sources
@@ -221,7 +247,7 @@ CHAOS_DIR ?= $(TARGET)/jepsen/chaos
 CHAOS_SEED ?= 1
 # Or netns, as root; not all of these cells have run there.
 CHAOS_HOSTS ?= proxy
-CHAOS_CELLS := transfer:kill two-phase:partition bank:pause linked:net append:storm limits:bit-flip \
+CHAOS_CELLS ?= transfer:kill two-phase:partition bank:pause linked:net append:storm limits:bit-flip \
   idempotence:failpoint indefinite:snapshot membership:members transfer:upgrade bank:certificates \
   two-phase:roles settlements:kill,partition
 
@@ -231,6 +257,7 @@ chaos: dev ## inject faults for five minutes and check that no acknowledged writ
 	  $(BIN)/jepsen run --workload "$${cell%%:*}" --nemesis "$${cell##*:}" --time 20 \
 	    --hosts $(CHAOS_HOSTS) --seed $(CHAOS_SEED) --dir "$(CHAOS_DIR)/$${cell/:/-}" || failed=1; \
 	done; \
+	$(if $(CELLS_ONLY),exit "$$failed";) \
 	$(BIN)/jepsen run --workload events --billing --nemesis kill --target leader --time 20 \
 	  --hosts $(CHAOS_HOSTS) --seed $(CHAOS_SEED) --dir "$(CHAOS_DIR)/billing" || failed=1; \
 	$(BIN)/jepsen payouts --rounds 1 --lag 10 --seed $(CHAOS_SEED) --dir "$(CHAOS_DIR)/payouts" || failed=1; \
@@ -256,7 +283,7 @@ planted: deps ## check that the chaos tests detect each planted bug (PLANTED=nam
 
 # Builds a node with one more feature as farthing-node-FEATURE, then restores the ordinary one.
 define node-with
-$(CARGO) build $(EVERYDAY) --features farthing-node/$(1) --bin farthing-node --example generate-sample
+$(CARGO) build $(EVERYDAY) --features farthing-node/$(1) --bin farthing-node
 cp "$(BIN)/farthing-node" "$(BIN)/farthing-node-$(1)"
 $(MAKE) --no-print-directory dev
 endef
@@ -268,7 +295,7 @@ otlp: deps $(PYTHON_ENV)/installed ## test that a node built with the otlp featu
 
 mixed: deps ## test a mixed-version cluster: this build and one with the next feature level
 	$(call node-with,next-level)
-	FARTHING_NEXT_NODE_BIN="$(BIN)/farthing-node-next-level" .ci/nextest $(EVERYDAY) --test integration --run-ignored only two_versions
+	FARTHING_NEXT_NODE_BIN="$(BIN)/farthing-node-next-level" .ci/nextest $(call only,farthing-cluster) --test integration --run-ignored only two_versions
 
 # Seven minutes of appends under faults, judged by a checker that is not ours; then the same with a stale read in it.
 PORCUPINE_DIR ?= $(TARGET)/jepsen/porcupine
@@ -303,7 +330,7 @@ sim-planted: deps ## check that the simulator detects each planted bug
 	$(CARGO) build --release --locked -p farthing-sim --features planted
 	$(SIM) planted
 
-# What every decoder must hold is in the crate `hostile`; `make test` runs it with seeded mutations.
+# What every decoder must hold is in the crate `hostile`; `make test-rest` runs it with seeded mutations.
 MINUTES ?= 10
 fuzz: ## fuzz one target: TARGET=peer MINUTES=10 (needs a nightly toolchain and cargo-fuzz)
 	@$(if $(filter command,$(firstword $(origin TARGET))),jepsen/fuzz/run $(TARGET) $(MINUTES),\
