@@ -99,7 +99,7 @@ impl Policy {
 
     /// The default draft for a model.
     ///
-    /// It weighs the spend of the payment's burst. The amounts of [`Policy::costs`] and
+    /// It weighs the spend of the payment's burst. The amounts of `Policy::costs` and
     /// [`Policy::advice`] are millionths of the payer's typical amount, and a review also costs a tenth of the spend.
     pub fn default_for(_model: &Model) -> Self {
         Self {

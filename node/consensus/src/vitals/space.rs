@@ -34,7 +34,7 @@ impl Level {
         }
     }
 
-    /// As a number for the wire; the reverse of [`Level::from_number`].
+    /// As a number for the wire; the reverse of `Level::from_number`.
     pub fn number(self) -> u32 {
         self as u32
     }

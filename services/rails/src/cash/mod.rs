@@ -1,6 +1,6 @@
 //! A bank account's cash book, from which the proof of cash follows.
 //!
-//! Every entry of the bank and every transfer of its ledger accounts is added to exactly one [`Item`]. An item is open while its two
+//! Every entry of the bank and every transfer of its ledger accounts is added to exactly one `Item`. An item is open while its two
 //! sides differ. So the bank's balance is ours plus the open items, whatever order things arrive in and whatever we believed.
 //!
 //! Each change is one chain that begins with the book's head, so of racing workers and operators one wins and the others read again.
