@@ -85,17 +85,17 @@ async fn answers_that_nobody_takes() {
     let name = b"farthing.v1.Packed";
     let question = [&[0x22, name.len() as u8][..], name].concat();
     let message = [&[0, 0, 0, 0, question.len() as u8][..], &question].concat();
-    for number in 0..800_u32 {
+    // A busy node refuses some of a burst, and the socket's buffers would take the other answers. So this asks until the end.
+    for number in 0..4_000_u32 {
         let stream = number * 2 + 1;
         let mut call = frame(HEADERS, END_HEADERS, stream, &headers);
         call.extend(frame(DATA, END_STREAM, stream, &message));
         if !wire.send(&call).await {
             break;
         }
+        tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    let began = Instant::now();
     let (end, _) = wire.ended(ENDED_WITHIN).await;
-    println!("ended after {:?}", began.elapsed());
     assert_ne!(end, End::Open, "still open after {ENDED_WITHIN:?}");
     // The node counts a connection until its last task is gone, a moment after the other end has seen it close.
     let status = eventually("only the asker's connection is open", || async {
