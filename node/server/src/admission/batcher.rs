@@ -12,7 +12,7 @@ use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, oneshot};
 
 use super::offset::Offset;
 use super::queue::Receiver;
-use super::room::Permit;
+use super::room::Admitted;
 use super::share::{ENTRIES_MAX, Shares};
 use super::{Answer, Refusal, Waiting};
 use crate::consensus;
@@ -161,7 +161,7 @@ pub(super) struct Answers {
 struct Answering {
     answer: oneshot::Sender<Result<Answer, Refusal>>,
     queued: Duration,
-    _permit: Permit,
+    _admitted: Admitted,
 }
 
 /// The entry of what was gathered, of `bytes` altogether, proposed at `time_ns`; `None` when nothing is left to do.
@@ -186,7 +186,7 @@ pub(super) fn build(
             Ok(()) => each.push(Answering {
                 answer: waiting.answer,
                 queued: now.saturating_duration_since(waiting.since),
-                _permit: waiting.permit,
+                _admitted: waiting.admitted,
             }),
             Err(error) => {
                 let _ = waiting

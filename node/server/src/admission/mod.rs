@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 use farthing_ledger::RequestResults;
 use tokio::sync::oneshot;
 
-pub use self::room::{Permit, REQUEST_OVERHEAD_BYTES, Room};
+pub use self::room::{Admitted, Permit, REQUEST_OVERHEAD_BYTES, Room};
 pub use self::work::Priority;
 use crate::consensus;
 use crate::consensus::Member;
@@ -110,7 +110,7 @@ struct Waiting {
     /// When it was let in.
     since: Instant,
     // Held until the answer is on its way: what is being applied counts as much as what waits.
-    permit: Permit,
+    admitted: Admitted,
 }
 
 /// Admits requests. Cheap to clone.
@@ -154,7 +154,7 @@ impl Handle {
     /// See [`Refusal`]: which of them say that it did not happen.
     pub async fn submit(
         &self,
-        permit: Permit,
+        admitted: impl Into<Admitted>,
         request: Vec<u8>,
         priority: Priority,
         deadline: Instant,
@@ -166,7 +166,7 @@ impl Handle {
             answer,
             deadline,
             since: tokio::time::Instant::now().into_std(),
-            permit,
+            admitted: admitted.into(),
         };
         if !self.queue.send(waiting) {
             return Err(Refusal::Overloaded {

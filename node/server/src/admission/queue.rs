@@ -73,7 +73,7 @@ impl Sender {
             return false;
         }
         lines.count += 1;
-        let who = Arc::clone(waiting.permit.client());
+        let who = Arc::clone(waiting.admitted.permit.client());
         let line = lines.by.entry(Arc::clone(&who)).or_default();
         let is_new = line.is_empty();
         line.push_back(waiting);

@@ -1,5 +1,6 @@
 //! The bytes of requests that a node holds at once. A [`Quota`] divides them among the callers.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 pub use farthing_support::quota::Portion as Permit;
@@ -11,6 +12,21 @@ use super::Refusal;
 pub const REQUEST_OVERHEAD_BYTES: usize = 256;
 /// What to tell a refused caller: about what it takes to apply a quarter of the door's bytes.
 pub(super) const RETRY_AFTER: Duration = Duration::from_millis(50);
+
+/// What a request keeps until it is applied or dropped, even if its caller has left.
+pub struct Admitted {
+    pub(crate) permit: Permit,
+    pub(crate) _locks: Option<Arc<dyn Send + Sync>>,
+}
+
+impl From<Permit> for Admitted {
+    fn from(permit: Permit) -> Self {
+        Self {
+            permit,
+            _locks: None,
+        }
+    }
+}
 
 /// A bounded number of bytes. Cheap to clone; clones share the room.
 #[derive(Debug, Clone)]

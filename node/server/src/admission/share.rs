@@ -56,7 +56,9 @@ impl Shares {
         let is_small = |it: &&Waiting| it.request.len() < SMALL_BYTES;
         let small = || gathered.iter().filter(is_small);
         let mut large = gathered.iter().filter(|it| !is_small(it));
-        if large.any(|large| small().any(|small| small.permit.client() != large.permit.client())) {
+        if large.any(|large| {
+            small().any(|small| small.admitted.permit.client() != large.admitted.permit.client())
+        }) {
             self.met = Some(Instant::now());
         }
     }

@@ -37,7 +37,7 @@ fn waiting_of(room: &Room, who: &str, request: Vec<u8>, until: Instant) -> (Wait
         answer,
         deadline: until,
         since: Instant::now(),
-        permit,
+        admitted: permit.into(),
     };
     (waiting, answered)
 }

@@ -17,8 +17,9 @@ use super::super::context::{Context, storage_failed};
 use super::super::{blocking, level};
 use super::booked::Booked;
 use super::hashes::{Secret, short};
+use super::refunded_quantities::Locked;
 use super::{Call, Failure, Views};
-use crate::admission::{Answer, Priority};
+use crate::admission::{Admitted, Answer, Priority};
 
 /// The status of an item that never reached the log.
 pub(super) const REFUSED: &str = "refused";
@@ -165,7 +166,7 @@ pub(crate) async fn set_up(context: &Context, until: Instant) -> Result<(), Refu
         .map_err(|error| Refused::new(Reason::Internal, error.to_string()))?;
     let setup = Prepared::setup(u128::from_le_bytes(random));
     let call = Call::new(context, Access::own(context), until).await?;
-    call.propose(&[&setup], Priority::Protective)
+    call.propose(&[&setup], Priority::Protective, &Locked::default())
         .await
         .map(drop)
 }
@@ -201,6 +202,7 @@ impl Call {
         &self,
         prepared: &[&Prepared<'_>],
         work: Priority,
+        locked: &Locked,
     ) -> Result<Answer, Refused> {
         let items = Vec::from_iter(prepared.iter().map(|item| item.items.as_slice())).concat();
         let count = prepared.iter().map(|item| item.item_count).sum();
@@ -215,9 +217,13 @@ impl Call {
         let sections: Vec<_> = prepared.iter().map(|item| item.needs.section()).collect();
         let request = Context::request(&self.principal, &self.rights, &sections)?;
         let request = request.billing(count, &items);
+        let admitted = Admitted {
+            permit,
+            _locks: locked.locks(),
+        };
         let answer = self
             .context
-            .propose(&self.access, permit, request, count, work, self.until)
+            .propose(&self.access, admitted, request, count, work, self.until)
             .await;
         self.context.service_accounts().note_applied(&sections);
         answer
@@ -229,6 +235,7 @@ impl Call {
     async fn propose_in_parts(
         &self,
         prepared: &mut [Result<Prepared<'_>, v1::Refusal>],
+        locked: Locked,
     ) -> Result<(Vec<ItemResult>, Booked), Refused> {
         let (mut results, mut booked, mut rest) = (Vec::new(), Booked::default(), prepared);
         while !rest.is_empty() {
@@ -241,7 +248,7 @@ impl Call {
             let length = fitting.count().max(1);
             let part: Vec<&Prepared<'_>> = rest[..length].iter().flatten().collect();
             if let Some(work) = part.iter().map(|item| item.priority()).min() {
-                match self.propose(&part, work).await {
+                match self.propose(&part, work, &locked).await {
                     Ok(answer) => {
                         results.extend(answer.results.sections.into_iter().flatten());
                         booked.0.push(answer.outcome);
@@ -268,24 +275,31 @@ impl Call {
     ) -> Result<(Vec<R>, u64), Failure> {
         let mut prepared = Vec::with_capacity(items.len());
         // What exists never changes, so a quorum is asked only before something is reported as missing.
-        for consistency in [Consistency::Stale, Consistency::Linearizable] {
-            let reader = self.context.reader(consistency, self.until).await?;
-            let mut views = Views::new(self, &reader, Verb::Read);
-            views.is_write = true;
-            prepared.clear();
-            blocking(items.len(), || {
-                items
-                    .iter()
-                    .try_for_each(|it| of_item(prepare(&mut views, it)).map(|it| prepared.push(it)))
-            })?;
-            if !views.has_missed {
+        let (mut consistency, mut locked) = (Consistency::Stale, Locked::default());
+        loop {
+            let (has_missed, refunding) = {
+                let reader = self.context.reader(consistency, self.until).await?;
+                let mut views = Views::new(self, &reader, Verb::Read);
+                views.is_write = true;
+                prepared.clear();
+                blocking(items.len(), || {
+                    items.iter().try_for_each(|it| {
+                        of_item(prepare(&mut views, it)).map(|it| prepared.push(it))
+                    })
+                })?;
+                (views.has_missed, views.refunding)
+            };
+            if !locked.covers(&refunding) {
+                Box::pin(locked.extend(self, &refunding)).await?;
+            } else if !has_missed || consistency == Consistency::Linearizable {
                 break;
             }
+            consistency = Consistency::Linearizable;
         }
         if !self.rights.everything {
             self.authorise(&mut prepared).await?;
         }
-        let (results, booked) = self.propose_in_parts(&mut prepared).await?;
+        let (results, booked) = self.propose_in_parts(&mut prepared, locked).await?;
         let log_index = booked.0.last().map_or(0, |outcome| outcome.log_index);
 
         // From here on only storage can fail, which clients treat as an unknown outcome.

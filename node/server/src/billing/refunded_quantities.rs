@@ -3,16 +3,18 @@
 //! The ledger stores no such total. A node therefore keeps the totals of payments with many refunds, and reads only their new refunds.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use farthing_ledger::billing::Transaction;
 use farthing_ledger::{Order, TransferFilter, TransferId};
 use farthing_proto::error::{Reason, Refused};
-use xxhash_rust::xxh3::Xxh3;
+use tokio::sync::{Mutex, OwnedMutexGuard};
+use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
 use super::input::invalid;
 use super::originals::Original;
-use super::{Failure, Views};
+use super::{Call, Failure, Views};
 use crate::storage::query::{Mark, Paging};
 
 /// Payments whose totals are kept.
@@ -22,14 +24,68 @@ const FEW_REFUNDS: usize = 8;
 const PAGE_REFUNDS: usize = 1_024;
 /// Distinct sets of originals that one payment's totals tell apart.
 const SETS_MAX: usize = 16;
+/// Payments share this many locks.
+const LOCKS: usize = 1_024;
 
-/// The totals of recently refunded payments.
-pub(crate) struct RefundedQuantities(quick_cache::sync::Cache<TransferId, Totals>);
+pub(crate) struct RefundedQuantities {
+    /// Of recently refunded payments.
+    totals: quick_cache::sync::Cache<TransferId, Totals>,
+    locks: Vec<Arc<Mutex<()>>>,
+}
 
 impl Default for RefundedQuantities {
     fn default() -> Self {
-        Self(quick_cache::sync::Cache::new(PAYMENTS_MAX))
+        Self {
+            totals: quick_cache::sync::Cache::new(PAYMENTS_MAX),
+            locks: (0..LOCKS).map(|_| Arc::default()).collect(),
+        }
     }
+}
+
+/// The locks of the payments whose quantities a request refunds. It takes them before the read that counts, and keeps them until it
+/// is applied, so that each such request sees the ones before it.
+#[derive(Default)]
+pub(super) struct Locked {
+    numbers: BTreeSet<usize>,
+    guards: Option<Arc<Vec<OwnedMutexGuard<()>>>>,
+}
+
+fn lock_numbers(refunding: &Refunding) -> impl Iterator<Item = usize> {
+    let ids = refunding.keys();
+    ids.map(|id| xxh3_64(&id.0.to_le_bytes()) as usize % LOCKS)
+}
+
+impl Locked {
+    pub(super) fn covers(&self, refunding: &Refunding) -> bool {
+        lock_numbers(refunding).all(|number| self.numbers.contains(&number))
+    }
+
+    /// Takes all its locks again in their order, so that two requests cannot wait for each other.
+    pub(super) async fn extend(
+        &mut self,
+        call: &Call,
+        refunding: &Refunding,
+    ) -> Result<(), Refused> {
+        self.numbers.extend(lock_numbers(refunding));
+        self.guards = None;
+        let mut guards = Vec::new();
+        for number in &self.numbers {
+            let lock = Arc::clone(&call.context.refunded_quantities().locks[*number]);
+            let guard = tokio::time::timeout_at(call.until.into(), lock.lock_owned()).await;
+            guards
+                .push(guard.map_err(|_| retry("other refunds of the payment are waiting; retry"))?);
+        }
+        self.guards = Some(Arc::new(guards));
+        Ok(())
+    }
+
+    pub(super) fn locks(&self) -> Option<Arc<dyn Send + Sync>> {
+        self.guards.clone().map(|guards| guards as _)
+    }
+}
+
+fn retry(why: &str) -> Refused {
+    Refused::new(Reason::Overloaded, why).with_retry_after(Duration::from_millis(50))
 }
 
 /// What the refunds of one payment have subtracted from its quantities.
@@ -106,7 +162,7 @@ pub(super) fn check(
 /// A search that times out keeps its progress, so that a retry continues it.
 fn totals(views: &Views<'_>, payment: &Original) -> Result<Totals, Failure> {
     let (kept, id) = (
-        &views.call.context.refunded_quantities().0,
+        &views.call.context.refunded_quantities().totals,
         payment.row.transfer.id,
     );
     let mut totals = kept.get(&id).unwrap_or_default();
@@ -118,9 +174,9 @@ fn totals(views: &Views<'_>, payment: &Original) -> Result<Totals, Failure> {
         kept.insert(id, totals.clone());
     }
     if !is_complete {
-        let why = "this node is still reading the payment's earlier refunds; retry";
-        let refused = Refused::new(Reason::Overloaded, why);
-        return Err(refused.with_retry_after(Duration::from_millis(50)).into());
+        return Err(
+            retry("this node is still reading the payment's earlier refunds; retry").into(),
+        );
     }
     Ok(totals)
 }

@@ -31,7 +31,7 @@ use super::growth::Growth;
 use super::names::Names;
 use super::own_records::CLUSTER;
 use super::scales::Scales;
-use crate::admission::{self, Answer, Permit, Priority, REQUEST_OVERHEAD_BYTES, Room};
+use crate::admission::{self, Admitted, Answer, Permit, Priority, REQUEST_OVERHEAD_BYTES, Room};
 use crate::listener::Gauges;
 use crate::storage::events;
 use crate::telemetry::slow;
@@ -469,7 +469,7 @@ impl Context {
     pub(super) async fn propose(
         &self,
         access: &Access,
-        permit: Permit,
+        admitted: impl Into<Admitted>,
         request: RequestBuilder,
         items: usize,
         work: Priority,
@@ -483,7 +483,7 @@ impl Context {
         let answer = self
             .inner
             .admission
-            .submit(permit, request, work, deadline)
+            .submit(admitted, request, work, deadline)
             .await;
         let took = begun.elapsed();
         if let Ok(answer) = &answer {

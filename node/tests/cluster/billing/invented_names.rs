@@ -204,3 +204,32 @@ async fn refunds_in_one_request_share_what_is_left_of_a_quantity() {
     assert_eq!(statuses, ["ok", "ok", "ok", "refused", "ok"]);
     assert!(format!("{:?}", results[3].refusal).contains("only 20 of tokens"));
 }
+
+#[tokio::test]
+async fn concurrent_refunds_share_what_is_left_of_a_quantity() {
+    let (_cluster, admin) = start(1).await;
+    let sale = with_tokens(100, keyed("sale", [pay("bank", "shop", "100")]));
+    let sale = admin.book(sale).await;
+    let (admin, sale) = (&admin, &sale[0]);
+    let refunds = (0..40).map(|number| async move {
+        let refund = keyed(&number.to_string(), [refund(sale, Some("1"))]);
+        let transactions = vec![with_tokens(30, refund)];
+        let reply = call!(
+            admin,
+            create_transactions,
+            CreateTransactionsRequest {
+                transactions,
+                include_transfers: false
+            }
+        );
+        reply.unwrap().results.remove(0)
+    });
+    let results = futures::future::join_all(refunds).await;
+    let (booked, refused): (Vec<_>, Vec<_>) = results.iter().partition(|it| it.status == "ok");
+    assert_eq!(booked.len(), 3);
+    for result in refused {
+        assert!(format!("{:?}", result.refusal).contains("only 10 of tokens"));
+    }
+    let rows = admin.shop_usage(Default::default()).await;
+    assert_eq!(rows[0].quantities["tokens"], "10");
+}

@@ -62,8 +62,12 @@ async fn convert_all(context: &Context) -> Result<bool, Failure> {
                 .await?;
             for (author, items) in by_author {
                 call.principal = author;
-                call.propose(&Vec::from_iter(&items), Priority::Protective)
-                    .await?;
+                call.propose(
+                    &Vec::from_iter(&items),
+                    Priority::Protective,
+                    &Default::default(),
+                )
+                .await?;
             }
             if after.is_none() {
                 break;

@@ -71,8 +71,12 @@ async fn sweep(context: &Context) -> Result<bool, Failure> {
         // A repeated setup only advances the time of an idle log.
         commands.push(Prepared::setup(secret.value));
     }
-    call.propose(&Vec::from_iter(&commands), Priority::New)
-        .await?;
+    call.propose(
+        &Vec::from_iter(&commands),
+        Priority::New,
+        &Default::default(),
+    )
+    .await?;
     Ok(has_more)
 }
 
