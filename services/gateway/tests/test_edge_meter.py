@@ -3,6 +3,7 @@
 import contextlib
 import socket
 import time
+from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 
@@ -327,3 +328,37 @@ def test_only_trusted_clients_meter_and_only_an_unlimited_edge_decides(cluster, 
         assert "no limits" in edge.run("edge", "allow", "--prefix=a:", "--ledger=978", "--max=1", status=2)
         assert edge.pay(books, "order", "1")["id"].startswith("ed6e4b59")
         edge.run("edge", "release")
+
+
+def test_a_tenant_credits_only_the_payees_of_its_role(cluster, api, books):
+    company, foreign, tenant = open_books(api), open_books(api), unique()
+    cluster.run("cert", "client", tenant)
+    cluster.key(f"read,transfer prefix={books.prefix}: payees={company.prefix}:", tenant)
+    allowed, other = (replace(books, shop=api.get(f"accounts/{it.shop}")["id"]) for it in (company, foreign))
+    with Edge(cluster, f"--trust=client/{tenant}={books.prefix}:") as edge, connect(cluster, edge, tenant) as client:
+        edge.allow(books)
+        unsettled = []
+
+        def check():
+            edge.pay(allowed, unique(), "1", client=tenant)
+            assert "not permitted" in edge.pay(other, unique(), "1", client=tenant, status=3)
+            bill(client, replace(books, shop=company.shop), unique())
+            bill(client, books, unique(), shares=[Share.percent(allowed.shop, "50")])
+            unsettled.append(unique())
+            with pytest.raises(Unsettled, match="may pay"):
+                bill(client, books, unsettled[-1], shares=[Share.percent(other.shop, "50")])
+
+        check()
+        with pytest.raises(Refused, match="payees"):
+            bill(client, other, unique())
+        with partition(edge):
+            check()
+
+        cluster.run("role", "set", tenant, f"read,transfer prefix={books.prefix}:")
+        time.sleep(3)
+        assert "not permitted" in edge.pay(allowed, unique(), "1", client=tenant, status=3)
+        edge.pay(books, unique(), "1", client=tenant)
+        for key in unsettled:
+            client.settle_call(key, "0")
+        edge.run("edge", "release")
+    assert (api.funds(company.shop)[0], api.funds(foreign.shop)[0]) == ("5.00", "0.00")

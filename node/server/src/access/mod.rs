@@ -173,6 +173,16 @@ impl Access {
         }
     }
 
+    /// The newest permissions of another client. `None` if that is no client's name.
+    pub(super) async fn rights_of(&self, client: &str) -> Result<Option<Arc<Rights>>, Refused> {
+        let Ok(principal) = client.parse() else {
+            return Ok(None);
+        };
+        let (known, until) = (self.context.known(), Instant::now() + READ_MAX);
+        let rights = known.rights(&self.context, &principal, true, until);
+        rights.await.map(Some)
+    }
+
     /// Like [`Access::rights`], but it does not miss a first role that this node has yet to apply.
     pub(super) async fn assigned_rights(&self) -> Result<Arc<Rights>, Refused> {
         match self.rights().await? {

@@ -288,6 +288,22 @@ impl Rights {
                 .is_some_and(|name| self.grants.iter().any(|grant| grant.reaches(&name)))
     }
 
+    /// The prefixes of the names that it may credit, as far as `asker` may use those names. `None` if its role does not limit them.
+    pub(crate) fn payees_known_to(&self, asker: &Self) -> Option<Vec<String>> {
+        let is_limited = match self.grants.is_empty() {
+            true => self.is_assigned,
+            false => self.grants.iter().any(Grant::depends_on_names),
+        };
+        (is_limited && !self.may_anywhere(Verb::Transfer)).then(|| {
+            let grants = self.grants.iter().chain(&asker.grants);
+            let prefixes = grants.flat_map(|it| it.prefixes.iter().chain(&it.payees).flatten());
+            let shared = prefixes.filter(|prefix| {
+                asker.may_name(prefix) && self.grants.iter().any(|it| it.reaches(prefix))
+            });
+            shared.cloned().collect()
+        })
+    }
+
     /// Why an account may not be opened or edited.
     pub(crate) fn refusal_of_edit(&self, edit: &AccountEdit<'_>) -> Option<String> {
         let AccountEdit {

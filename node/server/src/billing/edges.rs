@@ -188,12 +188,19 @@ pub(super) async fn key_space(call: &Call, principal: &str) -> Result<v1::KeySpa
         .read(None, |views| Ok(super::books::key_space(views, principal)?))
         .await?;
     let rights = call.access.rights().await?;
-    Ok(match found.zip(secret.dated_from) {
-        Some((key_space, dated_from)) if rights.acts_for_clients() => v1::KeySpace {
-            key_space,
-            secret: secret.value.to_le_bytes().to_vec().into(),
-            dated_from,
-        },
-        _ => v1::KeySpace::default(),
-    })
+    let client = call.access.rights_of(principal).await?;
+    let payees = client.and_then(|client| client.payees_known_to(&rights));
+    let mut reply = v1::KeySpace {
+        has_payees: payees.is_some(),
+        payees: payees.unwrap_or_default(),
+        ..Default::default()
+    };
+    if let Some((key_space, dated_from)) = found.zip(secret.dated_from)
+        && rights.acts_for_clients()
+    {
+        reply.key_space = key_space;
+        reply.secret = secret.value.to_le_bytes().to_vec().into();
+        reply.dated_from = dated_from;
+    }
+    Ok(reply)
 }

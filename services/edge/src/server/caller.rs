@@ -1,13 +1,14 @@
-//! What a caller of the `Payments` service may do with each account. [`Caller::permits`] is the only such check.
+//! What a caller of the `Payments` service may do with each account. All such checks are here.
 
 use farthing_client::edge::RightScope;
+use farthing_client::parse_id;
 use farthing_ledger::Transfer;
 use farthing_proto::access::has_prefix;
 use farthing_proto::error::{Reason, Refused};
 use tonic::{Request, Status};
 
-use super::EdgeService;
 use super::access::{self, May, Who};
+use super::{EdgeService, status};
 use crate::clock::Now;
 use crate::store::Account;
 
@@ -67,16 +68,39 @@ impl EdgeService {
             principal,
         })
     }
+
+    /// Whether the caller may credit the account that it gave as `reference`. A tenant's role decides about other accounts than its own.
+    pub(super) async fn may_credit(
+        &self,
+        caller: &Caller<'_>,
+        reference: &str,
+        account: &Account,
+    ) -> Result<bool, Status> {
+        let is_tenant = !(caller.is_trusted || caller.has_token || caller.prefixes.is_empty());
+        if is_tenant
+            && !caller.owns(account)
+            && let Some(payees) = self
+                .handle
+                .payees(&caller.principal)
+                .await
+                .map_err(status)?
+        {
+            let name = &account.name;
+            return Ok(!name.is_empty() && payees.iter().any(|it| has_prefix(name, it)));
+        }
+        Ok(parse_id(reference).is_ok() || caller.permits(Action::Name, account))
+    }
 }
 
 impl Caller<'_> {
+    fn owns(&self, account: &Account) -> bool {
+        let mut prefixes = self.prefixes.iter();
+        self.is_trusted || prefixes.any(|prefix| has_prefix(&account.name, prefix))
+    }
+
     /// The account has its name, whether the request gave that or the id.
     pub(super) fn permits(&self, action: Action<'_>, account: &Account) -> bool {
-        let is_own = self.is_trusted
-            || self
-                .prefixes
-                .iter()
-                .any(|prefix| has_prefix(&account.name, prefix));
+        let is_own = self.owns(account);
         match action {
             Action::Debit(transfer) if self.has_token => self.may.covers(transfer, &self.now),
             Action::Debit(_) => is_own,

@@ -71,6 +71,10 @@ impl EdgeService {
             .ok()
             .flatten();
         let accounts = payer.zip(payee);
+        let may_credit = match &accounts {
+            Some((_, payee)) => self.may_credit(caller, &leg.credit_account, payee).await?,
+            None => false,
+        };
         let hold = accounts.as_ref().and_then(|(payer, payee)| {
             let hold = EdgeTransaction {
                 principal: &caller.principal,
@@ -79,8 +83,7 @@ impl EdgeService {
                 ..EdgeTransaction::default()
             };
             let call = Call::new(&hold, self.handle.shared.clock.now().unix_ns)?;
-            let is_permitted = caller.permits(Action::Debit(&call.transfer), payer)
-                && read::may_name(caller, &leg.credit_account, payee);
+            let is_permitted = may_credit && caller.permits(Action::Debit(&call.transfer), payer);
             is_permitted.then_some((call, hold.transaction.spenders))
         });
         let (call, labels) = hold.unzip();

@@ -11,6 +11,7 @@ mod risk;
 mod scoring;
 mod unpaid;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
@@ -122,6 +123,9 @@ pub async fn serve(
         .iter()
         .map(|it| it.split('=').next().unwrap_or(it).to_owned());
     tokio::spawn(handle.clone().learn_key_spaces(trusted.collect()));
+    let tenants = access.trusted.iter().filter_map(|it| it.split_once('='));
+    let tenants = BTreeSet::from_iter(tenants.map(|(tenant, _)| tenant.to_owned()));
+    tokio::spawn(handle.clone().follow_payees(Vec::from_iter(tenants)));
     let service = EdgeService { handle, access };
     let meter = wire::meter_server::MeterServer::new(service.clone());
     let unpaid = UnpaidServer::new(service.clone());

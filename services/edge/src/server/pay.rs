@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use farthing_client::edge::keyed_id;
-use farthing_client::{format_id, parse_id};
+use farthing_client::format_id;
 use farthing_ledger::billing::{
     Credit, EdgeKind, EdgeTransaction, Intent, KEY_BYTES_MAX, Leg, Notes, Pay, Route, Transaction,
     Usage,
@@ -100,9 +100,10 @@ impl EdgeService {
         let payee = self
             .party(&caller, "credit_account", &payment.credit_account)
             .await?;
-        // As in the ledger, any account may be credited by its id.
         let knows_both = caller.permits(Action::Name, &payer)
-            && (parse_id(&payment.credit_account).is_ok() || caller.permits(Action::Name, &payee));
+            && self
+                .may_credit(&caller, &payment.credit_account, &payee)
+                .await?;
         let mut transfer = match named::payable(&payment, &payer, &payee) {
             Ok(transfer) => Transfer {
                 id: keyed_id(&caller.principal, payer.id, &key),

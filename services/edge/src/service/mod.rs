@@ -10,6 +10,7 @@ pub(crate) mod feedback;
 mod key_spaces;
 mod keys;
 mod lessons;
+pub(crate) mod payees;
 mod prepare;
 mod settlements;
 mod sharing;

@@ -8,6 +8,7 @@ use farthing_ledger::{AccountId, TransferId};
 use super::tables::{Batch, Table, Tables};
 use super::{Store, StoreError};
 use crate::key::{KeySpace, UsedKey};
+use crate::service::payees::Payees;
 
 /// The facts of an account that never change once they are set.
 #[derive(Debug, Clone)]
@@ -35,6 +36,11 @@ pub(super) fn put_key(batch: &mut Batch<'_>, id: u128, used: &UsedKey) {
 pub(super) fn put_key_space(batch: &mut Batch<'_>, principal: &str, space: Option<&KeySpace>) {
     let row = serde_json::to_vec(&space).unwrap_or_default();
     batch.put(Table::KeySpaces, principal.as_bytes(), &row);
+}
+
+pub(super) fn put_payees(batch: &mut Batch<'_>, principal: &str, payees: &Payees) {
+    let row = serde_json::to_vec(payees).unwrap_or_default();
+    batch.put(Table::Payees, principal.as_bytes(), &row);
 }
 
 pub(super) fn put_report(batch: &mut Batch<'_>, transfer: u128) {
@@ -96,6 +102,11 @@ impl Lookups {
     ) -> Result<Option<Option<KeySpace>>, StoreError> {
         let decode = |row: &[u8]| serde_json::from_slice(row).ok();
         self.0.read(Table::KeySpaces, principal.as_bytes(), decode)
+    }
+
+    pub(crate) fn payees(&self, principal: &str) -> Result<Option<Payees>, StoreError> {
+        let decode = |row: &[u8]| serde_json::from_slice(row).ok();
+        self.0.read(Table::Payees, principal.as_bytes(), decode)
     }
 
     pub(crate) fn is_reported(&self, transfer: TransferId) -> Result<bool, StoreError> {

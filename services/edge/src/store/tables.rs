@@ -37,6 +37,7 @@ pub(super) enum Table {
     Prefixes = b'o',
     Reports = b'p',
     Unpaid = b'q',
+    Payees = b'r',
 }
 
 impl Table {

@@ -11,6 +11,7 @@ use crate::answer::{Answer, Refusal};
 use crate::key::{KeySpace, UsedKey};
 use crate::lesson::Taught;
 use crate::note::Note;
+use crate::service::payees::Payees;
 
 /// Calls that wait for the disk at most.
 const JOBS_MAX: usize = 4_096;
@@ -29,6 +30,7 @@ pub(crate) enum Write {
     Scorer(scorer::Change),
     Account(Account),
     KeySpace(String, Option<KeySpace>),
+    Payees(String, Payees),
     Key(TransferId, UsedKey),
     /// The ledger has another payment under this key.
     Conflict(TransferId),
@@ -125,6 +127,7 @@ impl State {
             Write::KeySpace(principal, space) => {
                 lookups::put_key_space(batch, principal, space.as_ref())
             }
+            Write::Payees(principal, payees) => lookups::put_payees(batch, principal, payees),
             Write::Key(id, used) => lookups::put_key(batch, id.0, used),
             Write::Conflict(id) => {
                 if let Some(UsedKey::Payment(mut paid)) =

@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from farthing._proto import billing_pb2 as farthing_dot_v1_dot_billing__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x66\x61rthing/v1/relay.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\"w\n\x18RelayTransactionsRequest\x12.\n\x0ctransactions\x18\x01 \x03(\x0b\x32\x18.farthing.v1.Transaction\x12+\n\x07\x63\x61llers\x18\x02 \x03(\x0b\x32\x1a.farthing.v1.RelayedCaller\"\'\n\x12GetKeySpaceRequest\x12\x11\n\tprincipal\x18\x01 \x01(\t\"A\n\x08KeySpace\x12\x11\n\tkey_space\x18\x01 \x01(\t\x12\x0e\n\x06secret\x18\x02 \x01(\x0c\x12\x12\n\ndated_from\x18\x03 \x01(\x04\x32\xab\x01\n\x05Relay\x12[\n\x11RelayTransactions\x12%.farthing.v1.RelayTransactionsRequest\x1a\x1f.farthing.v1.TransactionResults\x12\x45\n\x0bGetKeySpace\x12\x1f.farthing.v1.GetKeySpaceRequest\x1a\x15.farthing.v1.KeySpaceb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x66\x61rthing/v1/relay.proto\x12\x0b\x66\x61rthing.v1\x1a\x19\x66\x61rthing/v1/billing.proto\"w\n\x18RelayTransactionsRequest\x12.\n\x0ctransactions\x18\x01 \x03(\x0b\x32\x18.farthing.v1.Transaction\x12+\n\x07\x63\x61llers\x18\x02 \x03(\x0b\x32\x1a.farthing.v1.RelayedCaller\"\'\n\x12GetKeySpaceRequest\x12\x11\n\tprincipal\x18\x01 \x01(\t\"e\n\x08KeySpace\x12\x11\n\tkey_space\x18\x01 \x01(\t\x12\x0e\n\x06secret\x18\x02 \x01(\x0c\x12\x12\n\ndated_from\x18\x03 \x01(\x04\x12\x12\n\nhas_payees\x18\x04 \x01(\x08\x12\x0e\n\x06payees\x18\x05 \x03(\t2\xab\x01\n\x05Relay\x12[\n\x11RelayTransactions\x12%.farthing.v1.RelayTransactionsRequest\x1a\x1f.farthing.v1.TransactionResults\x12\x45\n\x0bGetKeySpace\x12\x1f.farthing.v1.GetKeySpaceRequest\x1a\x15.farthing.v1.KeySpaceb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -37,7 +37,7 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_GETKEYSPACEREQUEST']._serialized_start=188
   _globals['_GETKEYSPACEREQUEST']._serialized_end=227
   _globals['_KEYSPACE']._serialized_start=229
-  _globals['_KEYSPACE']._serialized_end=294
-  _globals['_RELAY']._serialized_start=297
-  _globals['_RELAY']._serialized_end=468
+  _globals['_KEYSPACE']._serialized_end=330
+  _globals['_RELAY']._serialized_start=333
+  _globals['_RELAY']._serialized_end=504
 # @@protoc_insertion_point(module_scope)

@@ -22,11 +22,15 @@ class GetKeySpaceRequest(_message.Message):
     def __init__(self, principal: _Optional[str] = ...) -> None: ...
 
 class KeySpace(_message.Message):
-    __slots__ = ("key_space", "secret", "dated_from")
+    __slots__ = ("key_space", "secret", "dated_from", "has_payees", "payees")
     KEY_SPACE_FIELD_NUMBER: _ClassVar[int]
     SECRET_FIELD_NUMBER: _ClassVar[int]
     DATED_FROM_FIELD_NUMBER: _ClassVar[int]
+    HAS_PAYEES_FIELD_NUMBER: _ClassVar[int]
+    PAYEES_FIELD_NUMBER: _ClassVar[int]
     key_space: str
     secret: bytes
     dated_from: int
-    def __init__(self, key_space: _Optional[str] = ..., secret: _Optional[bytes] = ..., dated_from: _Optional[int] = ...) -> None: ...
+    has_payees: bool
+    payees: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, key_space: _Optional[str] = ..., secret: _Optional[bytes] = ..., dated_from: _Optional[int] = ..., has_payees: bool = ..., payees: _Optional[_Iterable[str]] = ...) -> None: ...

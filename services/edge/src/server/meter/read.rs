@@ -1,6 +1,5 @@
 //! Reads the steps that an edge decides: a plain hold, and a settlement with shares and quantities.
 
-use farthing_client::parse_id;
 use farthing_ledger::billing::wallet::{SPENDERS_MAX, is_spender};
 use farthing_ledger::billing::{
     COST_SUFFIX, Credit, Hold, Intent, KEY_BYTES_MAX, Leg, Notes, PERCENT_DECIMALS, PERCENT_WHOLE,
@@ -35,11 +34,6 @@ pub(super) fn check_used_at(used_at: u64, call: &Call, now: u64) -> Result<(), S
 /// Of a settlement or void.
 pub(super) fn end_fingerprint(sent: &v1::Transaction) -> u64 {
     short(fingerprint(sent, &Notes::default())) as u64
-}
-
-/// As in the ledger, any account may be credited by its id.
-pub(super) fn may_name(caller: &Caller<'_>, reference: &str, account: &Account) -> bool {
-    parse_id(reference).is_ok() || caller.permits(Action::Name, account)
 }
 
 /// `None` if it is invalid, or has an option that only the ledger knows.
@@ -188,13 +182,14 @@ impl EdgeService {
                 .handle
                 .recipient(&caller.principal, &share.account, payer)
                 .await;
-            let recipient = found.map_err(status)?.filter(|it| {
-                may_name(caller, &share.account, it)
-                    && it.ledger == payer.ledger
-                    && ![payer.id, payee.id].contains(&it.id)
-            });
-            let why = "expected an account that exists on the same ledger, other than the payer and the payee";
-            let recipient = recipient.ok_or_else(|| wrong("account", why))?.id;
+            let recipient = found
+                .map_err(status)?
+                .filter(|it| it.ledger == payer.ledger && ![payer.id, payee.id].contains(&it.id));
+            let why = "expected an account on the same ledger that this client may pay, other than the payer and the payee";
+            let recipient = match recipient {
+                Some(it) if self.may_credit(caller, &share.account, &it).await? => it.id,
+                _ => return Err(wrong("account", why)),
+            };
             shares.push(Share { recipient, size });
         }
         Ok(shares)
