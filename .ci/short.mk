@@ -2,7 +2,7 @@
 
 # The rules and their properties, the log, storage and their crashes, and the logs of releases.
 SHORT_CRATES := farthing-ledger farthing-rules farthing-node-base farthing-node-log farthing-node-storage
-SHORT_RUST := ($(foreach crate,$(SHORT_CRATES),package(=$(crate)) |) none()) - test(/^tests::(prune|compact)::|with_compact_blocks/)
+SHORT_RUST := ($(foreach crate,$(SHORT_CRATES),package(=$(crate)) |) none()) - test(/^tests::(prune|compact)::/)
 
 # The simulator, failover, permissions, a power cut, and each service as its guide runs it.
 SHORT_SERVER_CRATES := farthing-sim farthing-node farthing-jepsen farthing-cluster

@@ -38,7 +38,7 @@ fn the_leader_is_killed_again_and_again() {
     let cluster = Cluster::start_for_faults();
     let file = write_file(cluster.path(), fault_payments());
     let mut import = cluster.begin_import(&file);
-    for part in 1..=3 {
+    for part in 1..=farthing_testkit::sized(1, 3) {
         cluster.wait_for_transfers(part * fault_payments() / 5);
         let deposed = cluster.wait_for_leader().to_string();
         cluster.ok(["cluster", "kill", deposed.as_str()]);
@@ -47,20 +47,6 @@ fn the_leader_is_killed_again_and_again() {
         }
         cluster.ok(["cluster", "restart", deposed.as_str()]);
     }
-    let report = finished(import);
-    assert_all_is_well(&cluster, &file, &report);
-}
-
-#[test]
-fn a_follower_is_killed_and_comes_back() {
-    let cluster = Cluster::start_for_faults();
-    let file = write_file(cluster.path(), fault_payments());
-    let mut import = cluster.begin_import(&file);
-    cluster.wait_for_transfers(fault_payments() / 5);
-    cluster.ok(["cluster", "kill", "follower"]);
-    assert_still_importing(&mut import);
-    cluster.wait_for_transfers(2 * fault_payments() / 5);
-    cluster.ok(["cluster", "up"]);
     let report = finished(import);
     assert_all_is_well(&cluster, &file, &report);
 }

@@ -108,7 +108,9 @@ async fn killed_at_every_step_of_a_run() {
     cluster.leader().await;
     create_accounts(&node.client()).await;
     let (mut acknowledged, mut attempted) = (0, 0);
-    for (round, point) in points.into_iter().enumerate() {
+    // Storage's own test stops at each of them. The short form adds only the replay of the log.
+    let points = points.into_iter().step_by(farthing_testkit::sized(4, 1));
+    for (round, point) in points.enumerate() {
         node.kill();
         // Pass it once or twice first, so that runs before it were committed in this life too.
         node.spawn_with(&[("--failpoint", &format!("{point}={}*off->panic", round % 3))]);

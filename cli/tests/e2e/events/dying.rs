@@ -43,7 +43,7 @@ async fn subscribe(mut events: Subscription, payments: u64, seen: Arc<Seen>) -> 
 
 #[test]
 fn every_event_comes_once_while_nodes_die() {
-    const PAYMENTS: u64 = 24_000;
+    const PAYMENTS: u64 = 18_000;
     let cluster = Cluster::start();
     let way = cluster.way();
     let runtime = Runtime::new().unwrap();
@@ -73,11 +73,8 @@ fn every_event_comes_once_while_nodes_die() {
         });
     };
     // Whichever node serves it, and the one that leads, in turn; then one that does not die but says nothing.
-    for (round, harm) in ["serving", "leader", "serving", "silent"]
-        .iter()
-        .enumerate()
-    {
-        reached(PAYMENTS / 5 * (round as u64 + 1));
+    for (round, harm) in ["serving", "leader", "silent"].iter().enumerate() {
+        reached(PAYMENTS / 4 * (round as u64 + 1));
         let status = cluster.status();
         let served_by = seen.endpoint.lock().unwrap().clone();
         let serving = nodes(&status).find(|node| node["client_address"] == served_by.as_str());

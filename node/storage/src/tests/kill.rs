@@ -123,12 +123,10 @@ fn points(prefix: &str) -> impl Iterator<Item = &'static str> {
 
 #[test]
 fn killed_at_every_step_of_a_run() {
-    kill_at_every_step_of_a_run(ENTRIES);
-}
-
-#[test]
-fn killed_at_every_step_of_a_run_with_compact_blocks() {
-    kill_at_every_step_of_a_run(6);
+    // Both layouts take the same steps, so the short form has only compact blocks.
+    for raised_at in farthing_testkit::sized(vec![6], vec![6, ENTRIES]) {
+        kill_at_every_step_of_a_run(raised_at);
+    }
 }
 
 fn kill_at_every_step_of_a_run(raised_at: usize) {

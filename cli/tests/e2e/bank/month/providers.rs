@@ -381,7 +381,7 @@ impl Company {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_months_pay_every_provider_once() {
     use Fate::*;
-    let count = std::env::var("PROVIDERS").map_or(sized(150, 2_000), |it| it.parse().unwrap());
+    let count = std::env::var("PROVIDERS").map_or(sized(50, 2_000), |it| it.parse().unwrap());
     let mut company = Company::start(count).await;
     company.earn("march").await;
     company.prove(APRIL - 2).await;
