@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the tuned binaries: build.sh [RUSTC_FLAG...]. Called by `make build`, the Dockerfile and train.sh.
 #
-# A PGO profile is keyed by symbol names, which depend on the selected packages and features: hence one command for all.
+# A PGO profile is keyed by symbol names, which depend on the selected packages and features: hence one script for all.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -29,5 +29,7 @@ fi
 flags+=("$@")
 [[ -z ${ROCKSDB_LIB_DIR:-} ]] || flags+=("-Clink-arg=-Wl,-rpath,$ROCKSDB_LIB_DIR")
 
-CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f' && echo "${flags[*]:-}") ${CARGO:-cargo} build --profile dist --locked \
-  -p farthing-cluster -p farthing-node -p farthing-proofs -p farthing-edge --bins
+build() { CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f' && echo "${flags[*]:-}") ${CARGO:-cargo} build --profile dist --locked --bins "$@"; }
+# Alone, because the tool's NATS client turns on tokio's `test-util`, which makes every reading of the clock slower.
+build -p farthing-node
+build -p farthing-cluster -p farthing-proofs -p farthing-edge

@@ -48,8 +48,8 @@ fn no_release_has_a_test_feature() {
         let found = test_features(&format!("-p farthing-{package}"));
         assert!(found.is_empty(), "farthing-{package} has {found:?}");
     }
-    // A dependency of the NATS client, `tryhard`, asks for tokio's `test-util`. That only adds functions, which nothing calls.
-    let tuned = "-p farthing-cluster -p farthing-node -p farthing-proofs -p farthing-edge";
+    // A dependency of the NATS client, `tryhard`, asks for tokio's `test-util`. So the tuned node is built alone.
+    let tuned = "-p farthing-cluster -p farthing-proofs -p farthing-edge";
     assert!(test_features(&format!("{tuned} --no-default-features")).is_empty());
     for flags in [tuned, "--workspace"] {
         assert_eq!(Vec::from_iter(test_features(flags)), ["test-util"]);
