@@ -3,6 +3,7 @@
 import contextlib
 import socket
 import time
+from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
@@ -351,8 +352,15 @@ def test_a_tenant_credits_only_the_payees_of_its_role(cluster, api, books):
         check()
         with pytest.raises(Refused, match="payees"):
             bill(client, other, unique())
-        with partition(edge):
-            check()
+        unseen = f"{company.prefix}:unseen"
+        api.post("accounts", {"name": unseen, "ledger": 978})
+        late, shares = unique(), [Share.percent(api.get(f"accounts/{unseen}")["id"], "50")]
+        with ThreadPoolExecutor() as pool:
+            with partition(edge):
+                check()
+                waiting = pool.submit(bill, client, books, late, shares=shares)
+                assert not wait([waiting], timeout=5).done
+            assert [movement.amount for movement in waiting.result().movements] == [1, Decimal("0.50")]
 
         cluster.run("role", "set", tenant, f"read,transfer prefix={books.prefix}:")
         time.sleep(3)
@@ -362,3 +370,4 @@ def test_a_tenant_credits_only_the_payees_of_its_role(cluster, api, books):
             client.settle_call(key, "0")
         edge.run("edge", "release")
     assert (api.funds(company.shop)[0], api.funds(foreign.shop)[0]) == ("5.00", "0.00")
+    assert api.funds(unseen)[0] == "0.50"

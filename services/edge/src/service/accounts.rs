@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use farthing_client::billing::AccountView;
-use farthing_client::{AccountId, parse_id};
+use farthing_client::{AccountId, format_id, parse_id};
 use farthing_ledger::billing::is_name;
 use farthing_proto::convert::query::PAGE_MAX;
 use farthing_proto::keys::derive;
@@ -24,6 +24,11 @@ impl Handle {
         }
         let found = Box::pin(self.accounts(BTreeSet::from([id_or_name]))).await;
         Ok(found?.remove(id_or_name))
+    }
+
+    /// Whether the ledger has told this edge of the account.
+    pub(crate) fn knows(&self, id: AccountId) -> Result<bool, Error> {
+        Ok(self.shared.lookups.account(&format_id(id.0))?.is_some())
     }
 
     /// The recipient of a share of `payer`'s payment. The work is done, so without the ledger this assumes the id that its name derives.

@@ -1,11 +1,14 @@
 //! Reads the steps that an edge decides: a plain hold, and a settlement with shares and quantities.
 
+use std::time::Duration;
+
 use farthing_ledger::billing::wallet::{SPENDERS_MAX, is_spender};
 use farthing_ledger::billing::{
     COST_SUFFIX, Credit, Hold, Intent, KEY_BYTES_MAX, Leg, Notes, PERCENT_DECIMALS, PERCENT_WHOLE,
     Route, SHARES_MAX, Share, ShareSize, Transaction, Usage,
 };
 use farthing_ledger::{Transfer, TransferId};
+use farthing_proto::error::{Reason, Refused};
 use farthing_proto::keys::{fingerprint, short};
 use farthing_proto::v1::{self, share::Size};
 use tonic::Status;
@@ -19,6 +22,7 @@ use crate::store::Account;
 
 /// How much the clocks of a client and its edge may differ.
 const SKEW_MAX_NS: u64 = 60 * NS_PER_S;
+const RECIPIENT_RETRY: Duration = Duration::from_millis(500);
 
 /// An edge does not know who has `backdate_usage`, and an earlier time would evade spending limits.
 pub(super) fn check_used_at(used_at: u64, call: &Call, now: u64) -> Result<(), Status> {
@@ -188,6 +192,11 @@ impl EdgeService {
             let why = "expected an account on the same ledger that this client may pay, other than the payer and the payee";
             let recipient = match recipient {
                 Some(it) if self.may_credit(caller, &share.account, &it).await? => it.id,
+                Some(it) if it.name.is_empty() && !self.handle.knows(it.id).map_err(status)? => {
+                    let why = "this edge needs the ledger to check a share's recipient; retry";
+                    let refused = Refused::new(Reason::Overloaded, why);
+                    return Err(refused.with_retry_after(RECIPIENT_RETRY).into());
+                }
                 _ => return Err(wrong("account", why)),
             };
             shares.push(Share { recipient, size });
